@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # Builds Crema and starts the cafeteria on http://127.0.0.1:8080 with its data in ./data.
 #   ./run.sh [crema serve arguments]      ./run.sh --listen 127.0.0.1:9090 --data /tmp/cafe      ./run.sh hotel      ./run.sh --all
-#   ./run.sh --cluster 3                  three nodes that serve it together
+#   ./run.sh --cluster 3                  a cluster of three nodes
 #   ./run.sh --services                   one process for each context, and a gateway
 #   ./run.sh --services --no-restart      a process that you kill stays down; --only drink starts it again: docs/launcher.md
 #   ./run.sh cafe                         builds and starts the café (examples/cafe), with its data in ./data/cafe; also with --cluster or --services
 #   ./run.sh cafe --payments stripe       guests pay online, in a sandbox that runs beside the node; also toss
 #   ./run.sh cafe --payments stripe --payments-key FILE --data data/stripe      at the provider: examples/cafe/docs/payments-guide.md
-# --all has its data in ./data/all, as a directory holds one system or several.
+# With --all, the data is in ./data/all, because one system and all systems cannot share a data directory.
 # Fault injection is enabled unless other machines can reach the node, or you set faults.enabled: docs/faults.md
-# Ctrl-C stops it gracefully. This process becomes the node, or `crema launch`: `kill -9` of its pid is the crash to try.
+# Ctrl-C stops Crema gracefully. This process becomes the node, or `crema launch`, so `kill -9` of its pid simulates a crash.
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -27,7 +27,7 @@ fi
 stand_in=$source_dir/tools/crema-until-built.sh
 is_built() { [[ -x $source_dir/build/release/$program ]] && ! cmp -s "$stand_in" "$source_dir/build/release/$program"; }
 
-# Works before the first build, too.
+# Prints the header of this file, followed by the program's own help if the program is built.
 say_help() {
   sed -n '2,/^[^#]/s/^# //p' "${BASH_SOURCE[0]}"
   echo
@@ -36,8 +36,8 @@ say_help() {
   exit
 }
 
-arguments=()  # of the settings
-layout=()     # of `crema launch` alone
+arguments=()  # the arguments that select settings, for `crema serve` or `crema launch`
+layout=()     # the arguments that only `crema launch` takes
 system=cafeteria
 program=crema
 only=
@@ -76,9 +76,9 @@ for argument in "$@"; do
   [[ $argument == *=* ]] && previous=
 done
 
-[[ -z $provider || $program == cafe ]] || refuse_payments "Only the café takes payments: ./run.sh cafe --payments $provider"
+[[ -z $provider || $program == cafe ]] || reject_payments "Only the café takes payments: ./run.sh cafe --payments $provider"
 
-# Before the build, which may take minutes.
+# Check the port before the build, which may take minutes.
 [[ -n $only ]] || "$source_dir/tools/require-free.sh" ", or choose another address: ./run.sh --listen 127.0.0.1:9090" "$listen"
 "$source_dir/tools/install-deps.sh"
 default_config=$source_dir/config/$system.json
@@ -100,7 +100,7 @@ if ! is_built; then
 fi
 [[ $binary == *-cafeteria ]] || "$source_dir/tools/build.sh" release "$program"
 
-# A node that listens on every address is reached by the local one.
+# A node that listens on all addresses is reached through the loopback address.
 urls=("http://${listen/#0.0.0.0:/127.0.0.1:}")
 command=(serve)
 data=
@@ -111,8 +111,8 @@ if ((${#layout[@]})); then
   nodes=$("$binary" "${command[@]}" --dry-run "${arguments[@]}")
   mapfile -t urls < <(cut -d ' ' -f 2 <<<"$nodes")
   data=$(dirname -- "$(cut -d ' ' -f 3- <<<"${nodes%%$'\n'*}")")
-  ((${#urls[@]} <= 10)) || : "${CREMA_SANDBOX_LISTEN:=127.0.0.1:$((${urls[-1]##*:} + 1))}"  # a node has its usual port
-  # Health offers this command, so it must have no secret.
+  ((${#urls[@]} <= 10)) || : "${CREMA_SANDBOX_LISTEN:=127.0.0.1:$((${urls[-1]##*:} + 1))}"  # otherwise a node has the sandbox's port
+  # Health reports show this command to operators, so the command is omitted if it may contain a secret.
   [[ $typed =~ [Tt]oken|[Ss]ecret|[Pp]assword|:// ]] && start_command= || start_command="$typed--only {node}"
   command+=(--set "cluster.startCommand=$start_command")
 fi
@@ -120,7 +120,7 @@ url=${urls[0]}
 
 if "$source_dir/tools/may-enable-faults.sh" "$binary" "${arguments[@]}" "${as_node[@]}"; then
   arguments+=(--set faults.enabled=true)
-  ((${#layout[@]} == 0)) || command+=(--set cluster.allowOpen=faults.enabled)  # the last run may have had none
+  ((${#layout[@]} == 0)) || command+=(--set cluster.allowOpen=faults.enabled)  # the previous run may have had faults disabled
 fi
 
 if [[ -n $provider ]]; then

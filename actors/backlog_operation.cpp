@@ -16,7 +16,7 @@ backlog_operation::~backlog_operation() {
   if (!done_) return;
   std::size_t named = 0;
   for (auto& [id, a] : attempts_) {
-    const auto is = completion_of(a.shown.refused);
+    const auto is = completion_of(a.shown.rejected);
     ++(is == completion::done ? outcome_.done : is == completion::not_done ? outcome_.skipped : outcome_.unknown);
     if (++named <= limit_) outcome_.entries.push_back(std::move(a.shown));
   }
@@ -24,13 +24,13 @@ backlog_operation::~backlog_operation() {
   done_(std::move(outcome_));
 }
 
-void backlog_operation::select(const storage::snapshot& now, const replay_check& refuse_replay) {
+void backlog_operation::select(const storage::snapshot& now, const replay_check& reject_replay) {
   const auto place = shared_.settings.place;
   std::erase_if(missing_, [&](const entry_id& id) { return shard_of(id.offset, place.shards) != place.shard; });
   const backlog_scan scan(shared_, now, change_.filter);
   const auto add_letter = [&](std::uint64_t sequence, const storage::dead_letter& letter) {
     const bool replays = change_.action == backlog_action::retry;
-    add(entry_id_of(place, sequence), letter.message, replays ? refuse_replay(sequence, letter) : std::nullopt, nullptr);
+    add(entry_id_of(place, sequence), letter.message, replays ? reject_replay(sequence, letter) : std::nullopt, nullptr);
     return true;
   };
   const auto add_waiting = [&](const stored_message_ptr& m) {
@@ -38,24 +38,30 @@ void backlog_operation::select(const storage::snapshot& now, const replay_check&
     return true;
   };
   change_.of == backlog::dead_letters ? scan.dead_letters(add_letter) : scan.messages(change_.of, add_waiting);
-  // A healthy system may have millions of timers. They are named only if the operator asks for them.
+  // A healthy system may have millions of timers. So they are scanned only if the filter asks for timers, or names ids that were not found.
   if (change_.of == backlog::outbox && (change_.filter.kind == "timer" || !missing_.empty())) scan.timers(add_waiting);
   for (const auto& id : missing_)
-    skip({.id = id, .refused = rejection::not_found("It is not in this list, or does not match the filter.")});
+    skip({.id = id, .rejected = rejection::not_found("This entry is not in the list, or does not match the filter.")});
 }
 
 std::optional<rejection> backlog_operation::obstacle_of(const storage::stored_message& m) const {
-  if (m.due_ms > 0) return rejection::conflict("It is a timer that has not fired. Only its aggregate can change it.");
+  if (m.due_ms > 0)
+    return rejection::conflict(
+        "This entry is a timer that has not fired yet. Only the aggregate that set the timer can change or cancel it.");
   if (change_.action == backlog_action::retry) {
     if (shared_.contexts[m.to.context].stopped)
-      return rejection::conflict(with_program_name("Its context is stopped; start it: crema context start ") +
-                                 shared_.system.contexts[m.to.context].name);
+      return rejection::conflict(
+          with_program_name("The context that receives this message is stopped. Start the context: crema context start ") +
+          shared_.system.contexts[m.to.context].name);
     return failures_of(shared_, m.ref).tries > 0 ? std::nullopt : std::optional(not_backing_off());
   }
-  if (m.sweep_cursor) return rejection::conflict("It is a sweep. Only the commands that it sends can be dropped.");
+  if (m.fan_out_cursor)
+    return rejection::conflict(
+        "This message fans out to many aggregates, and cannot be dropped as a whole. Drop the commands that it has sent.");
   if (const auto shard = storage::destination_shard(m.ref.where))
-    return rejection::conflict("It is on its way to " + describe_shard(shared_.system, {*shard, shared_.settings.place.shards}) +
-                               ", which may already have it.");
+    return rejection::conflict("This message cannot be dropped, because it is being sent to " +
+                               describe_shard(shared_.system, {*shard, shared_.settings.place.shards}) +
+                               ", which may already have received it.");
   return std::nullopt;
 }
 
@@ -66,8 +72,9 @@ void backlog_operation::add(entry_id id, const storage::stored_message& m, std::
     return aggregate_name(context.name, context.service ? 0 : a.id);
   };
   backlog_outcome::entry e{id, std::string(command_name(m.payload)), m.from.id == 0 ? "" : name(m.from), name(m.to), std::move(obstacle)};
-  if (e.refused) return skip(std::move(e));
-  // A message that is retried stays in its list. With a limit, each request would select the same ones.
+  if (e.rejected) return skip(std::move(e));
+  // The limit does not apply to retries of waiting messages. A retried message stays in its list, so with a limit, every request would
+  // select the same messages and never reach the rest.
   const bool is_limited = !waiting || change_.action == backlog_action::drop;
   attempts_.emplace(id, attempt{std::move(e), std::move(waiting)});
   if (!is_limited || attempts_.size() <= limit_) return;
@@ -82,20 +89,25 @@ void backlog_operation::skip(backlog_outcome::entry e) {
 void backlog_operation::start(const caf::actor& root, const letter_resolver& resolve, std::function<void(backlog_outcome)> done) {
   done_ = std::move(done);
   if (change_.is_dry_run) return;
-  std::map<storage::lane, waiting_change> lanes;
+  std::map<storage::outbox_queue, waiting_change> queues;
   for (auto& [id, a] : attempts_) {
-    a.shown.refused = rejection{rejection_kind::outcome_unknown, "Its actor or its node stopped. Check whether it is still listed.", {}};
-    entry_handler answer = [self = shared_from_this(), shown = &a.shown](std::optional<rejection> why) { shown->refused = std::move(why); };
+    a.shown.rejected =
+        rejection{rejection_kind::outcome_unknown,
+                  "The outcome for this entry is unknown, because the actor or the node stopped. Check whether the entry is still listed.",
+                  {}};
+    entry_handler answer = [self = shared_from_this(), shown = &a.shown](std::optional<rejection> why) {
+      shown->rejected = std::move(why);
+    };
     if (a.waiting)
-      lanes[a.waiting->ref.where].entries[a.waiting->ref] = {a.waiting, std::move(answer)};
+      queues[a.waiting->ref.where].entries[a.waiting->ref] = {a.waiting, std::move(answer)};
     else
       resolve(id.offset / shared_.settings.place.shards, change_.action == backlog_action::retry, std::move(answer));
   }
-  for (auto& [lane, change] : lanes) {
-    change.context = lane.context;
+  for (auto& [queue, change] : queues) {
+    change.context = queue.context;
     change.action = change_.action;
-    auto& slot = lane.partition == storage::call_partition ? shared_.directory.calls(lane.context) : shared_.directory.partition(lane);
-    const auto owner = change.action == backlog_action::drop && shared_.contexts[lane.context].stopped ? root : slot.get();
+    auto& slot = queue.partition == storage::call_partition ? shared_.directory.calls(queue.context) : shared_.directory.partition(queue);
+    const auto owner = change.action == backlog_action::drop && shared_.contexts[queue.context].stopped ? root : slot.get();
     owner ? send_to(owner, std::move(change)) : change.skip_all(context_in_transition());
   }
 }

@@ -1,7 +1,9 @@
-// One retry or drop of the entries that a filter selects, in one shard (docs/adr/0048).
+// Executes an operator's request to retry or drop the backlog entries (dead letters, calls or messages) that match a filter, in one shard
+// (docs/adr/0048).
 //
-// select() decides from a snapshot which entries are attempted; a dry run ends there. start() hands each of them to its owner. Their
-// callbacks keep the operation alive, and its destructor answers the operator. So there is exactly one answer, even if an actor terminates.
+// select() chooses the entries from a snapshot; a dry run does no more than that. start() passes each chosen entry to the actor that is
+// responsible for it. The callbacks of these entries keep the operation alive, and the operation's destructor responds to the operator. So
+// the operator gets exactly one response, even if an actor terminates.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -26,7 +28,7 @@ class backlog_operation : public std::enable_shared_from_this<backlog_operation>
   backlog_operation& operator=(const backlog_operation&) = delete;
   ~backlog_operation();
 
-  void select(const storage::snapshot& now, const replay_check& refuse_replay);
+  void select(const storage::snapshot& now, const replay_check& reject_replay);
   void start(const caf::actor& root, const letter_resolver& resolve, std::function<void(backlog_outcome)> done);
 
  private:
@@ -39,11 +41,11 @@ class backlog_operation : public std::enable_shared_from_this<backlog_operation>
   void add(entry_id id, const storage::stored_message& m, std::optional<rejection> obstacle, stored_message_ptr waiting);
   void skip(backlog_outcome::entry e);
 
-  services& shared_;  // may be gone when the destructor runs
+  services& shared_;  // may already be destroyed when the destructor runs
   const backlog_change change_;
   const std::size_t limit_ = shared_.settings.backlog_change_max;
   std::set<entry_id> missing_ = change_.filter.ids;
-  std::map<entry_id, attempt> attempts_;  // after start(), each is written only by its own callback
+  std::map<entry_id, attempt> attempts_;  // after start(), each attempt is written only by its own callback
   backlog_outcome outcome_;
   std::function<void(backlog_outcome)> done_;
 };

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include <crema/text.hpp>
-#include "actors/background/bookkeeper.hpp"
 #include "actors/background/faulty_transport.hpp"
+#include "actors/background/invariant_checker.hpp"
 #include "actors/background/scheduler.hpp"
 #include "actors/backlog_operation.hpp"
 #include "actors/calls/call_dispatcher.hpp"
@@ -55,14 +55,16 @@ using nlohmann::json;
 
 namespace {
 
-rejection key_used_otherwise() {
+rejection key_reused() {
   return rejection::invalid("Idempotency-Key", "This Idempotency-Key was used with another request; use a new key for a new request.");
 }
 
 class journal_subscription final : public subscription {
  public:
   journal_subscription(journal& log, std::shared_ptr<std::atomic<bool>> alive, std::function<void()> wake)
-      : log_(log), alive_(std::move(alive)), id_(log.add_listener([tell = std::move(wake)](const committed_batch_ptr&) { tell(); })) {}
+      : log_(log),
+        alive_(std::move(alive)),
+        id_(log.add_listener([respond_with = std::move(wake)](const committed_batch_ptr&) { respond_with(); })) {}
   ~journal_subscription() override {
     if (*alive_) log_.remove_listener(id_);
   }
@@ -73,7 +75,7 @@ class journal_subscription final : public subscription {
   int id_;
 };
 
-// The checksum is a text, because not every JSON parser reads 64 bits.
+// The checksum is written as a string, because some JSON parsers cannot represent 64-bit integers.
 json import_report(const storage::snapshot& now, std::string_view name) {
   auto blocks = json::array();
   for (const auto& lines : storage::imported_lines::of_import(now, id_of_import(name))) {
@@ -83,9 +85,10 @@ json import_report(const storage::snapshot& now, std::string_view name) {
   return {{"blocks", std::move(blocks)}};
 }
 
-rejection not_replayable(const std::string& why) { return rejection::conflict("It cannot be replayed: " + why); }
+rejection not_replayable(const std::string& why) { return rejection::conflict("This dead letter cannot be replayed: " + why); }
 
-// Answers an operator exactly once. If the node stops before the commit, the outcome is unknown.
+// Calls `done` exactly once. If this object is destroyed without an answer, because the node stopped before the commit, it reports that the
+// outcome is unknown.
 class pending_operation {
  public:
   explicit pending_operation(shard::done_handler done) : done_(std::move(done)) {}
@@ -94,13 +97,14 @@ class pending_operation {
   ~pending_operation() {
     if (done_) done_(rejection::outcome_unknown("The node stopped or lost its leadership"));
   }
-  void answer(std::optional<rejection> refused) { std::exchange(done_, nullptr)(std::move(refused)); }
+  void answer(std::optional<rejection> rejected) { std::exchange(done_, nullptr)(std::move(rejected)); }
 
  private:
   shard::done_handler done_;
 };
 
-// For tests, which start a node again with the same seed.
+// Returns a token generator for tests. Tests restart a node with the same seed, so the journal's position and the time are mixed in to get
+// new tokens.
 std::function<std::string()> seeded_tokens(const runtime_settings& s, std::uint64_t sequence, timestamp now) {
   auto seed = s.seed;
   for (const auto part : {sequence, static_cast<std::uint64_t>(now.ms), std::uint64_t{s.place.shard}})
@@ -124,36 +128,39 @@ storage::commit_fault commit_fault_of(const fired_fault& s) {
 
 }  // namespace
 
-// Requests in flight, by idempotency key. A duplicate waits for the first request's response. A different request with the same key also
-// waits, because its rejection depends on that outcome.
+// The requests in flight, by idempotency key. A duplicate request waits for the response to the first request. A different request with the
+// same key also waits, because its rejection depends on the outcome of the first request.
 class shard::keys_in_flight {
  public:
-  /// Returns false if the key is in flight; `on_answer` is then queued.
+  /// Registers the key, and returns true. If the key is already in flight, queues `on_answer` and returns false.
   bool enter(const idempotency_key& key, response_handler& on_answer) {
     const lock_guard lock(mutex_);
-    const auto [at, first] = under_way_.try_emplace(key.key, waiting{key.fingerprint, {}});
+    const auto [at, first] = in_flight_.try_emplace(key.key, waiting{key.fingerprint, {}});
     if (first) return true;
     if (at->second.fingerprint == key.fingerprint)
       at->second.also.push_back(std::move(on_answer));
     else
-      at->second.also.push_back([tell = std::move(on_answer)](const command_response&) { tell({key_used_otherwise(), {}, false}); });
+      at->second.also.push_back([respond_with = std::move(on_answer)](const command_response&) {
+        respond_with({key_reused(), {}, false});
+      });
     return false;
   }
 
-  /// Returns false, without queuing, if the key is in flight.
+  /// Registers the key, and returns true. If the key is already in flight, returns false and queues nothing.
   bool enter_alone(const idempotency_key& key) {
     const lock_guard lock(mutex_);
-    return under_way_.try_emplace(key.key, waiting{key.fingerprint, {}}).second;
+    return in_flight_.try_emplace(key.key, waiting{key.fingerprint, {}}).second;
   }
 
-  /// Returns the queued handlers.
+  /// Removes the key, and returns the handlers that were queued for it.
   std::vector<response_handler> leave(const idempotency_key& key) {
     const lock_guard lock(mutex_);
-    const auto left = under_way_.extract(key.key);
+    const auto left = in_flight_.extract(key.key);
     return left ? std::move(left.mapped().also) : std::vector<response_handler>();
   }
 
-  /// The first caller and its duplicates, as one. A client that has retried on a new connection is still waiting.
+  /// Combines the first caller and the callers of its duplicates into one caller, which counts as gone only when none of them is waiting.
+  /// So a request is not abandoned if its client has retried on a new connection.
   std::shared_ptr<const caller> callers_of(const idempotency_key& key, std::shared_ptr<const caller> first) {
     return std::make_shared<all_callers>(*this, key, std::move(first));
   }
@@ -161,11 +168,11 @@ class shard::keys_in_flight {
  private:
   struct all_callers final : caller {
     all_callers(keys_in_flight& k, const idempotency_key& of, std::shared_ptr<const caller> c) : keys(k), key(of), first(std::move(c)) {}
-    bool has_gone() const override {
-      if (!first->has_gone()) return false;
+    bool has_disconnected() const override {
+      if (!first->has_disconnected()) return false;
       const lock_guard lock(keys.mutex_);
-      const auto at = keys.under_way_.find(key.key);
-      return at == keys.under_way_.end() || at->second.also.empty();
+      const auto at = keys.in_flight_.find(key.key);
+      return at == keys.in_flight_.end() || at->second.also.empty();
     }
     keys_in_flight& keys;
     const idempotency_key key;
@@ -176,7 +183,7 @@ class shard::keys_in_flight {
     std::vector<response_handler> also;
   };
   mutex mutex_;
-  std::map<std::array<std::uint8_t, 16>, waiting> under_way_ GUARDED_BY(mutex_);
+  std::map<std::array<std::uint8_t, 16>, waiting> in_flight_ GUARDED_BY(mutex_);
 };
 
 namespace {
@@ -209,7 +216,8 @@ shard::shard(shard_environment given, runtime_settings settings)
 shard::~shard() {
   stop();
   if (!given_.manual_scheduler && process::watchdog::lost_threads() > 0)
-    std::ignore = owned_settings_.release();  // their steps can read them
+    // Leak the settings on purpose: a hung handler that the watchdog has abandoned may still be running, and may read them.
+    std::ignore = owned_settings_.release();
 }
 
 void shard::start() {
@@ -226,7 +234,7 @@ void shard::start() {
   };
   if (!settings_.random_token) settings_.random_token = seeded_tokens(settings_, journal_->durable(), given_.time->wall());
   journal_->on_failure(give_up);
-  journal_->confirm_by(given_.confirm_leadership);
+  journal_->set_leadership_check(given_.confirm_leadership);
   actors_ = std::make_unique<caf::actor_system>(*config_);
   shared_ = std::make_unique<services>(*given_.system, settings_, *given_.time, *given_.store, *journal_, *given_.metrics, *given_.traces,
                                        faults_, given_.shard_map);
@@ -251,15 +259,16 @@ void shard::start() {
   }
   if (!given_.manual_scheduler) journal_->start(*given_.threads);
   if (given_.copy)
-    copier_ = std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics, shared_->time,
+    copier_ = std::make_unique<view_copier>(*given_.system, *given_.store, shared_->timeline, *given_.copy, *given_.metrics, shared_->time,
                                             given_.shard_map, shared_->global_views);
   shared_->unpurged_copy = std::bind_front(&shard::unpurged_copy, this);
   leader_period_ =
       given_.traces->begin_period(static_cast<std::uint16_t>(settings_.place.shard), shared_->first_sequence, given_.time->steady_us());
   *root_ = spawn_root_supervisor(*actors_, *shared_, give_up);
-  caf::logger::set_current_actor_system(nullptr);  // another thread may stop the node
+  // Clear CAF's thread-local pointer, because another thread may stop the node and destroy the actor system.
+  caf::logger::set_current_actor_system(nullptr);
   if (shared_->partners) serve_partners();
-  metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_, [this] { return duties(); }));
+  metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_, [this] { return jobs(); }));
   started_ = true;
   telemetry::log(telemetry::level::info, "the node recovered",
                  {{"system", given_.system->name}, {"next_offset", std::to_string(journal_->durable())}});
@@ -271,11 +280,12 @@ void shard::connect_partners(std::function<void(const std::string&)> give_up) {
   };
   auto& partners = shared_->partners.emplace(*shared_, shared_->contexts,
                                              partner_shards::ports{*given_.requests, std::move(give_up), greet, given_.on_confirmed});
-  journal_->extend_commits_by(std::bind_front(&partner_shards::add_to, &partners));
+  journal_->set_commit_hook(std::bind_front(&partner_shards::add_to, &partners));
   if (const auto end = journal_->durable(); end > 1) journal_->advance_to(end + journal_gap::uncommitted_max);
 }
 
-// A message for an actor that does not run is dropped. The sender's request layer repeats it.
+// Routes the messages of other shards to their actors. A message for an actor that is not running is dropped, and the sender's request
+// layer sends it again.
 void shard::serve_partners() {
   auto& network = shared_->partners->network();
   auto& actors = shared_->directory;
@@ -283,7 +293,7 @@ void shard::serve_partners() {
   pass_to<to_ask_client>(actors.ask_client, network);
   pass_to<ask_server_probe>(actors.ask_server, network);
   pass_to<journal_request>(actors.journal_server, network);
-  pass_to<amounts_notice>(actors.bookkeeper, network);
+  pass_to<amounts_notice>(actors.invariant_checker, network);
   pass_to<outbox_inquiry>(actors.arrivals, network);
   pass_to<reference_message>(actors.reference_copier, network);
   pass_to<erasure_copy>(actors.housekeeper, network);
@@ -295,7 +305,8 @@ void shard::serve_partners() {
         send_to(actors.global_projector(view.index).get(), incoming<event_notice>{from, notice});
   });
   network.handle<message_batch>([this, &actors](shard_id from, const message_batch& batch, responder<batch_receipt> respond) {
-    if (std::ranges::count(shared_->types.contexts, batch.context) == 0) return;  // of a newer version: the sender keeps the messages
+    // Ignore messages for a context that only a newer version of the program declares. The sending shard keeps them, and sends them again.
+    if (std::ranges::count(shared_->types.contexts, batch.context) == 0) return;
     send_to(actors.arrivals.get(), incoming_batch{from, batch, std::move(respond)});
   });
 }
@@ -303,7 +314,7 @@ void shard::serve_partners() {
 bool shard::end_transactions(bool aborts) {
   if (!runs() || !shared_->partners) return true;
   if (has_sent_aborts_) return *has_sent_aborts_;
-  if (aborts) shared_->transactions.repeat_chains_across_shards();
+  if (aborts) shared_->transactions.repeat_transactions_across_shards();
   const auto waiting = shared_->transactions.wind_down();
   const auto& network = shared_->partners->network();
   for (shard_id other = 0; other < settings_.place.shards; ++other)
@@ -321,21 +332,23 @@ void shard::stop() {
   backups_.end();
   answers_.close();
   if (shared_->partners) shared_->partners->network().stop_handling();
-  // The journal first commits its queue and runs the callbacks. Then appends are refused, and the actors terminate.
+  // The journal first commits its queue and runs the callbacks. Then appends are rejected, and the actors terminate.
   shared_->closing = true;
   if (!given_.manual_scheduler) {
     for (auto* const pool : {&given_.threads->workers, &given_.threads->housekeeper}) pool->prepare_to_stop(actors_.get());
-    faults_.clear();  // they may hold threads
+    faults_.clear();  // injected faults may be blocking threads
   }
-  if (!given_.manual_scheduler) journal_->stop();               // in virtual time, unwritten steps are discarded
-  if (shared_->partners) shared_->partners->network().close();  // the last commit has sent its receipts and votes
+  if (!given_.manual_scheduler) journal_->stop();  // in virtual time, unwritten steps are discarded
+  // Close the network only now, after the last commit has sent its acknowledgments and transaction votes to the other shards.
+  if (shared_->partners) shared_->partners->network().close();
   if (*root_) caf::anon_send_exit(*root_, caf::exit_reason::kill);
   *root_ = nullptr;
   shared_->directory.clear();
   if (given_.manual_scheduler) given_.manual_scheduler(*actors_);
   await_all_actors(*actors_);
-  shared_->directory.clear();            // actors may have registered while terminating; no handle may outlive the actor system
-  shared_->references->take_requests();  // they have handles, too
+  // Clear again: actors may have registered while terminating, and no handle may outlive the actor system.
+  shared_->directory.clear();
+  shared_->references->take_requests();  // the queued sync requests also contain actor handles
   shared_->transactions.clear();
   actors_.reset();
   journal_->drop_queue();
@@ -354,7 +367,7 @@ bool shard::ready() const noexcept {
   if (recovered_) return true;
   for (const auto& c : system().contexts) {
     const auto& status = shared_->contexts[c.index];
-    if (!status.stopped && (!status.running || status.lanes_closed > 0)) return false;
+    if (!status.stopped && (!status.running || status.partitions_closed > 0)) return false;
   }
   recovered_ = true;
   return true;
@@ -377,7 +390,7 @@ bool has_personal_text(const value& command, const std::set<std::string, std::le
 
 void shard::ask(command_request r, response_handler on_answer) {
   if (r.is_external_fact) return store_fact(std::move(r), std::move(on_answer));
-  if (settings_.place.shards > 1 && system().contexts[r.context].is_reference_data)  // one shard has no copier
+  if (settings_.place.shards > 1 && system().contexts[r.context].is_reference_data)  // a single shard has no copier
     on_answer = after_copying(std::move(on_answer), r.time_limit);
   if (r.idempotency) {
     const auto key = *r.idempotency;
@@ -385,15 +398,18 @@ void shard::ask(command_request r, response_handler on_answer) {
     on_answer = [this, key, first = std::move(on_answer)](command_response a) {
       const auto others = keys_->leave(key);
       first(a);
-      a.replayed = !a.refused;
+      a.replayed = !a.rejected;
       for (const auto& also : others) also(a);
     };
-    // Looked up only now that no other request with this key is under way.
+    // The stored response is looked up only now, when no other request with this key can be in progress.
     if (auto before = stored_response(key)) return on_answer(std::move(*before));
   }
-  if (auto why = refusal_of_request()) return on_answer({std::move(*why), {}, false});
+  if (auto why = rejection_of_request()) return on_answer({std::move(*why), {}, false});
   if (const auto names = shared_->directory.names_being_erased.get(); names && has_personal_text(r.command, *names))
-    return on_answer({rejection::overloaded("The data of a person in this request are being erased; try again."), {}, false});
+    return on_answer(
+        {rejection::overloaded("This request names a person whose data is being erased. Nothing was changed; try again later."),
+         {},
+         false});
   const bool creates = !r.id;
   auto d = std::make_shared<delivery>(
       shared_->dispatcher, delivery::request{creates, r.expected_version, std::move(r.read_only), r.idempotency, std::move(r.owners)});
@@ -404,44 +420,49 @@ void shard::ask(command_request r, response_handler on_answer) {
   d->principal = std::move(r.principal);
   d->sender = r.sender;
   if (creates && !context.key_of) d->to.id = shared_->contexts[r.context].allocate_id(context, settings_);
-  if (r.id && d->is_import() && context.lets_import_choose_number(d->payload.type())) shared_->contexts[r.context].note_allocated(*r.id);
+  if (r.id && d->is_import() && context.lets_import_choose_id(d->payload.type())) shared_->contexts[r.context].note_allocated(*r.id);
   if (context.key_of) try {
       const process::step_label step{command_name(d->payload), context.name, 0, d->identity(), d->sender};
       if (creates) d->to.key = process::run_step(step, [&] { return context.key_of(d->payload); });
       if (!creates) d->to = storage::read_address(*given_.store->read(), context, *r.id, shared_->types);
     } catch (const std::exception& e) {
-      telemetry::log(telemetry::level::error, "the key of a command cannot be computed", {{"context", context.name}, {"error", e.what()}});
+      telemetry::log(telemetry::level::error, "a command was rejected, because the function that computes its aggregate's key failed",
+                     {{"context", context.name}, {"error", e.what()}});
       d->acknowledged = true;
-      return on_answer({rejection::failed("The '" + context.name + "' failed to handle the request."), {}, false});
+      return on_answer({rejection::failed("The context '" + context.name + "' failed to handle the request."), {}, false});
     }
   d->client = r.client && r.idempotency ? keys_->callers_of(*r.idempotency, std::move(r.client)) : std::move(r.client);
   d->correlation = d->to;
   submit(std::move(d), r.time_limit, std::move(on_answer));
 }
 
-// A replayed answer waits, too: the first attempt may have ended between its commit and the copying. A quarter of the time limit is left
-// for the response.
+// Wraps `on_answer`, so that a successful response waits until the other shards have copied the changed reference data. A response that is
+// replayed for an idempotency key waits too, because the first attempt may have ended between its commit and the copying. The wait leaves a
+// quarter of the time limit for sending the response.
 response_handler shard::after_copying(response_handler on_answer, milliseconds time_limit) {
-  return [this, tell = std::move(on_answer), deadline_ms = given_.time->steady_ms() + time_limit.count() * 3 / 4](command_response a) {
-    if (a.refused) return tell(std::move(a));
-    const auto answer = std::make_shared<command_response>(std::move(a));
-    const auto pending = std::make_shared<pending_operation>([tell, answer](std::optional<rejection> why) {
-      tell(why ? command_response{std::move(why), {}, false} : std::move(*answer));
-    });
-    const auto copied = [answer, pending](const sync_result& found) {
-      for (const auto shard : found.missing)
-        telemetry::log(telemetry::level::warn, "a shard has not confirmed a change of reference data; it is sent again until it does",
-                       {{"shard", std::to_string(shard)}});
-      answer->pending_shards = found.missing;
-      pending->answer({});
-    };
-    if (const auto running = answers_.enter())
-      shared_->references->sync(sync_goal::all_shards, answers_.guard(copied), milliseconds(deadline_ms - given_.time->steady_ms()));
-  };
+  return
+      [this, respond_with = std::move(on_answer), deadline_ms = given_.time->steady_ms() + time_limit.count() * 3 / 4](command_response a) {
+        if (a.rejected) return respond_with(std::move(a));
+        const auto answer = std::make_shared<command_response>(std::move(a));
+        const auto pending = std::make_shared<pending_operation>([respond_with, answer](std::optional<rejection> why) {
+          respond_with(why ? command_response{std::move(why), {}, false} : std::move(*answer));
+        });
+        const auto copied = [answer, pending](const sync_result& found) {
+          for (const auto shard : found.missing)
+            telemetry::log(telemetry::level::warn,
+                           "a shard has not confirmed a change of reference data; the change is sent again until the shard confirms it",
+                           {{"shard", std::to_string(shard)}});
+          answer->pending_shards = found.missing;
+          pending->answer({});
+        };
+        if (const auto running = answers_.enter())
+          shared_->references->sync(sync_goal::all_shards, answers_.guard(copied), milliseconds(deadline_ms - given_.time->steady_ms()));
+      };
 }
 
-// A key finds or creates its aggregate. An external number is untrusted: a record under an unallocated number would make the numbering jump
-// to it.
+// Whether a webhook can be delivered to this address. An address with a key is always valid, because the key finds or creates its
+// aggregate. An address with only an id must name an existing aggregate. The id comes from outside, and recording an unallocated id would
+// make the id counter jump to it.
 bool shard::has_aggregate(const storage::address& a) const {
   if (!a.key.empty()) return true;
   const auto& context = system().contexts[a.context];
@@ -450,42 +471,43 @@ bool shard::has_aggregate(const storage::address& a) const {
   return context.resource && (is_in(context.resource->id) || (context.archived && is_in(storage::archive_of(context.id))));
 }
 
-// Returns false unless the webhook's service names another receiver.
+// Lets the webhook's service choose another receiver for a message whose aggregate does not exist. Returns false if the service names none.
 bool shard::redirect(storage::stored_message& m) const {
   const auto* const sender = system().find_context(m.principal.id());
   auto command = sender != nullptr && sender->service && sender->service->redirect ? sender->service->redirect(m.payload) : value();
   const auto* const receiver = command ? system().receiver_of(command.type()) : nullptr;
   if (receiver == nullptr || !receiver->key_of) return false;
   m.to = {receiver->index, 0, receiver->key_of(command)};
-  m.ref.where = shared_->locations.lane_to(m.to, shared_->locations.shard_of(m.to, command));
+  m.ref.where = shared_->locations.queue_to(m.to, shared_->locations.shard_of(m.to, command));
   m.payload = std::move(command);
   return true;
 }
 
-// Stores the message or its dead letter in a record that belongs to no aggregate.
+// Stores a webhook's command as a durable message, or as a dead letter if it has no receiver. The record belongs to no aggregate.
 void shard::store_fact(command_request request, response_handler on_answer) {
-  const auto pending = std::make_shared<pending_operation>([tell = std::move(on_answer)](std::optional<rejection> why) {
-    tell({std::move(why), {}, false});
+  const auto pending = std::make_shared<pending_operation>([respond_with = std::move(on_answer)](std::optional<rejection> why) {
+    respond_with({std::move(why), {}, false});
   });
-  if (auto why = refusal_of_request()) return pending->answer(std::move(why));
+  if (auto why = rejection_of_request()) return pending->answer(std::move(why));
   const auto& context = system().contexts[request.context];
   const auto r = shared_->records.new_record({context.index, 0, {}});
   storage::stored_message m;
   m.to = {context.index, request.id.value_or(0), request.id ? std::string() : context.key_of(request.command)};
-  m.ref.where = shared_->locations.lane_of(m.to);
+  m.ref.where = shared_->locations.queue_of(m.to);
   m.from = r->subject;
   m.trace = r->trace = request.trace;
   m.principal = r->principal = request.principal;
   m.is_external_fact = true;
   m.payload = std::move(request.command);
   if (shared_->dispatcher.without_capacity(m) != nullptr)
-    return pending->answer(rejection::overloaded("Too many messages wait (runtime.outboxMax)."));
+    return pending->answer(rejection::overloaded(
+        "Too many messages are waiting for the context that receives this webhook (runtime.outboxMax). Send the webhook again later."));
   bool has_receiver = false;
   try {
     has_receiver = has_aggregate(m.to);
   } catch (const storage::storage_error& e) {
-    telemetry::log(telemetry::level::error, "the receiver of a webhook cannot be read", {{"error", e.what()}});
-    return pending->answer(rejection::failed("The receiver cannot be read."));
+    telemetry::log(telemetry::level::error, "the aggregate that receives a webhook cannot be read from the store", {{"error", e.what()}});
+    return pending->answer(rejection::failed("The aggregate that receives this webhook cannot be read from the store."));
   }
   m.correlation = r->correlation = has_receiver ? m.to : r->subject;
   has_receiver = has_receiver || redirect(m);
@@ -502,7 +524,8 @@ void shard::store_fact(command_request request, response_handler on_answer) {
                  {{"reason", written->dead_lettered->error}, {"id", entry_id_of(settings_.place, written->sequence).text()}});
 }
 
-// An unreadable stored response is not treated as absent: the request may have been executed.
+// Returns the response that is stored for this idempotency key, if any. A stored response that cannot be read is an error and is not
+// treated as absent, because the request may already have been executed.
 std::optional<command_response> shard::stored_response(const idempotency_key& key) const try {
   const auto now = given_.store->read();
   if (key.is_of_import)
@@ -512,8 +535,9 @@ std::optional<command_response> shard::stored_response(const idempotency_key& ke
   const auto entry = storage::decode_idempotency(*bytes);
   const auto sequence = storage::decode_row_header(entry.row_bytes).sequence;
   if (shared_->ages.has_expired(entry.at, sequence)) return std::nullopt;
-  const auto* const state = system().contexts[index_of_context(shared_->types, to_number(entry.context))].state;  // null: it was removed
-  if (entry.fingerprint != key.fingerprint || state == nullptr) return command_response{key_used_otherwise(), {}, false};
+  // `state` is null if the context has been removed from the system.
+  const auto* const state = system().contexts[index_of_context(shared_->types, to_number(entry.context))].state;
+  if (entry.fingerprint != key.fingerprint || state == nullptr) return command_response{key_reused(), {}, false};
   command_response response{std::nullopt, storage::decode_row(*state, entry.id, entry.row_bytes), true};
   const auto r = storage::read_record(*now, sequence, shared_->types);
   if (!r) throw decode_error("record " + std::to_string(sequence) + " is missing");
@@ -526,9 +550,9 @@ std::optional<command_response> shard::stored_response(const idempotency_key& ke
       rejection::internal("The stored response for this Idempotency-Key cannot be read, so the request was not repeated."), {}, false};
 }
 
-std::optional<rejection> shard::refusal_of_request() const {
+std::optional<rejection> shard::rejection_of_request() const {
   if (!runs()) return rejection::stopped("The node is stopping.");
-  return shared_->admission.refusal(change_source::client);
+  return shared_->admission.rejection_for(change_source::client);
 }
 
 void shard::submit(delivery_ptr d, milliseconds time_limit, response_handler on_answer) {
@@ -536,16 +560,17 @@ void shard::submit(delivery_ptr d, milliseconds time_limit, response_handler on_
   const bool must_wait = ++requests.in_flight > requests.running_max() || requests.queued > 0;
   const auto now_us = given_.time->steady_us();
   d->deadline_ms = now_us / 1000 + time_limit.count();
-  d->as<delivery::request>().on_answer = [&requests, tell = std::move(on_answer)](command_response a) {
+  d->as<delivery::request>().on_answer = [&requests, respond_with = std::move(on_answer)](command_response a) {
     requests.note_response();
-    tell(std::move(a));
+    respond_with(std::move(a));
   };
   if (const auto queue = must_wait ? shared_->directory.admission.get() : caf::actor())
     return send_to(queue, queued_request(std::move(d), now_us, requests));
   shared_->dispatcher.deliver(std::move(d));
 }
 
-// An empty journal promises nothing, so that its first record can have the sequence 1.
+// Skips the journal's sequences up to `sequence`. An empty journal never skips sequences without a commit, so that its first record can
+// have the sequence 1.
 void shard::advance_to(std::uint64_t sequence, std::function<void(journal_gap)> done) {
   const auto running = answers_.enter();
   if (!running || !runs()) return;
@@ -561,20 +586,20 @@ std::unique_ptr<subscription> shard::subscribe(std::function<void()> wake) {
   return std::make_unique<journal_subscription>(*journal_, alive_, std::move(wake));
 }
 
-std::string_view shard::history() const noexcept { return shared_ ? std::string_view(shared_->history) : std::string_view(); }
+std::string_view shard::timeline() const noexcept { return shared_ ? std::string_view(shared_->timeline) : std::string_view(); }
 
 health_report shard::health() const {
   auto report = shard_health(*shared_, *guarded_, ready() || recovered_, dead_letter_counts_);
   if (!copier_) return report;
-  report.add_duty(copier_->duty(), shared_->time.wall());
+  report.add_job(copier_->job(), shared_->time.wall());
   report.details["viewCopy"] = copier_->health();
   return report;
 }
 
-std::vector<telemetry::duty> shard::duties() const {
-  std::vector<telemetry::duty> all;
-  for (auto& of_shard : duties_report(*shared_)) all.push_back(std::move(of_shard.duty));
-  if (copier_) all.push_back(copier_->duty());
+std::vector<telemetry::background_job> shard::jobs() const {
+  std::vector<telemetry::background_job> all;
+  for (auto& of_shard : background_jobs_report(*shared_)) all.push_back(std::move(of_shard.job));
+  if (copier_) all.push_back(copier_->job());
   return all;
 }
 
@@ -583,7 +608,7 @@ json shard::cluster_status() const { return nullptr; }
 json shard::inspect(std::string_view report) const {
   if (report == "circuitbreakers") return circuit_breakers_report(*shared_);
   if (report == "supervisors") return supervisors_report(*shared_);
-  if (report == "books") return books_report(*shared_);
+  if (report == "invariants") return invariants_report(*shared_);
   if (report == "contexts") return contexts_report(*shared_);
   if (report == "erasures") return queries_.query([&](const auto& now) { return erasures_report(*shared_, now); });
   if (constexpr std::string_view imports = "imports/"; report.starts_with(imports))
@@ -611,8 +636,8 @@ std::unique_ptr<causal_tree_draft> shard::causal_tree(std::uint16_t context, std
   return draft_causal_tree(*shared_, std::move(forest).value_or(storage::causal_forest{}), context, id);
 }
 
-json shard::holds(std::optional<std::uint16_t> context) const {
-  return queries_.query([&](const auto&) { return holds_report(*shared_, context); });
+json shard::locks(std::optional<std::uint16_t> context) const {
+  return queries_.query([&](const auto&) { return locks_report(*shared_, context); });
 }
 
 json shard::outbox(const backlog_filter& filter) const {
@@ -629,7 +654,7 @@ json shard::dead_letters(const backlog_filter& filter) const {
 
 void shard::change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) {
   const auto operation = std::make_shared<backlog_operation>(*shared_, change);
-  queries_.query([&](const auto& now) { operation->select(now, std::bind_front(&shard::refuse_replay, this)); });
+  queries_.query([&](const auto& now) { operation->select(now, std::bind_front(&shard::reject_replay, this)); });
   const auto running = answers_.enter();
   if (!running) throw query_rejected(rejection::stopped("The node is stopping."));
   operation->start(*root_, std::bind_front(&shard::resolve_dead_letter, this), std::move(done));
@@ -672,9 +697,9 @@ void shard::resume_calls(std::optional<std::uint16_t> service, done_handler done
   journal_->append(std::move(request));
 }
 
-void shard::take_settlement_step(const json& step, settlement_handler done) {
+void shard::run_settlement_step(const json& step, settlement_handler done) {
   json answer = json::object();
-  settle_numbers for_books;
+  settle_ids for_invariants;
   std::vector<storage::meta_entry> closed;
   const auto& name = step.at("step");
   const storage::loss_settlement settlement{step.value("writesOff", false), given_.time->wall(), step.value("by", ""),
@@ -685,32 +710,35 @@ void shard::take_settlement_step(const json& step, settlement_handler done) {
     for (const auto& id : step.value("ids", std::vector<std::string>()))
       std::ranges::move(storage::close_open_item(now, id, settlement, may_repeat), std::back_inserter(closed));
   });
-  for (std::size_t book = 0; name == "books" && book < system().books.size(); ++book)
-    for (const auto number : step.at("numbers").value(system().books[book].name, std::vector<std::uint64_t>()))
-      for_books.numbers.push_back({book, number});
+  for (std::size_t invariant = 0; name == "invariants" && invariant < system().invariants.size(); ++invariant)
+    for (const auto id : step.at("aggregateIds").value(system().invariants[invariant].name, std::vector<std::uint64_t>()))
+      for_invariants.ids.push_back({invariant, id});
   const auto running = answers_.enter();
-  const auto bookkeeper = running ? shared_->directory.bookkeeper.get() : caf::actor();
-  const bool needs_books = name != "close" && !system().books.empty();
-  if (!running || (needs_books && !bookkeeper)) return done(rejection::stopped("The shard is starting or stopping; try again."));
+  const auto invariant_checker = running ? shared_->directory.invariant_checker.get() : caf::actor();
+  const bool needs_invariants = name != "close" && !system().invariants.empty();
+  if (!running || (needs_invariants && !invariant_checker))
+    return done(rejection::stopped("The shard is starting or stopping; try again."));
   const auto pending = std::make_shared<pending_operation>(
       [done, answer](const std::optional<rejection>& why) { done(why ? result<json>(*why) : result<json>(answer)); });
-  if (!needs_books) {
+  if (!needs_invariants) {
     append_request closing{.on_durable = {[pending] { pending->answer({}); }}};
     shared_->open_items.change(std::move(closed), closing);
     journal_->append(std::move(closing));
     return;
   }
-  for_books.writes_off = settlement.is_written_off;
-  for_books.done = [pending](std::optional<rejection> why) { pending->answer(std::move(why)); };
-  send_to(bookkeeper, std::move(for_books));
+  for_invariants.writes_off = settlement.is_written_off;
+  for_invariants.done = [pending](std::optional<rejection> why) { pending->answer(std::move(why)); };
+  send_to(invariant_checker, std::move(for_invariants));
 }
 
 void shard::probe_barrier(const barrier_probe& probe, std::function<void(result<barrier_report>)> done) {
   const auto running = answers_.enter();
   if (!running || !is_confirmed()) return done(rejection::stopped("The shard is starting, recovering or stopping."));
-  journal_->when_durable(journal_->next_sequence() - 1, [] {});  // so that bookkeeping does not wait for another commit
+  // Register an empty callback, only to make the journal commit soon. A queued low-priority record could otherwise delay the probe.
+  journal_->when_durable(journal_->next_sequence() - 1, [] {});
   if (probe.goal.empty()) return done(queries_.query([&](const auto& now) { return probe_messages(*shared_, now, probe); }));
-  if (probe.goal.size() != settings_.place.shards) return done(rejection::invalid("goal", "The probe is for another number of shards."));
+  if (probe.goal.size() != settings_.place.shards)
+    return done(rejection::invalid("goal", "The barrier's probe was made for a different number of shards than this system has."));
   const auto report =
       std::make_shared<barrier_report>(queries_.query([&](const auto& now) { return probe_followers(*shared_, now, probe.goal); }));
   if (auto lag = copier_ ? copier_->lag_behind(probe.goal) : std::nullopt) report->pending.insert(std::move(*lag));
@@ -730,7 +758,7 @@ void shard::forget(const std::vector<std::string>& subjects, bool is_dry_run, er
   if (!asked) return done(asked.why());
   const auto running = answers_.enter();
   if (!running) return done(rejection::stopped("The node is stopping."));
-  if (const auto why = refusal_of_request()) return done(*why);
+  if (const auto why = rejection_of_request()) return done(*why);
   asked->id = settings_.random_token().substr(0, 16);
   asked->is_dry_run = is_dry_run;
   asked->secret = settings_.random_token();
@@ -753,7 +781,7 @@ bool shard::lacks_receiver(const storage::dead_letter& letter) const {
   return letter.message.is_external_fact && came_without_receiver && !has_aggregate(letter.message.to);
 }
 
-std::optional<rejection> shard::refuse_replay(std::uint64_t id, const storage::dead_letter& letter) const {
+std::optional<rejection> shard::reject_replay(std::uint64_t id, const storage::dead_letter& letter) const {
   if (const auto why = why_not_replayable(*shared_, id, letter)) return not_replayable(*why);
   return lacks_receiver(letter) ? std::optional(not_replayable("its receiver does not exist.")) : std::nullopt;
 }
@@ -765,20 +793,20 @@ void shard::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done
     const auto now = given_.store->read();  // owns the bytes read below
     if (const auto bytes = now->get(storage::table::deadletters, storage::number_key(id)))
       letter = storage::decode_dead_letter(*bytes, shared_->types);
-  } catch (const std::exception& e) { return done(rejection::failed(std::string("It cannot be read: ") + e.what())); }
-  const auto taken = [] { return rejection::not_found("Another request has already replayed or dropped it."); };
+  } catch (const std::exception& e) { return done(rejection::failed(std::string("The dead letter cannot be read: ") + e.what())); }
+  const auto taken = [] { return rejection::not_found("Another request has already replayed or dropped this dead letter."); };
   if (!letter) return done(taken());
-  if (auto why = replay ? refuse_replay(id, *letter) : std::nullopt) return done(std::move(why));
+  if (auto why = replay ? reject_replay(id, *letter) : std::nullopt) return done(std::move(why));
   {
     const lock_guard lock(letters_mutex_);
     if (!letters_resolved_.insert(id).second) return done(taken());
   }
-  auto resolved = [this, id, tell = std::move(done)](std::optional<rejection> why) {
+  auto resolved = [this, id, respond_with = std::move(done)](std::optional<rejection> why) {
     if (why) {
       const lock_guard lock(letters_mutex_);
       letters_resolved_.erase(id);
     }
-    tell(std::move(why));
+    respond_with(std::move(why));
   };
   if (replay && letter->was == storage::dead_letter_kind::request)
     replay_request(id, *letter, std::move(resolved));
@@ -786,16 +814,16 @@ void shard::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done
     remove_dead_letter(id, *letter, replay, std::move(resolved));
 }
 
-// With `replay`, the record that removes the dead letter also resends its message.
+// Removes the dead letter. If `replay` is true, the same record also sends the dead letter's message again.
 void shard::remove_dead_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done) {
   const auto r = std::make_shared<storage::journal_record>();
   r->at = given_.time->wall();
   r->subject = letter.message.to;
-  // As in the dispatcher's records, a call or a sweep belongs to no partition. A call keeps its original id.
+  // A replayed call or fan-out belongs to no partition, just like the original. A replayed call keeps its original id.
   const bool is_call = letter.message.ref.is_call();
-  r->partition = is_call || letter.message.sweep_cursor ? 0 : letter.message.ref.where.partition;
+  r->partition = is_call || letter.message.fan_out_cursor ? 0 : letter.message.ref.where.partition;
   copy_origin(*r, letter.message);
-  r->principal = principal(principal_kind::node_operator);  // the message keeps its own
+  r->principal = principal(principal_kind::node_operator);  // the replayed message keeps its original principal
   r->dead_letters_removed.push_back(id);
   if (lacks_receiver(letter)) r->subject.id = r->partition = 0;
   if (replay) {
@@ -813,17 +841,17 @@ void shard::remove_dead_letter(std::uint64_t id, const storage::dead_letter& let
 void shard::replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done) {
   const auto key = *letter.idempotency;
   if (!keys_->enter_alone(key)) return done(not_replayable("a request with its Idempotency-Key is being handled."));
-  // Looked up again only now that no other request with this key is under way.
+  // The stored response is looked up again, now that no other request with this key can be in progress.
   if (const auto before = stored_response(key)) {
     for (const auto& also : keys_->leave(key)) also(*before);
     return done(not_replayable(key_answered));
   }
   auto answer_all = [this, key, done](command_response a) {
-    a.replayed = !a.refused;
+    a.replayed = !a.rejected;
     for (const auto& also : keys_->leave(key)) also(a);
-    done(std::move(a.refused));
+    done(std::move(a.rejected));
   };
-  if (auto why = refusal_of_request()) return answer_all({std::move(*why), {}, false});
+  if (auto why = rejection_of_request()) return answer_all({std::move(*why), {}, false});
   auto d = std::make_shared<delivery>(shared_->dispatcher,
                                       delivery::request{letter.creates, letter.expected_version, {}, key, letter.owners, id});
   d->to = letter.message.to;
@@ -832,15 +860,15 @@ void shard::replay_request(std::uint64_t id, const storage::dead_letter& letter,
   submit(std::move(d), command_request().time_limit, std::move(answer_all));
 }
 
-// Connects the faults whose targets are not actors: the disk, the clock and the process.
+// Sets up the injected faults whose targets are not actors: the disk, the clock and the process.
 void shard::prepare_faults() {
   std::array<telemetry::counter, fault_kind_count> counters;
   for (std::size_t k = 0; k < fault_kind_count; ++k)
     counters[k] = given_.metrics->make_counter("crema_faults_fired_total", "Times that injected faults fired",
                                                {{"kind", std::string(name_of(static_cast<fault_kind>(k)))}});
-  faults_.on_fired([this, counters](const fault& f, bool worth_a_line) {
+  faults_.on_fired([this, counters](const fault& f, bool should_log) {
     counters[static_cast<std::size_t>(f.asked.kind)].add();
-    if (worth_a_line)
+    if (should_log)
       telemetry::log(telemetry::level::warn, "an injected fault fired",
                      {{"fault", std::to_string(f.id)},
                       {"kind", std::string(name_of(f.asked.kind))},

@@ -1,7 +1,8 @@
-// The actors of one shard on its store, behind the system facade. They run on the node that leads the shard. Start here.
+// Start here. A `shard` runs the actors of one shard on the shard's store, and implements the system facade through which the rest of Crema
+// uses them. It exists only on the node that leads the shard.
 //
-// start() recovers and returns; ready() turns true when every context takes requests, except those that
-// an operator has stopped. stop() rejects new requests, commits the queue and terminates all actors.
+// start() recovers the stored state, starts the actors and returns. ready() becomes true when every context accepts requests, except the
+// contexts that an operator has stopped. stop() rejects new requests, commits the journal's queue and terminates all actors.
 #pragma once
 
 #include <atomic>
@@ -21,7 +22,7 @@
 #include "actors/supervision/node_slots.hpp"
 #include "core/base/process/lifetime_guard.hpp"
 #include "core/base/process/mutex.hpp"
-#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/background_job.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/base/telemetry/trace.hpp"
 #include "core/ports/notification_sink.hpp"
@@ -49,7 +50,7 @@ class request_layer;
 struct services;
 class view_copier;
 
-/// All dependencies must outlive the shard.
+/// The dependencies of a shard. All objects that these members point to must outlive the shard.
 struct shard_environment {
   const system_declaration* system = nullptr;
   storage::store* store = nullptr;
@@ -57,29 +58,34 @@ struct shard_environment {
   telemetry::metrics* metrics = nullptr;
   telemetry::trace_ring* traces = nullptr;
   std::shared_ptr<notification_sink> sink;
-  std::shared_ptr<service_transport> transport{};  ///< null: calls to external services wait
-  std::shared_ptr<view_copy> copy;                 ///< of the views, in another database; null: there is none
-  /// Called once, from any thread, when the shard cannot continue (a failed write, the root's restart intensity).
+  std::shared_ptr<service_transport> transport{};  ///< if null, calls to external services wait in the outbox
+  std::shared_ptr<view_copy> copy;                 ///< the copy of the views in another database; null if there is none
+  /// Called once, on any thread, when the shard cannot continue. That happens if a write fails, or if the root supervisor exceeds its
+  /// restart intensity.
   std::function<void(const std::string& why)> on_failure;
-  /// In a cluster: returns true once leadership is confirmed, as storage::transaction::try_commit() does for a commit. If set, every
-  /// response waits for a commit or this check.
+  /// Used in a cluster. Returns true once this node's leadership is confirmed; it is polled in the same way as
+  /// storage::write_transaction::try_commit(). If it is set, every response waits either for a commit or for this check.
   std::function<bool(const storage::waker&)> confirm_leadership;
-  /// In a cluster: a node whose replica is not known to have completed this purge; empty if there is none.
+  /// Used in a cluster. Returns the name of a node that may not have completed purge `number` (the removal of erased data from its files),
+  /// or an empty string if all nodes have.
   std::function<std::string(std::uint64_t number)> unpurged_node{};
-  // Only with several shards
-  std::string name{};                                 ///< of this node, for traces
-  request_layer* requests = nullptr;                  ///< of this node
-  std::shared_ptr<node_slots> busy_slots{};           ///< set: the shards of this node share the slots of each bulkhead
-  std::shared_ptr<fault_counts> node_fault_counts{};  ///< set: they share the count of each fault that is for several of them
+  // The following members, up to `on_confirmed`, are used only with several shards.
+  std::string name{};                        ///< the name of this node, for traces
+  request_layer* requests = nullptr;         ///< the request layer of this node
+  std::shared_ptr<node_slots> busy_slots{};  ///< if set, the shards of this node share the slots of each bulkhead
+  /// If set, the shards of this node share the count of each fault that is injected into several shards.
+  std::shared_ptr<fault_counts> node_fault_counts{};
   const storage::shard_map* shard_map = nullptr;
-  /// Set: this node does not know yet that the shard is current. It is not ready before its partners have answered; then this is called.
+  /// Set if this node does not know yet whether the shard has lost records. The shard then checks that with the other shards before it
+  /// becomes ready, and calls this function once they have responded.
   std::function<void()> on_confirmed{};
-  /// For fault injection: sets the hook that `store` calls before a commit ({} removes it), and kills this process.
+  /// For fault injection. `install_commit_hook` sets the hook that `store` calls before each commit; an empty hook removes it.
+  /// `kill_process` kills this process.
   std::function<void(storage::commit_fault_hook)> install_commit_hook;
   std::function<void()> kill_process;
-  /// Set: virtual time. Actors and journal have no threads of their own; this runs every actor that can run.
+  /// Set only in virtual time, where the actors and the journal have no threads. This function runs every actor that is ready to run.
   std::function<void(caf::actor_system&)> manual_scheduler;
-  std::shared_ptr<actor_threads> threads{};  ///< null: the shard makes its own, unless time is virtual
+  std::shared_ptr<actor_threads> threads{};  ///< if null, the shard creates its own threads, except in virtual time
 };
 
 class shard final : public shard_facade {
@@ -89,16 +95,18 @@ class shard final : public shard_facade {
   shard(shard_environment given, runtime_settings settings);
   ~shard() override;
 
-  /// Checks the format, recovers, starts the actors. Throws storage::storage_error.
+  /// Checks the format of the store, recovers, and starts the actors. Throws storage::storage_error.
   void start();
   void stop();
-  /// Before a planned stop: no further transaction with its root here reaches another shard. With `aborts`, the open ones are aborted.
-  /// Call it until it returns true: no shard that can be reached then waits for a decision of this shard.
+  /// Prepares a planned stop: from now on, no further transaction that this shard coordinates extends to another shard. If `aborts` is
+  /// true, the open transactions across shards are aborted. Call this repeatedly until it returns true. No reachable shard is then waiting
+  /// for a commit decision of this shard.
   bool end_transactions(bool aborts);
-  /// Running backups fail promptly and leave no files. Call it before a shutdown waits for requests in flight.
+  /// Makes running backups fail promptly, without leaving files behind. Call this before a shutdown waits for the requests in flight.
   void cancel_backups() { backups_.cancel(); }
-  /// With several shards: no later record gets a lower sequence. That takes a commit only beyond journal_gap::uncommitted_max.
-  /// `done`, if set, is called on any thread once no later leader can break that promise. It is not called if the node stops.
+  /// Promises that no later record gets a sequence below `sequence`. Use it only with several shards. A commit is needed only to skip more
+  /// than journal_gap::uncommitted_max sequences. `done`, if set, is called on any thread once the promise also binds every later leader.
+  /// It is not called if the node stops first.
   void advance_to(std::uint64_t sequence, std::function<void(journal_gap)> done = {});
 
   const system_declaration& system() const noexcept override { return *given_.system; }
@@ -110,7 +118,7 @@ class shard final : public shard_facade {
     return queries_.find(from, finder, arguments, request);
   }
   event_page events(const event_query& query) const override { return queries_.events(query); }
-  std::string_view history() const noexcept override;
+  std::string_view timeline() const noexcept override;
   std::uint64_t next_offset() const override { return queries_.next_offset(); }
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override;
   bool ready() const noexcept override;
@@ -121,7 +129,7 @@ class shard final : public shard_facade {
   void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override;
   nlohmann::json traces(std::string_view trace_id) const override;
   std::unique_ptr<causal_tree_draft> causal_tree(std::uint16_t context, std::uint64_t id) const override;
-  nlohmann::json holds(std::optional<std::uint16_t> context) const override;
+  nlohmann::json locks(std::optional<std::uint16_t> context) const override;
   nlohmann::json outbox(const backlog_filter& filter) const override;
   nlohmann::json calls(const backlog_filter& filter) const override;
   nlohmann::json dead_letters(const backlog_filter& filter) const override;
@@ -130,20 +138,20 @@ class shard final : public shard_facade {
   void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) override;
   void resolve_call(entry_id id, std::optional<http_response> response, done_handler done) override;
   void resume_calls(std::optional<std::uint16_t> service, done_handler done) override;
-  void take_settlement_step(const nlohmann::json& step, settlement_handler done) override;
+  void run_settlement_step(const nlohmann::json& step, settlement_handler done) override;
   void probe_barrier(const barrier_probe& probe, std::function<void(result<barrier_report>)> done) override;
   void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
   std::size_t remove_faults(std::optional<std::uint64_t> id) override;
   void backup(const backup_request& wanted, done_handler done) override { backups_.start(wanted, std::move(done)); }
 
-  /// It has started, and has neither stopped nor failed.
+  /// Whether the shard has started, and has neither stopped nor failed.
   bool runs() const noexcept;
-  /// It serves, and no partner that could be reached knows records that it lacks.
+  /// Whether the shard is running, and none of the other shards that could be reached knows of records that this shard has lost.
   bool is_confirmed() const noexcept;
-  /// It waits for all other shards, however long that takes.
+  /// Whether the shard is recovering from a loss of data. A recovery waits for all other shards, however long that takes.
   bool is_recovering() const noexcept;
-  // For stored_feed, and for tests that step by hand; after start().
+  // Access to the internals, for stored_feed and for tests that run the shard step by step. Valid only after start().
   services& shared() noexcept { return *shared_; }
   caf::actor_system& actor_system() noexcept { return *actors_; }
   const caf::actor& root() const noexcept { return *root_; }
@@ -152,15 +160,15 @@ class shard final : public shard_facade {
   class keys_in_flight;
 
   std::optional<command_response> stored_response(const idempotency_key& key) const;
-  std::optional<rejection> refusal_of_request() const;
+  std::optional<rejection> rejection_of_request() const;
   bool has_aggregate(const storage::address& a) const;
-  std::vector<telemetry::duty> duties() const;
+  std::vector<telemetry::background_job> jobs() const;
   bool redirect(storage::stored_message& m) const;
   void store_fact(command_request request, response_handler on_answer);
   response_handler after_copying(response_handler on_answer, milliseconds time_limit);
   void submit(std::shared_ptr<delivery> d, milliseconds time_limit, response_handler on_answer);
   bool lacks_receiver(const storage::dead_letter& letter) const;
-  std::optional<rejection> refuse_replay(std::uint64_t id, const storage::dead_letter& letter) const;
+  std::optional<rejection> reject_replay(std::uint64_t id, const storage::dead_letter& letter) const;
   void resolve_dead_letter(std::uint64_t id, bool replay, done_handler done);
   void remove_dead_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done);
   void replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done);
@@ -175,24 +183,30 @@ class shard final : public shard_facade {
   const stored_queries queries_;
   mutable fault_registry faults_;
   std::unique_ptr<clock> jumping_;          // replaces the given clock if fault injection is enabled
-  std::unique_ptr<guarded_clock> guarded_;  // wraps either clock
+  std::unique_ptr<guarded_clock> guarded_;  // wraps the given clock or `jumping_`
   std::unique_ptr<journal> journal_;
   const std::unique_ptr<caf::actor_system_config> config_;
   std::unique_ptr<caf::actor_system> actors_;
   std::unique_ptr<services> shared_;
-  std::uint64_t leader_period_ = 0;  ///< its number in the ring of spans
+  std::uint64_t leader_period_ = 0;  ///< identifies this period of leadership in the trace ring
   const std::unique_ptr<caf::actor> root_;
-  process::lifetime_guard answers_;  // guards calls from outside and the responses of services, which could wake aggregates during shutdown
+  // Blocks calls from other threads, and responses of external services, once the shard is stopping. They could otherwise activate
+  // aggregates during the shutdown.
+  process::lifetime_guard answers_;
   const std::unique_ptr<keys_in_flight> keys_;
   std::atomic<bool> started_{false}, stopped_{false};
-  mutable std::atomic<bool> recovered_{false};                                                  // nothing of the last run is half-finished
-  const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);  // for subscriptions that outlive it
-  std::shared_ptr<std::atomic<bool>> has_sent_aborts_;                                          // null until the transactions have ended
+  // True once the shard has been ready. By then it has resolved all work that was half-finished at its start.
+  mutable std::atomic<bool> recovered_{false};
+  // Becomes false in stop(). It is shared with subscriptions, which may outlive the shard.
+  const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);
+  // Null until end_transactions() finds that all transactions have ended.
+  std::shared_ptr<std::atomic<bool>> has_sent_aborts_;
   storage::store_copier backups_;
   std::unique_ptr<view_copier> copier_;  // set if views are copied
   mutable dead_letter_counts dead_letter_counts_;
-  std::set<std::uint64_t> letters_resolved_
-      GUARDED_BY(letters_mutex_);  // in this run: a letter that two operators resolve at the same moment is resolved once
+  /// The dead letters that have been replayed or dropped since the shard started. If two operators resolve the same dead letter at the same
+  /// moment, this set lets only one of them succeed.
+  std::set<std::uint64_t> letters_resolved_ GUARDED_BY(letters_mutex_);
   mutex letters_mutex_;
   int metrics_refresh_ = 0;
 };

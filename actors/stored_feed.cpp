@@ -18,7 +18,8 @@ namespace crema::actors {
 
 namespace {
 
-// A journal that fails drops its callbacks without calling them.
+// Reports a failure if it is destroyed before the write is durable. This is needed because a failed journal drops its callbacks without
+// calling them.
 struct awaited_notes {
   std::function<void(bool)> done;
   ~awaited_notes() {

@@ -14,14 +14,15 @@ namespace crema::actors {
 
 class shard;
 
-/// One shard as the event feed sees it. Its notes are written through the journal of the node that leads.
+/// Gives the event feed access to one shard. Records and notes (the feed's own key-value data) are read from the store. Notes are written
+/// through the journal, which is possible only on the node that leads the shard.
 class stored_feed final : public feed_source {
  public:
   struct leader {
-    std::shared_ptr<shard> here;  ///< null: the actors run elsewhere
+    std::shared_ptr<shard> here;  ///< null if the shard's actors run on another node
     std::uint64_t term = 0;
   };
-  /// The store outlives it. `lead` is called on any thread.
+  /// `store` must outlive this object. `lead` returns the shard's current leadership, and may be called on any thread.
   stored_feed(const system_declaration& system, const storage::store& store, std::function<leader()> lead)
       : types_(system.catalog(newer_data::skip_fields)), store_(store), lead_(std::move(lead)) {}
 

@@ -31,8 +31,8 @@ result<page> stored_queries::list(collection_ref from, const page_request& reque
     });
   if (const auto view = virtual_view::of(system_, from)) return view->select(list(view->source(), view->in_source(request)));
   return query([&](const auto& now) -> result<page> {
-    if (auto why = derived_.refusal(now, resource_of(system_, from).id)) return std::move(*why);
-    const auto unfinished = [&](const auto& index) { return derived_.refusal(now, resource_of(system_, from).id, &index); };
+    if (auto why = derived_.rejection_for(now, resource_of(system_, from).id)) return std::move(*why);
+    const auto unfinished = [&](const auto& index) { return derived_.rejection_for(now, resource_of(system_, from).id, &index); };
     return storage::list_rows(now, resource_of(system_, from), request, sort_rows_max_, {&system_.formats, std::cref(unfinished)});
   });
 }
@@ -42,19 +42,20 @@ result<page> stored_queries::find(collection_ref from, const finder_declaration&
   if (const auto view = virtual_view::of(system_, from))
     return view->select(find(view->source(), view->in_source(finder), arguments, view->in_source(request)));
   return query([&](const auto& now) -> result<page> {
-    const auto unfinished = [&](const auto& index) { return derived_.refusal(now, resource_of(system_, from).id, &index); };
+    const auto unfinished = [&](const auto& index) { return derived_.rejection_for(now, resource_of(system_, from).id, &index); };
     if (auto why = unfinished(finder)) return std::move(*why);
     return storage::find_rows(now, resource_of(system_, from), finder, arguments, request, sort_rows_max_,
                               {&system_.formats, std::cref(unfinished)});
   });
 }
 
-// If the read expires, the next page starts at the same offset. The trail is dropped, since it may be past events that were not returned.
+// If the snapshot expires during the read, an empty page is returned, and the next page starts at the same offset. The progress of the
+// failed read is discarded, because it may point past events that were not returned.
 event_page stored_queries::events(const event_query& wanted) const try {
   return query([&](const auto& now) { return storage::read_events(now, types_, wanted); });
 } catch (const query_rejected&) { return {{}, wanted.from, false, false, nullptr}; }
 
-// Read from the same source as the events, so it is beyond every event that a reader has seen.
+// The offset is read from the store, like the events. So it is greater than the offset of every event that a reader has seen.
 std::uint64_t stored_queries::next_offset() const {
   return query([](const auto& now) { return storage::next_sequence(now); });
 }

@@ -1,4 +1,4 @@
-// Reads the committed state of one store, also on a node that runs no actors. Thread-safe.
+// Reads the committed state of one store. It needs no actors, so it also works on a node that does not lead the shard. Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,8 @@
 
 namespace crema::actors {
 
-/// The queries of the system facade. Each reads one committed snapshot, and throws query_rejected if it takes too long. Queries of a view
-/// or finder that is being built are rejected.
+/// Implements the queries of the system facade. Each query reads one committed snapshot, and throws query_rejected if it takes too long. A
+/// query of a view or finder that is being built is rejected.
 class stored_queries {
  public:
   stored_queries(const system_declaration& system, const storage::store& store, const runtime_settings& settings)
@@ -23,12 +23,12 @@ class stored_queries {
         derived_(system),
         store_(store),
         sort_rows_max_(settings.sort_rows_max),
-        refold_on_read_max_(settings.refold_on_read_max) {}
+        rebuild_on_read_max_(settings.rebuild_on_read_max) {}
 
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
-  /// As get(), but encoded, and from this snapshot.
+  /// Like get(), but reads from the snapshot `now`, and returns the row without decoding it.
   auto read_row(const storage::snapshot& now, collection_id from, std::uint64_t id) const {
-    return derived_.read_row(now, from, id, refold_on_read_max_);
+    return derived_.read_row(now, from, id, rebuild_on_read_max_);
   }
   result<page> list(collection_ref from, const page_request& request) const;
   result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
@@ -55,7 +55,7 @@ class stored_queries {
   const storage::derived_catalog derived_;
   const storage::store& store_;
   const std::uint64_t sort_rows_max_;
-  const std::uint32_t refold_on_read_max_;
+  const std::uint32_t rebuild_on_read_max_;
 };
 
 }  // namespace crema::actors

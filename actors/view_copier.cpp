@@ -21,19 +21,19 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr std::size_t records_per_commit = 5000;
-constexpr milliseconds copy_every{100};  // the changes of one interval share a transaction
+constexpr milliseconds copy_every{100};  // the changes of one interval share a database transaction
 constexpr milliseconds first_pause{500}, longest_pause{30'000};
 constexpr milliseconds age_max{60'000};
-constexpr char duty_name[] = "viewCopy";
+constexpr char job_name[] = "viewCopy";
 
 }  // namespace
 
-view_copier::view_copier(const system_declaration& system, const storage::store& from, std::string_view history, view_copy& to,
+view_copier::view_copier(const system_declaration& system, const storage::store& from, std::string_view timeline, view_copy& to,
                          telemetry::metrics& metrics, const clock& time, const storage::shard_map* shards,
                          std::span<const synchronized<global_view_status>> global_views)
     : types_(system.catalog()),
       from_(from),
-      history_(history),
+      timeline_(timeline),
       to_(to),
       shards_(shards),
       global_statuses_(global_views),
@@ -74,14 +74,14 @@ nlohmann::json view_copier::health() const {
   return j;
 }
 
-telemetry::duty view_copier::duty() const { return progress_.report(duty_name, time_.steady_ms(), age_max); }
+telemetry::background_job view_copier::job() const { return progress_.report(job_name, time_.steady_ms(), age_max); }
 
 std::optional<pending_effect> view_copier::lag_behind(const std::vector<std::uint64_t>& goal) const {
   const auto copied = copied_.get();
   const auto has_reached_goal = [&](const auto& positions) { return storage::journal_follower::has_reached(positions, goal); };
   if (copied.own < goal[in_.shard] || !std::ranges::all_of(copied.global, has_reached_goal))
-    return pending_effect{"view copy", {}, "behind", duty().last_error};
-  return copied.has_failed_view ? std::optional(pending_effect{"view copy", {}, "failed", duty().last_error, true}) : std::nullopt;
+    return pending_effect{"view copy", {}, "behind", job().last_error};
+  return copied.has_failed_view ? std::optional(pending_effect{"view copy", {}, "failed", job().last_error, true}) : std::nullopt;
 }
 
 void view_copier::publish_positions() {
@@ -99,12 +99,12 @@ void view_copier::run(const std::stop_token& stop) {
       for (auto& v : views_) v.has_failed = v.has_failed || v.declared == e.view;
       for (auto& v : global_views_) v.has_failed = v.has_failed || v.declared == e.view;
       view_error_ = e.what();
-      progress_.give_up(duty_name, view_error_);
+      progress_.give_up(job_name, view_error_);
       telemetry::log(telemetry::level::error, "the copy of a view is incomplete; correct the projection and restart",
                      {{"error", e.what()}});
     } catch (const std::exception& e) {
       if (stop.stop_requested()) break;
-      progress_.fail(duty_name, e.what());
+      progress_.fail(job_name, e.what());
       if (failure_ != e.what()) telemetry::log(telemetry::level::warn, "cannot copy the views; retrying", {{"error", e.what()}});
       failure_ = e.what();
     }
@@ -114,15 +114,16 @@ void view_copier::run(const std::stop_token& stop) {
   }
 }
 
-// Runs until stopped, or until a purge needs a new copy. Throws if the database or a view fails.
+// Copies records to the external database until stopped, or until an erasure requires copying everything again. Throws if the database or a
+// view fails.
 void view_copier::follow(const std::stop_token& stop) {
   const auto purge = storage::requested_purge(*from_.read());
-  resume(to_.open(purge == 0 ? history_ : history_ + "/" + std::to_string(purge), stop));
+  resume(to_.open(purge == 0 ? timeline_ : timeline_ + "/" + std::to_string(purge), stop));
   connected_ = true;
   while (!stop.stop_requested() && storage::requested_purge(*from_.read()) == purge) {
     const auto began_ms = time_.steady_ms();
     if (copy_some(stop)) continue;
-    view_error_.empty() ? progress_.succeed(duty_name, began_ms) : progress_.give_up(duty_name, view_error_);
+    view_error_.empty() ? progress_.succeed(job_name, began_ms) : progress_.give_up(job_name, view_error_);
     publish_positions();
     purged_ = purge;
     failure_.clear();
@@ -131,7 +132,8 @@ void view_copier::follow(const std::stop_token& stop) {
   }
 }
 
-// The journal may be behind the checkpoint, if older data was put in place or a cluster recovered without its last acknowledged commits.
+// Continues from the checkpoint that is stored in the external database. Copying starts over if the journal lacks the checkpoint's last
+// record. That happens if the node's data were replaced with older data, or if a cluster recovered without its last acknowledged commits.
 void view_copier::resume(std::string_view checkpoint) {
   for (auto& v : views_) v.records = storage::view_group({v.declared});
   for (auto& v : global_views_) {
@@ -156,16 +158,17 @@ void view_copier::resume(std::string_view checkpoint) {
     for (auto& v : views_) v.records.resume(in.bytes());
     for (auto& v : global_views_) v.order = {in.varint(), in.varint()};
   }
-  position_ = std::max<std::uint64_t>(next_event_, 1);  // where an empty journal ends
+  position_ = std::max<std::uint64_t>(next_event_, 1);  // an empty journal ends at sequence 1
 }
 
-// Returns true if more records remain. A view that had failed catches up first.
+// Copies the next batch of records, and returns true if more records remain. If a view is behind because it had failed, it catches up
+// first.
 bool view_copier::copy_some(const std::stop_token& stop) {
   auto from = next_event_;
   for (const auto& v : views_)
     if (!v.has_failed) from = std::min(from, v.records.position());
   storage::journal_follower log(types_, from);
-  // The snapshot is not held while waiting for the database: it could expire.
+  // The snapshot is released before waiting for the database, because it could expire during that wait.
   const auto some = log.read(*from_.read(), records_per_commit, [this](const storage::raw_record& raw) {
     if (raw.sequence >= next_event_) last_ = {raw.sequence, raw.checksum};
   });
@@ -191,21 +194,22 @@ bool view_copier::copy_some(const std::stop_token& stop) {
 }
 
 void view_copier::show(const storage::view_group& view, const storage::journal_record& r) try {
-  view.show(r, [this](const view_declaration& v) -> row_store& { return to_.rows_of(v); });
+  view.apply_events(r, [this](const view_declaration& v) -> row_store& { return to_.rows_of(v); });
 } catch (const copy_failed&) { throw; } catch (const std::exception& e) {
   throw storage::view_failure(*view.views().front(), r.sequence, e);
 }
 
-// Returns true if more records remain. One that this node's replica of another shard lacks is taken next time.
+// Copies the next records of a global view, and returns true if more records remain. A record that this node's replica of another shard
+// does not have yet is copied in a later pass.
 bool view_copier::copy_global(copied_global_view& view, const std::stop_token& stop) {
   std::vector<storage::record_ptr> some;
-  storage::shown_order stored;
-  // Before the snapshot, which then has all rows up to these positions.
+  storage::applied_order stored;
+  // Read the positions before taking the snapshot, so that the snapshot has all rows up to these positions.
   auto positions = global_statuses_.empty() ? std::vector<std::uint64_t>() : global_statuses_[view.declared->index].get().positions;
   {
     std::vector<std::unique_ptr<storage::snapshot>> snapshots;
     const auto own = from_.read();
-    stored = storage::shown_order::read(*own, *view.declared);
+    stored = storage::applied_order::read(*own, *view.declared);
     if (view.order.count > 0 && (stored.build != view.order.build || stored.count < view.order.count)) {
       to_.give_up();
       throw copy_failed("the view '" + view.declared->name + "' was built again; starting a new copy");
@@ -218,7 +222,7 @@ bool view_copier::copy_global(copied_global_view& view, const std::stop_token& s
       std::vector<const storage::snapshot*> shards;
       for (shard_id s = 0; s < in_.shards; ++s)
         shards.push_back(s == in_.shard ? own.get() : snapshots.emplace_back(shards_->state_of(s).read()).get());
-      storage::shown_order::visit(shards, *view.declared, types_, view.order.count, [&](const storage::record_ptr& r) {
+      storage::applied_order::visit(shards, *view.declared, types_, view.order.count, [&](const storage::record_ptr& r) {
         some.push_back(r);
         return some.size() < records_per_commit && !stop.stop_requested();
       });

@@ -1,5 +1,6 @@
-// Keeps the copy of views and events in an external database current. It has its own thread, so no request waits for that database. It
-// catches up from the journal after an outage of any length. A view that throws stays at its checkpoint until the next start.
+// Keeps the copy of the views and events in an external database, such as PostgreSQL, up to date. The copier has its own thread, so no
+// request ever waits for that database. After an outage of any length, the copier catches up from the journal. If a view's projection
+// throws, the copy of that view stays at its checkpoint until the shard starts again.
 #pragma once
 
 #include <atomic>
@@ -15,7 +16,7 @@
 #include "actors/background/global_projector.hpp"
 #include "actors/execution/clock.hpp"
 #include "core/base/process/mutex.hpp"
-#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/background_job.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/ports/view_copy.hpp"
 #include "core/queries/barrier.hpp"
@@ -27,24 +28,27 @@ namespace crema::actors {
 
 class view_copier {
  public:
-  /// All arguments except `history` must outlive the copier. `shards`: null where there is one. `global_views`: by view; it is read only
-  /// with several shards.
-  view_copier(const system_declaration& system, const storage::store& from, std::string_view history, view_copy& to,
+  /// Starts the copier's thread. All arguments except `timeline` must outlive the copier. `shards` is null if the system has only one
+  /// shard. `global_views` is indexed by view, and is read only if there are several shards.
+  view_copier(const system_declaration& system, const storage::store& from, std::string_view timeline, view_copy& to,
               telemetry::metrics& metrics, const clock& time, const storage::shard_map* shards = nullptr,
               std::span<const synchronized<global_view_status>> global_views = {});
   ~view_copier() { stop(); }
   void stop();
 
-  /// The database's status, and its lag in events. Thread-safe and valid after stop(), like duty().
+  /// Reports whether the external database is connected, and how many events are not copied to it yet. health() and job() are thread-safe,
+  /// and may be called after stop().
   nlohmann::json health() const;
-  telemetry::duty duty() const;
-  /// Nothing if the copy shows all records before `goal`, which has the end of each shard's journal. Thread-safe.
+  telemetry::background_job job() const;
+  /// Returns how the external database lags behind, or nullopt if it reflects all records before `goal`. `goal` has the end of each shard's
+  /// journal. Thread-safe.
   std::optional<pending_effect> lag_behind(const std::vector<std::uint64_t>& goal) const;
-  /// A purge (storage/kv/logged/purger.hpp) begins a new copy. This is the last one whose copy has replaced the older ones. Thread-safe.
+  /// After erased personal data is purged from disk (storage/kv/logged/purger.hpp), the external database is filled again from scratch.
+  /// Returns the number of the last purge for which that has finished. Thread-safe.
   std::uint64_t purged() const noexcept { return purged_; }
 
  private:
-  /// The last record in the copy.
+  /// Identifies the last record that has been copied.
   struct place {
     std::uint64_t sequence = 0, checksum = 0;
   };
@@ -54,16 +58,17 @@ class view_copier {
     storage::view_group records{{declared}};
     bool has_failed = false;
   };
-  // One that spans shards follows the order in which its first shard has shown their records.
+  // A view that spans shards, as copied to the external database. The copier applies the records of all shards in the same order as the
+  // original view did.
   struct copied_global_view {
     const view_declaration* declared;
-    storage::shown_order order{};
+    storage::applied_order order{};
     bool has_failed = false, is_complete = false;
-    std::vector<std::uint64_t> positions{};  ///< by shard: the copy shows all records before these
+    std::vector<std::uint64_t> positions{};  ///< by shard: the copy reflects all records before this sequence
   };
-  /// What the last pass that came to the end of the journal has copied.
+  /// How far the external database was up to date when the copier last reached the end of the journal.
   struct copied_positions {
-    std::uint64_t own = 0;                             ///< 0: no pass has come to the end
+    std::uint64_t own = 0;                             ///< the position in this shard's journal; 0 until the end was first reached
     std::vector<std::vector<std::uint64_t>> global{};  ///< the positions of each global view
     bool has_failed_view = false;
   };
@@ -80,20 +85,20 @@ class view_copier {
 
   const type_catalog types_;
   const storage::store& from_;
-  const std::string history_;
+  const std::string timeline_;
   view_copy& to_;
   const storage::shard_map* const shards_;
   const std::span<const synchronized<global_view_status>> global_statuses_;
   const shard_position in_;
   std::vector<copied_view> views_;
-  std::vector<copied_global_view> global_views_;  ///< those whose rows this shard has
+  std::vector<copied_global_view> global_views_;  ///< the global views whose rows are stored in this shard
   std::uint64_t next_event_ = 0;                  ///< all records before this sequence are in the copy of the events
   place last_;
-  bool caught_up_ = false;  ///< as last reported to the copy
-  std::string failure_;     ///< the last one that was logged; empty: it works
-  std::string view_error_;  ///< of a view that stays incomplete
+  bool caught_up_ = false;  ///< whether the last commit told the database that the copy has caught up
+  std::string failure_;     ///< the last error that was logged; empty while copying works
+  std::string view_error_;  ///< the error of a view that could not be copied to the external database
 
-  std::atomic<std::uint64_t> position_{0};  ///< 0: not known yet
+  std::atomic<std::uint64_t> position_{0};  ///< the next sequence to copy; 0 until the checkpoint has been read
   std::atomic<std::uint64_t> purged_{0};
   synchronized<copied_positions> copied_;
   std::atomic<bool> connected_{false};
@@ -102,7 +107,7 @@ class view_copier {
 
   telemetry::metrics& metrics_;
   const clock& time_;
-  telemetry::duty_progress progress_{time_.steady_ms()};
+  telemetry::job_progress progress_{time_.steady_ms()};
   int refresh_ = 0;
   std::jthread thread_;
 };

@@ -1,4 +1,5 @@
-// The program `crema-cafeteria`, with which ./run.sh takes the first order while it builds the rest of `crema`.
+// The program `crema-cafeteria`, which serves only the cafeteria. ./run.sh starts it first, so that a new user can place an order while the
+// rest of `crema` is still being built.
 #include <crema/serve.hpp>
 #include "behaviors/cafeteria/cafeteria.hpp"
 

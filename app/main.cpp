@@ -1,4 +1,4 @@
-// The program `crema`. It is built from the public interface, as any other program of Crema.
+// The program `crema`. It uses only the public interface, like any other Crema program.
 #include <crema/serve.hpp>
 #include "app/drill/drills.hpp"
 #include "app/new/new_repository.hpp"

@@ -56,7 +56,7 @@ class backed_up_store {
     options_.log.recent_commits = std::make_shared<commit_buffer>(128U << 20U);
     options_.log.new_log_id = crema::process::random_number();
     store_ = open_node_store(data, options_);
-    writer_.emplace(backup_writer::parts{objects, "", history_of(*store_), 0, *store_, *options_.log.recent_commits, data, options_,
+    writer_.emplace(backup_writer::parts{objects, "", timeline_of(*store_), 0, *store_, *options_.log.recent_commits, data, options_,
                                          crema::process::random_number, 1});
     while (!pass_second()) {}
   }
@@ -89,14 +89,14 @@ int main(int argc, char** argv) try {
   if (argc != 3) throw std::invalid_argument("usage: backup_day SOURCE WORK");
   const fs::path work = argv[2], data = work / "data" / name_of_shard(0);
   directory_store source(argv[1], 0);
-  const auto history = find_backup(source).value();
-  const auto chain = history.shards().front().best_chain().value();
-  const auto folder = folder_of_shard(history.folder(), 0);
+  const auto timeline = find_backup(source).value();
+  const auto chain = timeline.shards().front().best_chain().value();
+  const auto folder = folder_of_shard(timeline.folder(), 0);
   std::vector<std::string> first_keys;
   for (const auto& [part, key] : chain.part_keys) first_keys.push_back(folder + key);
   const auto named = std::ranges::find(chain.batches, chain.base.id, &commit_batch::base);
   for (auto batch = chain.batches.begin(); batch <= named; ++batch) first_keys.push_back(folder + batch->key());
-  download_backup(source, {first_keys, history.folder()}, work / "data", {{}, {}, work / "cache"});
+  download_backup(source, {first_keys, timeline.folder()}, work / "data", {{}, {}, work / "cache"});
 
   std::optional<backed_up_store> node(std::in_place, data, work / "day", named->at_ms);
   std::uint64_t commits = 0;

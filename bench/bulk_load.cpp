@@ -39,7 +39,7 @@ constexpr std::uint64_t under_way_max = 8000;
 
 class silent_sink final : public notification_sink {
  public:
-  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({call_verdict::kind::succeeded}); }
+  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({call_result::kind::succeeded}); }
 };
 
 std::string phone_of(std::uint64_t customer) {
@@ -94,8 +94,8 @@ class loader {
       if (n % 1000 == 0) show(n, count);
     }
     wait_until([this] { return under_way_ == 0; });
-    if (!refused_.empty()) {
-      std::fprintf(stderr, "\nbulk_load: an order was refused: %s\n", refused_.c_str());
+    if (!rejected_.empty()) {
+      std::fprintf(stderr, "\nbulk_load: an order was rejected: %s\n", rejected_.c_str());
       return false;
     }
     wait_until([&] { return complete(count); });  // drinks, views and notifications follow the response
@@ -125,12 +125,12 @@ class loader {
     {
       std::unique_lock lock(mutex_);
       changed_.wait(lock, [this] { return under_way_ < under_way_max; });
-      if (!refused_.empty()) return false;
+      if (!rejected_.empty()) return false;
       ++under_way_;
     }
     node_.ask(std::move(order), [this](const command_response& a) {
       const std::lock_guard lock(mutex_);
-      if (a.refused) refused_ = a.refused->detail;
+      if (a.rejected) rejected_ = a.rejected->detail;
       --under_way_;
       changed_.notify_one();
     });
@@ -177,7 +177,7 @@ class loader {
   std::mutex mutex_;  // guards the three below
   std::condition_variable changed_;
   std::uint64_t under_way_ = 0;
-  std::string refused_;
+  std::string rejected_;
 
   std::uint64_t first_ = 0;  // number of existing orders
   const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();

@@ -2,10 +2,14 @@
 //
 //   void layout(auto& io, is<announcement> auto& a) { io(a.name, a.row, a.applied); }
 //
-// io(…) dispatches on the type, so the types of a frozen layout are frozen too. A bool or an enum of one byte is that byte; any other
-// number is a varint; a text is bytes; a list is a varint count and its elements; anything else is its own layout().
+// io(…) chooses the encoding by the C++ type, so the field types of a frozen layout must not change either:
+// - A bool or a one-byte enum is stored as one byte. Any other number is stored as a varint.
+// - A string is stored as its length and its bytes.
+// - A list is stored as a varint count, followed by its elements.
+// - Any other type is stored as its own layout() function describes.
 //
-// The bytes come from a peer or a disk: decoding throws decode_error. It ignores trailing fields from later versions. Pure.
+// The bytes come from a peer or a disk and may be malformed, in which case decoding throws decode_error. Decoding ignores trailing bytes,
+// so a later version can append fields. These functions do no I/O.
 #pragma once
 
 #include <concepts>
@@ -19,7 +23,7 @@
 
 namespace crema::cluster {
 
-/// Const while it is written.
+/// Matches `Of` and `const Of`, so that one layout() function serves both encoding (const object) and decoding (mutable object).
 template <class T, class Of>
 concept is = std::same_as<std::remove_const_t<T>, Of>;
 
@@ -32,9 +36,9 @@ struct encoder {
     put(list.size());
     for (const auto n : list) fixed64(n);
   }
-  /// Up to the end, without a length.
+  /// Writes the bytes without a length prefix. They extend to the end of the message, so this must be the last field.
   void rest(std::string_view bytes) { out.append(bytes); }
-  /// A condition that decoded data must satisfy.
+  /// Does nothing when encoding. A layout() function calls require() to validate a field, and only the decoder performs that check.
   void require(bool /*holds*/, const char* /*error*/) const {}
 
   template <class T>

@@ -13,7 +13,7 @@ crema_raft_members view(const members& m) {
   return {view(m.voters), view(m.learners), view(m.voters_outgoing), view(m.learners_next), static_cast<std::uint8_t>(m.auto_leave)};
 }
 crema_raft_snapshot view(const snapshot_metadata& state, std::string_view payload) {
-  return {state.index, state.term, view(state.who), view(payload)};
+  return {state.index, state.term, view(state.configuration), view(payload)};
 }
 std::vector<crema_raft_entry> view(const std::vector<entry>& entries) {
   std::vector<crema_raft_entry> all;
@@ -23,7 +23,8 @@ std::vector<crema_raft_entry> view(const std::vector<entry>& entries) {
 }
 
 std::string copy(const crema_raft_bytes& b) { return {reinterpret_cast<const char*>(b.data), b.size}; }
-// Raft lists them in an order of its own on each node. They become part of commits, which all nodes must have byte for byte.
+// Sorts the ids, because raft-rs lists them in a different order on each node. The ids are stored in the replicated state, which must be
+// byte for byte the same on all nodes.
 std::vector<replica_id> copy(const crema_raft_ids& ids) {
   std::vector<replica_id> sorted(ids.data, ids.data + ids.size);
   std::ranges::sort(sorted);
@@ -71,7 +72,7 @@ void consensus::skip_ticks(std::uint32_t ticks, std::uint32_t silence_max) { cre
 
 void consensus::defer_elections(bool yes) { crema_raft_defer_elections(changing(), static_cast<std::uint8_t>(yes)); }
 
-heard consensus::step(std::string_view message) { return static_cast<heard>(crema_raft_step(changing(), view(message))); }
+step_result consensus::step(std::string_view message) { return static_cast<step_result>(crema_raft_step(changing(), view(message))); }
 
 std::optional<work> consensus::take_work() {
   crema_raft_work found;
@@ -79,7 +80,7 @@ std::optional<work> consensus::take_work() {
   status_.reset();
   work w;
   w.number = found.number;
-  if (const auto* const b = found.ballot; b != nullptr) w.cast = ballot{b->term, b->vote, b->committed};
+  if (const auto* const b = found.ballot; b != nullptr) w.new_ballot = ballot{b->term, b->vote, b->committed};
   if (const auto* const s = found.install; s != nullptr)
     w.install = snapshot_offer{{s->index, s->term, copy(s->members)}, copy(s->payload)};
   w.append = copy(found.append);

@@ -22,43 +22,44 @@ inline std::int64_t to_ms(instant t) noexcept {
   return std::chrono::duration_cast<std::chrono::milliseconds>(t.time_since_epoch()).count();
 }
 
-/// Loops of one kind share their threads.
+/// Selects the thread pool of an event loop. Loops of the same kind share their threads.
 enum class loop_kind : std::uint8_t {
-  replica,  ///< its steps are short, as a rule
-  log,      ///< waits for the log's syncs
-  waiting,  ///< calls environment::wait()
+  replica,  ///< for loops whose steps are normally short, such as a shard's state machine
+  log,      ///< for the loop that waits for syncs of the write-ahead log
+  waiting,  ///< for loops that block in environment::wait()
 };
 
 struct resource_usage {
-  std::uint64_t load_permille = 0;  ///< of all processors' time, lately
+  std::uint64_t load_permille = 0;  ///< the process's recent CPU usage, in thousandths of all available cores
   std::uint64_t disk_free_bytes = 0;
 };
 
-/// Thread-safe.
+/// A node's access to threads, time, randomness and sockets. Thread-safe.
 class environment {
  public:
   static constexpr std::chrono::milliseconds no_limit = std::chrono::years(100);
 
   virtual ~environment() = default;
 
-  /// Counts from the node's start, and goes on while the machine sleeps.
+  /// The time since the node started. This clock keeps running while the machine is suspended, which the leader's lease relies on.
   virtual instant now() const noexcept = 0;
   virtual std::uint64_t random() = 0;
   virtual resource_usage usage(const std::filesystem::path& directory) = 0;
-  /// As cluster::open_transport().
+  /// Opens the peer transport; see cluster::open_transport().
   virtual std::unique_ptr<peer_transport> connect(const transport_settings& settings, const local_peer& owner, transport_events events) = 0;
 
-  /// `step` throws nothing.
+  /// Creates an event loop that runs `step`, which must not throw.
   virtual std::unique_ptr<event_loop> make_loop(loop_kind kind, event_loop::step_function step) = 0;
-  /// Runs a task beside the caller, who must wait() for its end. The task may wait, too.
+  /// Runs a task concurrently with the caller. The caller must wait() for the returned future. The task itself may also call wait().
   virtual std::shared_future<void> spawn(std::function<void()> task) = 0;
-  /// False: the limit has passed, or a simulation kills the node. The caller holds no mutex.
+  /// Blocks until `done` is ready. Returns false if `limit` has passed first, or if a simulation kills the node. The caller must not hold a
+  /// mutex.
   virtual bool wait(const std::shared_future<void>& done, std::chrono::milliseconds limit) = 0;
-  /// For an injected fault: freezes the whole node soon.
+  /// Injects a fault: freezes the whole node for `time`, starting shortly after this call.
   virtual void pause(std::chrono::milliseconds time) = 0;
 };
 
-/// A value that a handler will get, on any thread.
+/// Lets a thread wait for the value that an asynchronous operation passes to a callback. The callback, handler(), may run on any thread.
 template <class T>
 class awaited_value {
  public:
@@ -68,7 +69,7 @@ class awaited_value {
       s->filled.set_value();
     };
   }
-  /// Call it once. Nothing: environment::wait() gave up.
+  /// Waits for the value. Returns nullopt if environment::wait() returned false. Call it only once.
   std::optional<T> wait(environment& env, std::chrono::milliseconds limit) const {
     if (!env.wait(filled_, limit)) return std::nullopt;
     return std::move(slot_->value);

@@ -6,7 +6,7 @@
 
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
-#include "recovery/tables/history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/directory/marker_file.hpp"
@@ -26,7 +26,7 @@ using storage::storage_error;
 using storage::table;
 
 constexpr std::string_view row_key = "replica", identity_key = "replica.identity";  // FROZEN
-constexpr std::uint64_t fetched_bytes = 4ULL << 20U, fetched_segments = 1;          // at a time
+constexpr std::uint64_t fetched_bytes = 4ULL << 20U, fetched_segments = 1;          // how much of the log one fetch() reads
 
 storage::entry_kind kind_of(const entry& e) {
   return e.kind == entry_kind::members ? storage::entry_kind::members : storage::entry_kind::changes;
@@ -40,7 +40,7 @@ replica_dependencies with_node_log(replica_dependencies parts) {
   return parts;
 }
 
-// A replica that waits for its first state has nothing.
+// Whether the state belongs to a replica that is still waiting for its first snapshot, and therefore has no data.
 bool has_never_joined(const storage::snapshot& now) {
   const auto row = now.get(table::applied, row_key);
   return row && decode<replica_row>(*row).cluster == 0;
@@ -56,7 +56,7 @@ struct found_replica {
   replica_row row;
   replica_identity identity;
   ballot last_ballot = {};
-  std::vector<entry> entries = {};  // after the state
+  std::vector<entry> entries = {};  // the log entries that follow the applied state
 };
 
 std::optional<found_replica> find_replica(const replica_dependencies& parts, storage::store& state) {
@@ -68,7 +68,7 @@ std::optional<found_replica> find_replica(const replica_dependencies& parts, sto
   now.reset();
   const auto stream = storage::resume_stream(state, found.place, parts.directory, parts.storage);
   if (stream ? stream->note.empty() : found.row.cluster == 0 || place->closed)
-    return std::nullopt;  // not a replica's stream, or nothing is lost
+    return std::nullopt;  // no replica here: the log has no stored vote, or is missing but was not needed
   if (!stream)
     throw storage_error(storage_errc::corrupt,
                         "The data in " + parts.directory.string() +
@@ -80,19 +80,22 @@ std::optional<found_replica> find_replica(const replica_dependencies& parts, sto
   return found;
 }
 
-// Moves the entries that a store without a replica has left in the log into the state. Throws storage_error if that log is missing.
+// Applies the log entries that an offline command, which opens the data without Raft, has left unapplied. Throws storage_error if that log
+// is missing.
 void close_state_without_replica(const replica_dependencies& parts, std::shared_ptr<storage::store> state) {
   if (const auto place = storage::read_state_position(*state->read()); place && !place->closed)
     storage::make_logged_store(std::move(state), storage::log_directory_of(parts.directory), parts.storage).reset();
 }
 
-// The only member needs no log after a clean stop, so its log may have been deleted, or replaced by an offline command. It has voted for no
-// other replica, so it keeps its id. Returns false if the state is not that of an only member.
+// Creates a new log stream for a replica that is its shard's only member. Such a replica needs no log after a clean stop, so its log may
+// have been deleted, or replaced by an offline command. It has never voted for another replica, so it can safely keep its id. Returns false
+// if the state does not belong to an only member.
 bool begin_stream_of_only_member(const replica_dependencies& parts, const std::shared_ptr<storage::store>& state) {
   auto now = state->read();
   const auto row = read_replica_row(*now);
   const auto identity = now->get(table::applied, identity_key);
-  if (!row || !identity || storage::is_backup(*now) || !is_only_member(row->who, decode<replica_identity>(*identity).id)) return false;
+  if (!row || !identity || storage::is_backup(*now) || !is_only_member(row->configuration, decode<replica_identity>(*identity).id))
+    return false;
   now.reset();
   close_state_without_replica(parts, state);
   const auto index = storage::read_state_position(*state->read()).value().index;
@@ -105,8 +108,9 @@ bool begin_stream_of_only_member(const replica_dependencies& parts, const std::s
   return true;
 }
 
-// A cluster has less than one election a millisecond, and one entry a microsecond. The margins are for a wrong clock.
-void commit_successor(const replica_dependencies& parts, storage::transaction& tx, const replica_row& before) {
+// Derives the term and the index from the current time, so that they exceed those of the lost replicas: a cluster has less than one
+// election per millisecond, and less than one entry per microsecond. The fixed margins protect against a wrong clock.
+void commit_successor(const replica_dependencies& parts, storage::write_transaction& tx, const replica_row& before) {
   constexpr std::uint64_t terms_skipped = 1000, entries_skipped = 1'000'000;
   const auto now_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(parts.started_at.ms, 0));
   const auto index = std::max(storage::read_state_position(tx).value().index + entries_skipped, now_ms * 1000);
@@ -128,11 +132,11 @@ std::optional<replica_row> read_replica_row(const storage::snapshot& state) {
 
 bool has_joined_cluster(const storage::snapshot& state) { return state.get(table::applied, row_key) && !has_never_joined(state); }
 
-// The old state and its stream remain until the commit.
-void make_replica(const replica_dependencies& parts, const members& who, std::string_view first_changes) {
+// Crash-safe: the old state and its log stay intact until the final transaction commits.
+void make_replica(const replica_dependencies& parts, const members& configuration, std::string_view first_changes) {
   const auto state = parts.open_state(parts.directory);
   const auto place = storage::read_state_position(*state->read());
-  const bool joins = who.voters.empty();
+  const bool joins = configuration.voters.empty();
   const bool has_data = place && !has_never_joined(*state->read());
   if (has_data && joins)
     throw storage_error(storage_errc::unsupported,
@@ -144,9 +148,9 @@ void make_replica(const replica_dependencies& parts, const members& who, std::st
   log->discard(storage::log_directory_of(parts.directory));
   const auto stream = log->add_stream(index, {encode(ballot{term, 0, index}), {}});
   const auto tx = state->write();
-  if (storage::is_backup(*tx)) storage::begin_history(*tx, parts.storage.new_log_id, parts.started_at);
+  if (storage::is_backup(*tx)) storage::begin_timeline(*tx, parts.storage.new_log_id, parts.started_at);
   storage::put_state_position(*tx, storage::state_position::in(stream, index));
-  tx->put(table::applied, row_key, encode(replica_row{term, who, joins ? 0 : parts.consensus.id}));
+  tx->put(table::applied, row_key, encode(replica_row{term, configuration, joins ? 0 : parts.consensus.id}));
   tx->put(table::applied, identity_key, encode(replica_identity{parts.consensus.id}));
   storage::visit_changes(first_changes,
                          [&](const storage::change& c) { c.value ? tx->put(c.where, c.key, *c.value) : tx->erase(c.where, c.key); });
@@ -157,12 +161,15 @@ void make_successor(const replica_dependencies& parts) {
   const auto state = parts.open_state(parts.directory);
   const auto tx = state->write();
   const auto stored = tx->get(table::applied, row_key);
-  if (!stored) throw storage_error(storage_errc::unsupported, "This backup is not of a cluster; restore all of its shards.");
+  if (!stored)
+    throw storage_error(
+        storage_errc::unsupported,
+        "This backup was not taken from a cluster, so it cannot replace the lost replicas of a single shard. Restore all of its shards.");
   commit_successor(parts, *tx, decode<replica_row>(*stored));
 }
 
 void make_empty_successor(const replica_dependencies& parts, std::uint64_t cluster,
-                          const std::function<void(storage::transaction&)>& first) {
+                          const std::function<void(storage::write_transaction&)>& first) {
   const auto state = parts.open_state(parts.directory);
   const auto tx = state->write();
   first(*tx);
@@ -173,7 +180,7 @@ replica::replica(replica_dependencies parts) : parts_(with_node_log(std::move(pa
   auto state = parts_.open_state(parts_.directory);
   auto there = find_replica(parts_, *state);
   if (!there && begin_stream_of_only_member(parts_, state)) there = find_replica(parts_, *state);
-  if (!there) throw storage_error(storage_errc::format, "There is no replica of a cluster in " + parts_.directory.string() + ".");
+  if (!there) throw storage_error(storage_errc::format, "No replica of a shard was found in " + parts_.directory.string() + ".");
   auto& found = *there;
   place_ = there->place;
   row_ = there->row;
@@ -182,7 +189,7 @@ replica::replica(replica_dependencies parts) : parts_(with_node_log(std::move(pa
   applied_ = place_.index;
   last_ = applied_ + found.entries.size();
   last_ballot_ = found.last_ballot;
-  if (std::exchange(place_.closed, false)) {  // from now on, the loss of the log must be noticed
+  if (std::exchange(place_.closed, false)) {  // clear the mark of a clean close, so that a later loss of the log is detected
     const auto tx = state->write();
     storage::put_state_position(*tx, place_);
     tx->commit();
@@ -194,7 +201,7 @@ replica::replica(replica_dependencies parts) : parts_(with_node_log(std::move(pa
     for (const auto& e : std::exchange(found.entries, {})) apply_to_state(e);
   auto options = parts_.consensus;
   options.id = identity_.id;
-  consensus_.emplace(options, stored_replica{last_ballot_, {applied_, row_.term, row_.who}, std::move(found.entries)});
+  consensus_.emplace(options, stored_replica{last_ballot_, {applied_, row_.term, row_.configuration}, std::move(found.entries)});
   if (is_alone()) consensus_->campaign();
 }
 
@@ -215,20 +222,22 @@ void replica::skip_ticks(std::uint32_t ticks, std::uint32_t silence_max) {
 }
 
 void replica::pass_tick() {
-  ticks_since_commit_ = consensus_->status().as == role::leader ? ticks_since_commit_ + 1 : 0;
+  ticks_since_commit_ = consensus_->status().current_role == role::leader ? ticks_since_commit_ + 1 : 0;
   if (is_damaged())
     retain_after(applied_);
   else if (retention_)
     age_retention();
 }
 
-// Beyond the size of a copy, a new copy is cheaper.
+// The retained log is limited by the size of the state, because beyond that size, sending a new copy is cheaper than sending the log.
 void replica::retain_after(std::uint64_t index) {
   segments_->retain_after(place_.stream, index, fs::file_size(parts_.directory / storage::data_file_name) * segments_->streams().size());
   if (!retention_) retention_.emplace();
 }
 
-// A receiver gets as long to install a snapshot as it took to copy and send it. Purges wait meanwhile, so it ends once all have caught up.
+// Decides when the log entries that were kept for the receiver of a snapshot may be trimmed again. The receiver gets as much time to
+// install the snapshot as it took to copy and send it. The entries are released earlier if all members have caught up, because they delay
+// the removal of erased data from disk.
 void replica::age_retention() {
   constexpr std::uint64_t election_timeouts_min = 120;
   auto& r = *retention_;
@@ -238,7 +247,7 @@ void replica::age_retention() {
   }
   const bool is_over = ++r.quiet_ticks > std::max(r.busy_ticks, election_timeouts_min * parts_.consensus.election_ticks);
   const auto status = consensus_->status();
-  if (is_over || status.as != role::leader || (status.is_replicated && !copy_)) end_retention();
+  if (is_over || status.current_role != role::leader || (status.is_replicated && !copy_)) end_retention();
 }
 
 void replica::end_retention() {
@@ -260,7 +269,7 @@ bool replica::is_copy_of(const fs::path& state, std::uint64_t index) const {
 void replica::receive(std::string_view message, const fs::path& state, std::uint64_t snapshot) {
   if (!state.empty() && !is_copy_of(state, snapshot)) return;
   if (!state.empty()) received_ = state;
-  if (consensus_->step(message) == heard::contradiction)
+  if (consensus_->step(message) == step_result::contradiction)
     throw storage::not_current("the replica in " + parts_.directory.string() +
                                " has gone back in time, and lacks entries that it has acknowledged to its leader");
 }
@@ -286,17 +295,18 @@ std::uint16_t replica::leave_log() noexcept {
   return place_.stream;
 }
 
-// Immediate messages travel while this node syncs. They may announce commits, so those are applied first. Otherwise a follower read could
-// see a change that a later lease read on the leader does not.
+// Starts one unit of Raft's work. The messages in `w.send` travel while this node syncs its log. They may announce commits, so the
+// committed entries are applied first. Otherwise a read on a follower could see a change that a later lease read on the leader does not
+// see.
 void replica::begin(work w) {
-  assert_that(!w.cast || w.cast->term > last_ballot_.term ||
-                  (w.cast->term == last_ballot_.term && (last_ballot_.vote == 0 || w.cast->vote == last_ballot_.vote)),
+  assert_that(!w.new_ballot || w.new_ballot->term > last_ballot_.term ||
+                  (w.new_ballot->term == last_ballot_.term && (last_ballot_.vote == 0 || w.new_ballot->vote == last_ballot_.vote)),
               "a replica votes once in a term, and never in an earlier term");
-  if (w.cast) last_ballot_ = *w.cast;
+  if (w.new_ballot) last_ballot_ = *w.new_ballot;
   if (w.install) install(*w.install);
   const auto next_index = w.append.empty() ? last_ + 1 : w.append.front().index;
   assert_that(next_index > applied_ && next_index <= last_ + 1, "new entries replace no applied one, and leave no gap in the log");
-  if (w.cast) appended_ = log_.append({place_.stream, 0, next_index, encode(*w.cast), storage::entry_kind::note});
+  if (w.new_ballot) appended_ = log_.append({place_.stream, 0, next_index, encode(*w.new_ballot), storage::entry_kind::note});
   for (auto& e : w.append) {
     appended_ = log_.append_owned({{place_.stream, e.term, e.index, {}, kind_of(e)}, std::move(e.payload)});
     last_ = e.index;
@@ -320,7 +330,7 @@ void replica::apply_to_state(const entry& e) {
   assert_that(e.index == applied_ + 1, "entries are applied in order, without gaps");
   auto changes = e.kind == entry_kind::data ? std::string_view(e.payload) : std::string_view();
   std::string with_row;
-  if (e.changed_to) row_.who = *e.changed_to;
+  if (e.changed_to) row_.configuration = *e.changed_to;
   if (e.changed_to || e.term != row_.term) {
     with_row = changes;
     row_.term = e.term;
@@ -339,10 +349,10 @@ void replica::apply(const entry& e) {
   parts_.on_applied(e.payload);
   // If another leader's entry has this index, the proposal was not committed.
   if (auto mine = proposals_.extract(e.index); !mine.empty())
-    mine.mapped().done(mine.mapped().term == e.term ? proposal_result::committed : proposal_result::refused);
+    mine.mapped().done(mine.mapped().term == e.term ? proposal_result::committed : proposal_result::rejected);
 }
 
-// Returns the id of its cluster.
+// Makes a received copy this replica's own, by writing the replica's log position and id into it. Returns the cluster id in the copy.
 std::uint64_t replica::adopt_copy(const fs::path& copy, const storage::state_position& place) const {
   const auto incoming = parts_.storage.open_copy(copy);
   storage::accept_copy(*incoming, copy);
@@ -350,7 +360,7 @@ std::uint64_t replica::adopt_copy(const fs::path& copy, const storage::state_pos
   const auto copied_at = storage::read_state_position(*tx);
   const auto row = tx->get(table::applied, row_key);
   if (!copied_at || !row || copied_at->index != place.index)
-    throw storage_error(storage_errc::corrupt, "The state in " + copy.string() + " is not the one that was offered.");
+    throw storage_error(storage_errc::corrupt, "The state in " + copy.string() + " does not match the snapshot that the leader offered.");
   const auto cluster = decode<replica_row>(*row).cluster;
   storage::put_state_position(*tx, place);
   tx->put(table::applied, identity_key, encode(identity_));
@@ -358,9 +368,10 @@ std::uint64_t replica::adopt_copy(const fs::path& copy, const storage::state_pos
   return cluster;
 }
 
-// The new state has a new stream. So after a crash at any point, one of the two states is complete, with its entries.
+// The new state has its own new log stream. So after a crash at any point, either the old or the new state is complete, together with its
+// log entries.
 void replica::replace_state(const fs::path& copy, const storage::state_position& place) {
-  if (storage::purged_marker.exists(parts_.directory)) {  // the sender may not have purged its pages yet
+  if (storage::purged_marker.exists(parts_.directory)) {  // the copy may contain erased data that its sender has not purged yet
     storage::purged_marker.remove(parts_.directory);
     storage::sync_path(parts_.directory);
   }
@@ -374,7 +385,7 @@ void replica::close_state() {
   copy_.reset();
   offered_.reset();
   offered_damage_ = copy_damage::none;
-  mending_.reset();
+  copy_repair_.reset();
   store_.reset();
 }
 
@@ -385,36 +396,36 @@ void replica::install(const snapshot_offer& offer) {
   const auto cluster = adopt_copy(received_, installed);
   close_state();
   replace_state(received_, installed);
-  row_ = {offer.of.term, offer.of.who, cluster};
+  row_ = {offer.of.term, offer.of.configuration, cluster};
   applied_ = last_ = offer.of.index;
   store_ = storage::make_replica_store(parts_.open_state(parts_.directory), place_, parts_.storage, *parts_.order);
 }
 
-mend_result replica::mend(const fs::path& copy, std::uint64_t index) {
+repair_result replica::repair_copy(const fs::path& copy, std::uint64_t index) {
   assert_that(index <= applied_, "a copy takes no entry from an older state");
-  if (!mending_ || mending_->index != index) {
+  if (!copy_repair_ || copy_repair_->index != index) {
     process::loop_pool::before_blocking();
-    mending_.reset();
-    fs::remove_all(mended_state());
-    if (!is_copy_of(copy, index)) return mend_result::no_copy;
-    storage::make_private_directories(mended_state());
-    storage::rename_durably(copy / storage::data_file_name, mended_state() / storage::data_file_name);
-    mending_ = std::make_unique<mending>();
-    mending_->index = index;
-    mending_->thread = in_background([this, &result = mending_->result](const std::stop_token& stop) {
+    copy_repair_.reset();
+    fs::remove_all(repaired_state());
+    if (!is_copy_of(copy, index)) return repair_result::no_copy;
+    storage::make_private_directories(repaired_state());
+    storage::rename_durably(copy / storage::data_file_name, repaired_state() / storage::data_file_name);
+    copy_repair_ = std::make_unique<copy_repair>();
+    copy_repair_->index = index;
+    copy_repair_->thread = in_background([this, &result = copy_repair_->result](const std::stop_token& stop) {
       try {
-        parts_.mend_copy(mended_state(), *store_, stop);
-        result = mend_result::intact;
+        parts_.repair_copy(repaired_state(), *store_, stop);
+        result = repair_result::intact;
       } catch (const std::runtime_error& e) {
         telemetry::log(telemetry::level::warn, "the leader's copy cannot repair a damaged replica", {{"reason", e.what()}});
-        result = is_corruption(e) ? mend_result::impossible : mend_result::no_copy;
+        result = is_corruption(e) ? repair_result::impossible : repair_result::no_copy;
       }
     });
   }
-  const auto result = mending_->result.load();
-  if (result == mend_result::under_way) return result;
-  mending_.reset();
-  if (result != mend_result::intact) fs::remove_all(mended_state());
+  const auto result = copy_repair_->result.load();
+  if (result == repair_result::under_way) return result;
+  copy_repair_.reset();
+  if (result != repair_result::intact) fs::remove_all(repaired_state());
   return result;
 }
 
@@ -424,10 +435,11 @@ bool replica::repair(const fs::path& copy, std::uint64_t index, const std::funct
   if (!is_copy_of(copy, index)) return false;
   log_.sync();
   auto ballot = last_ballot_;
-  ballot.committed = std::max(ballot.committed, applied_);  // so that it is applied again at once
+  ballot.committed = std::max(ballot.committed, applied_);  // so that the reopened replica applies these entries again at once
   storage::stream_contents later{encode(ballot), {}};
   (void)segments_->read(place_.stream, index + 1, [&](const log_entry& e) {
-    if (e.index != index + later.entries.size() + 1 || e.index > last_ || e.term != consensus_->term_of(e.index)) return;  // replaced later
+    // Skip an entry that a later leader has overwritten.
+    if (e.index != index + later.entries.size() + 1 || e.index > last_ || e.term != consensus_->term_of(e.index)) return;
     later.entries.push_back({{e.stream, e.term, e.index, {}, e.kind}, std::string(e.payload)});
   });
   if (index + later.entries.size() != last_) return false;
@@ -446,7 +458,8 @@ void replica::fetch(std::uint64_t from) {
   std::vector<entry> found;
   std::uint64_t bytes = 0;
   const auto take = [&](const log_entry& e) {
-    if (e.index != from + found.size() || e.term != consensus_->term_of(e.index)) return;  // replaced later
+    // Skip an entry that a later leader has overwritten.
+    if (e.index != from + found.size() || e.term != consensus_->term_of(e.index)) return;
     found.push_back(entry_of(e));
     if ((bytes += e.payload.size()) >= fetched_bytes) throw enough{};
   };
@@ -463,7 +476,8 @@ bool replica::log_continues_from(std::uint64_t index) const {
   } catch (const there&) { return true; }
 }
 
-// If nothing commits, the majority needs a follower that needs a snapshot. Then a damaged one is better than none.
+// A damaged leader normally sends no snapshots, so that the damage does not spread. But if nothing has been committed for a long time, the
+// majority depends on a follower that needs a snapshot. A damaged snapshot is then better than a shard that cannot commit.
 bool replica::withholds_snapshots() const {
   constexpr std::uint64_t election_timeouts = 20;
   return is_damaged() && ticks_since_commit_ < election_timeouts * parts_.consensus.election_ticks;
@@ -471,9 +485,11 @@ bool replica::withholds_snapshots() const {
 
 void replica::copy_state(std::uint64_t least) {
   if (copy_) return;
-  if (!fs::exists(offered_state() / storage::data_file_name)) offered_.reset();  // a purge deletes it
+  // The copy was deleted, because it may have contained erased data.
+  if (!fs::exists(offered_state() / storage::data_file_name)) offered_.reset();
   // Reuse the last copy, even if partly transferred, as long as its membership is current and the log has all later entries.
-  const bool is_suitable = offered_ && offered_->index >= least && offered_->who == row_.who && log_continues_from(offered_->index + 1);
+  const bool is_suitable =
+      offered_ && offered_->index >= least && offered_->configuration == row_.configuration && log_continues_from(offered_->index + 1);
   retain_after(is_suitable ? offered_->index : applied_);  // otherwise, under load, the log would be trimmed before the copy arrives
   if (is_suitable) return consensus_->supply({*offered_, {}});
   offered_.reset();
@@ -495,9 +511,9 @@ void replica::copy_state(std::uint64_t least) {
       const auto row = now->get(table::applied, row_key);
       if (place && row) {
         const auto as_copied = decode<replica_row>(*row);
-        copy.made = snapshot_metadata{place->index, as_copied.term, as_copied.who};
+        copy.made = snapshot_metadata{place->index, as_copied.term, as_copied.configuration};
       }
-    } catch (const std::runtime_error& e) {  // a follower that needs it asks again
+    } catch (const std::runtime_error& e) {  // a follower that still needs the copy causes another attempt
       if (is_damaged() && is_corruption(e)) copy.damage = copy_damage::unknown;
     }
     copy.over = true;
@@ -505,7 +521,7 @@ void replica::copy_state(std::uint64_t least) {
 }
 
 std::optional<std::uint64_t> replica::copy_for_repair(std::uint64_t least) {
-  if (is_damaged() && offered_damage_ == copy_damage::none) offered_.reset();  // it is older than the finding
+  if (is_damaged() && offered_damage_ == copy_damage::none) offered_.reset();  // the copy was made before the damage was found
   const auto is_ready = [&] { return offered_ && offered_->index >= least && fs::exists(offered_state() / storage::data_file_name); };
   if (offered_damage_ != copy_damage::unknown && !is_ready()) copy_state(least);
   offer_copy();
@@ -533,23 +549,23 @@ void replica::propose(std::string_view changes, std::function<void(proposal_resu
   if (const auto index = is_old ? std::nullopt : consensus_->propose(changes))
     proposals_.insert_or_assign(*index, proposal{term, std::move(done)});
   else
-    done(proposal_result::refused);
+    done(proposal_result::rejected);
 }
 
 void replica::end_proposals() {
   const auto now = consensus_->status();
   std::vector<proposal> over;
   for (auto p = proposals_.begin(); p != proposals_.end();) {
-    const bool goes_on = now.as == role::leader && p->second.term == now.term;
-    if (!goes_on) over.push_back(std::move(p->second));
-    p = goes_on ? std::next(p) : proposals_.erase(p);
+    const bool is_pending = now.current_role == role::leader && p->second.term == now.term;
+    if (!is_pending) over.push_back(std::move(p->second));
+    p = is_pending ? std::next(p) : proposals_.erase(p);
   }
   for (const auto& p : over) p.done(proposal_result::unknown);
 }
 
 bool replica::is_ready_to_lead() const {
   const auto now = consensus_->status();
-  return now.as == role::leader && row_.term == now.term;
+  return now.current_role == role::leader && row_.term == now.term;
 }
 
 }  // namespace crema::cluster

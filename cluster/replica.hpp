@@ -5,13 +5,14 @@
 // The log may have uncommitted entries; the state has only committed ones. Each entry is a write set, so applying it needs no domain logic.
 // A replica that is too far behind for any log receives a copy of the state.
 //
-// A shard's only member is its own majority. So it applies its whole log when it opens, elects itself at once, and leaves a state that
-// needs no log when it closes.
+// If a shard has only one member, that member is its own majority. So it applies its whole log when it opens, and elects itself at once.
+// When it closes, it leaves a state that is complete without the log.
 //
-// The owner calls tick() at regular intervals, receive() for peer messages, and advance() after each and after `on_durable`. After a
-// storage_error, the disk contents are unknown: destroy the replica and reopen it.
+// The owner, shard_machine, calls tick() at regular intervals and receive() for each peer message. It calls advance() after each of these
+// calls, and after `on_durable`. After a storage_error, the contents of the disk are unknown, so the owner must destroy the replica and
+// reopen it.
 //
-// Threads: one at a time.
+// Not thread-safe: only one thread at a time may call it.
 #pragma once
 
 #include <atomic>
@@ -36,26 +37,29 @@ namespace crema::cluster {
 
 // A replica's metadata, stored with the shard's data. FROZEN: docs/formats/log.md.
 
-/// Stored in the state, together with the entry that changed it.
+/// The replica's term and configuration. The row is written to the state atomically with the entry that changes it.
 struct replica_row {
-  std::uint64_t term = 0;  ///< of the last entry
-  members who;
-  std::uint64_t cluster = 0;  ///< its id: random, of the node that began it; 0: none yet
+  std::uint64_t term = 0;  ///< the term of the last applied entry
+  members configuration;
+  /// The cluster id, which is the random replica id of the node that bootstrapped the cluster. It is 0 until this replica has joined.
+  std::uint64_t cluster = 0;
 };
 void layout(auto& io, is<replica_row> auto& row) {
   io(row.term);
-  for (auto* const ids : {&row.who.voters, &row.who.learners, &row.who.voters_outgoing, &row.who.learners_next}) io.fixed64(*ids);
-  io(row.who.auto_leave);
+  for (auto* const ids :
+       {&row.configuration.voters, &row.configuration.learners, &row.configuration.voters_outgoing, &row.configuration.learners_next})
+    io.fixed64(*ids);
+  io(row.configuration.auto_leave);
   io.fixed64(row.cluster);
 }
 
-/// Stored in the state, but not replicated.
+/// The replica's id. It is stored in the state, but not replicated.
 struct replica_identity {
   replica_id id = 0;
 };
 void layout(auto& io, is<replica_identity> auto& identity) { io.fixed64(identity.id); }
 
-/// The note of its stream in the log.
+/// The encoding of a replica's term and vote. They are stored in the write-ahead log, in an entry of the kind `note`.
 void layout(auto& io, is<ballot> auto& last) {
   io(last.term);
   io.fixed64(last.vote);
@@ -64,62 +68,70 @@ void layout(auto& io, is<ballot> auto& last) {
 
 struct outgoing {
   message what;
-  /// For a snapshot offer: the directory with the copy, which must reach the receiver before the message. Valid until the next copy.
+  /// If the message offers a snapshot: the directory with the copy of the state, which must reach the receiver before the message. It is
+  /// valid until the next copy is made.
   std::filesystem::path state;
 };
 
 enum class proposal_result : std::uint8_t {
   committed,
-  refused,  ///< not the leader: the entry will never be committed
-  unknown,  ///< leadership was lost before a majority answered: it may or may not be committed
+  rejected,  ///< this replica was not the leader, so the entry will never be committed
+  unknown,   ///< leadership was lost before a majority answered, so the entry may or may not be committed
 };
 
-enum class mend_result : std::uint8_t {
+enum class repair_result : std::uint8_t {
   under_way,
   intact,
-  no_copy,     ///< it is not there, or the disk has failed: another copy may succeed
-  impossible,  ///< it has damage for which this replica has no remedy
+  no_copy,     ///< the copy is missing, or the disk has failed; another copy may succeed
+  impossible,  ///< the copy has damage that this replica cannot repair from its own data
 };
 
 struct replica_dependencies {
-  consensus_options consensus;  ///< `id` is for make_replica: later it is what the disk says
+  /// Raft's options. `id` is used only when the replica is created; an existing replica reads its id from the disk.
+  consensus_options consensus;
   std::filesystem::path directory;
-  storage::logged_options storage;  ///< with open_copy. Without `node_log`, advance() syncs the log of the directory
-  /// Opens the state store in a directory, or makes it.
+  /// The storage options, in which `open_copy` must be set. Without `node_log`, the replica uses a log in its own directory, which
+  /// advance() syncs.
+  storage::logged_options storage;
+  /// Opens the state store in a directory, or creates it.
   std::function<std::shared_ptr<storage::store>(const std::filesystem::path&)> open_state;
-  /// As storage::mend_copy.
-  std::function<void(const std::filesystem::path& copy, const storage::store& own, const std::stop_token&)> mend_copy;
-  bool copy_in_background = true;          ///< a state for a follower is copied on a thread of its own; false: by the call that needs it
-  storage::commit_order* order = nullptr;  ///< of transactions on state()
-  timestamp started_at{};  ///< of the process: make_replica notes it in a backup as the time of its restore; see also make_successor
+  /// Verifies another replica's copy, and replaces its damaged entries by entries from `own`; see storage::repair_copy().
+  std::function<void(const std::filesystem::path& copy, const storage::store& own, const std::stop_token&)> repair_copy;
+  /// Whether a copy of the state for a follower is made on a separate thread. If false, the call that needs the copy makes it.
+  bool copy_in_background = true;
+  storage::commit_order* order = nullptr;  ///< receives the commits of write transactions on state()
+  /// When the process started. make_replica() records it as the time of the restore if the data are a backup. make_successor() derives the
+  /// new term and index from it.
+  timestamp started_at{};
   std::function<void(outgoing)> send;
-  std::function<void(const read_state&)> on_read;  ///< answers consensus::read_index
-  storage::waker on_durable = [] {};               ///< what awaits_disk() waited for has ended
-  /// The entry of this index is committed, and readers of the state are about to see it.
+  std::function<void(const read_state&)> on_read;  ///< receives the results of consensus::read_index()
+  storage::waker on_durable = [] {};               ///< called when the sync that awaits_disk() was waiting for has finished
+  /// Called just before the committed entry with this index is applied, and thus before any reader can see it.
   std::function<void(std::uint64_t index)> on_applying = [](std::uint64_t) {};
-  /// Called when the state has these changes and no later ones.
+  /// Called right after these changes were applied to the state, before any later entry is applied.
   std::function<void(std::string_view changes)> on_applied = [](std::string_view) {};
   /// Any thread that finds damage in the state sets this. It is cleared when the state is replaced.
   std::shared_ptr<std::atomic<bool>> is_damaged = std::make_shared<std::atomic<bool>>(false);
 };
 
-/// Initializes a replica. The directory is empty, or holds a replica that is waiting to join, or data that need no log, such as
-/// restored data. `who`: empty for a joining replica; otherwise the same on all initial members. `first_changes`: the state's initial write
-/// set. Throws storage_error.
-void make_replica(const replica_dependencies& parts, const members& who, std::string_view first_changes = {});
+/// Initializes a replica. The directory must be empty, or hold a replica that is waiting to join, or hold data that need no log, such as
+/// restored data. `configuration` is empty for a joining replica, and otherwise must be the same on all initial members. `first_changes` is
+/// the initial write set of the state. Throws storage_error.
+void make_replica(const replica_dependencies& parts, const members& configuration, std::string_view first_changes = {});
 
-/// Turns a cleanly closed copy of a replica's state into the only member of the same cluster. Its term and index follow from
-/// `parts.started_at`, and are ahead of all that the lost replicas can have reached. So nodes that knew those accept it. Throws
-/// storage_error.
+/// Turns a cleanly closed copy of a replica's state into the only member of the same cluster, to replace replicas that were all lost. The
+/// new term and index are derived from `parts.started_at`, and are higher than any that the lost replicas can have reached. So nodes that
+/// knew the lost replicas accept the new replica. Throws storage_error.
 void make_successor(const replica_dependencies& parts);
-/// Likewise for a replica that is waiting to join `cluster`, whose data are all lost. `first` writes its state.
+/// Turns an empty replica that is waiting to join into the only member of `cluster`, whose data are all lost. The term and the index are
+/// chosen as in make_successor(). `first` writes the initial state.
 void make_empty_successor(const replica_dependencies& parts, std::uint64_t cluster,
-                          const std::function<void(storage::transaction&)>& first);
+                          const std::function<void(storage::write_transaction&)>& first);
 
-/// Nothing: the state is not a replica's.
+/// Reads the replica's row, or returns nullopt if the state does not belong to a replica.
 std::optional<replica_row> read_replica_row(const storage::snapshot& state);
 
-/// Whether this state is of a replica that has become a member of a cluster.
+/// Whether this state belongs to a replica that has become a member of a cluster.
 bool has_joined_cluster(const storage::snapshot& state);
 
 class replica {
@@ -131,52 +143,59 @@ class replica {
   replica& operator=(const replica&) = delete;
 
   void tick();
-  /// As consensus::skip_ticks().
+  /// Advances time without heartbeats or elections; see consensus::skip_ticks().
   void skip_ticks(std::uint32_t ticks, std::uint32_t silence_max);
-  /// The transfer of a snapshot has ended.
+  /// Reports that the transfer of a snapshot to the replica `to` has ended, and whether the snapshot has arrived.
   void report_snapshot(replica_id to, bool arrived);
-  /// `state`: the directory with the durable copy that the message offers; `snapshot`: its index from the message. If another copy has
-  /// replaced it, the message is dropped and the sender offers again. Throws storage_error (corrupt) if this replica has lost data; it must
-  /// then be removed, and rejoin as a new one.
+  /// Handles a Raft message from a peer. If the message offers a snapshot, `state` is the directory with the received, durable copy, and
+  /// `snapshot` is the index that the message names. If another copy has overwritten that copy, the message is dropped, and the sender
+  /// offers a snapshot again. Throws storage_error if the message proves that this replica has lost data. The replica must then be removed,
+  /// and rejoin as a new member.
   void receive(std::string_view message, const std::filesystem::path& state = {}, std::uint64_t snapshot = 0);
   /// Runs all pending work. Throws storage_error.
   void advance();
   /// Whether some work waits for the log's next sync. Throws storage_error.
   bool awaits_disk();
-  /// The replica will never be opened again: its state is closed as if it had no log. Returns its stream, which the caller must purge.
+  /// Call it if the replica will never be opened again. Its state is then closed as if it had no log. Returns the replica's stream in the
+  /// log, which the caller must purge.
   std::uint16_t leave_log() noexcept;
 
-  /// `done` is called by advance(), or at once on refusal. `decided_in`: the term in which the proposer became leader. A later term refuses
-  /// the proposal, since it may be based on stale state. 0 disables this check.
+  /// Proposes a write set. advance() calls `done` with the result; if the proposal is rejected immediately, this function calls `done`
+  /// itself. `decided_in` is the term in which the proposer became the leader. In a later term, the proposal is rejected, because it may be
+  /// based on a stale state. A value of 0 disables this check.
   void propose(std::string_view changes, std::function<void(proposal_result)> done, std::uint64_t decided_in = 0);
 
-  /// For everything that needs neither log nor state.
-  consensus& agreement() noexcept { return *consensus_; }
-  const consensus& agreement() const noexcept { return *consensus_; }
+  /// Direct access to Raft, for operations that need neither the log nor the state.
+  consensus& raft() noexcept { return *consensus_; }
+  const consensus& raft() const noexcept { return *consensus_; }
   replica_id id() const noexcept { return identity_.id; }
-  const members& who() const noexcept { return row_.who; }  ///< as of the applied index
+  /// The configuration as of the applied index.
+  const members& configuration() const noexcept { return row_.configuration; }
   std::uint64_t applied() const noexcept { return applied_; }
-  std::uint64_t cluster() const noexcept { return row_.cluster; }  ///< its id; 0: this replica has not joined yet
-  /// It is the only member, and no other member is being added.
-  bool is_alone() const { return is_only_member(row_.who, id()) && last_membership_change_ <= applied_; }
-  /// This replica leads, and its state has everything that was acknowledged before its term.
+  std::uint64_t cluster() const noexcept { return row_.cluster; }  ///< the cluster id; 0 if this replica has not joined yet
+  /// Whether this replica is the only member, and no other member is being added.
+  bool is_alone() const { return is_only_member(row_.configuration, id()) && last_membership_change_ <= applied_; }
+  /// Whether this replica is the leader, and its state includes every change that was acknowledged before its term.
   bool is_ready_to_lead() const;
-  /// A damaged replica sends no snapshots, unless its shard cannot commit without one.
+  /// Whether damage was found in the state. A damaged leader sends no snapshots, so that the damage does not spread. It makes an exception
+  /// if the shard cannot commit until a follower gets a snapshot.
   bool is_damaged() const noexcept { return *parts_.is_damaged; }
   void mark_damaged() const noexcept { *parts_.is_damaged = true; }
-  /// The index of a copy of the state in offered_state(), which is `least` or higher. If there is none, it begins to make one: ask again
-  /// later. A damaged replica has one only if checksums show where the damage is.
+  /// Returns the index of a copy of the state in offered_state(), if that index is at least `least`. Otherwise starts to make such a copy
+  /// and returns nullopt, and the caller should ask again later. A damaged replica provides a copy only if checksums show where the damage
+  /// is.
   std::optional<std::uint64_t> copy_for_repair(std::uint64_t least);
   std::filesystem::path offered_state() const { return parts_.directory / "offered"; }
-  /// Moves another replica's copy as of `index`, which this one has applied, to mended_state(). There it verifies the copy, and replaces
-  /// its damaged entries by its own. Call it again while that is under way. Throws storage_error.
-  mend_result mend(const std::filesystem::path& copy, std::uint64_t index);
-  std::filesystem::path mended_state() const { return parts_.directory / "mended"; }
-  /// Replaces a damaged state by another replica's copy as of `index`, which this one has applied. It keeps its id, its vote and its log.
-  /// `before_replacing` is called when the old state is closed. Afterwards, destroy the replica and reopen it. Returns false, and changes
-  /// nothing, if the copy or the entries after it are not there. Throws storage_error.
+  /// Moves another replica's copy to repaired_state(), verifies it, and replaces the copy's damaged entries by entries from the local
+  /// state. `index` is the copy's index, which this replica must have applied. Call it again as long as it returns `under_way`. Throws
+  /// storage_error.
+  repair_result repair_copy(const std::filesystem::path& copy, std::uint64_t index);
+  std::filesystem::path repaired_state() const { return parts_.directory / "repaired"; }
+  /// Replaces the damaged state by another replica's copy. `index` is the copy's index, which this replica must have applied. The replica
+  /// keeps its id, its vote and its log. `before_replacing` is called once the old state is closed. Afterwards, the caller must destroy the
+  /// replica and reopen it. Returns false, and changes nothing, if the copy or the log entries after it are missing. Throws storage_error.
   bool repair(const std::filesystem::path& copy, std::uint64_t index, const std::function<void()>& before_replacing);
-  /// On a replica that is not the leader, advance() invalidates the reference.
+  /// The applied state. On a follower, advance() may install a snapshot, which invalidates the reference.
   storage::store& state() noexcept { return *store_; }
   const storage::store& state() const noexcept { return *store_; }
 
@@ -192,12 +211,12 @@ class replica {
 
   enum class copy_damage : std::uint8_t {
     none,
-    located,  // by checksums
+    located,  // checksums show which entries are damaged
     unknown,  // the state cannot be copied, or it may differ from the majority
   };
-  struct mending {
+  struct copy_repair {
     std::uint64_t index = 0;
-    std::atomic<mend_result> result{mend_result::under_way};
+    std::atomic<repair_result> result{repair_result::under_way};
     std::jthread thread;
   };
 
@@ -223,10 +242,11 @@ class replica {
   bool withholds_snapshots() const;
   bool offer_copy();
   bool log_continues_from(std::uint64_t index) const;
-  // Of log entries, for the receivers of snapshots, or for this replica's repair.
+  // Keeps the log entries after `index` from being trimmed. The receiver of a snapshot needs them to catch up, and a damaged replica needs
+  // them after its own repair.
   void retain_after(std::uint64_t index);
   struct retention {
-    std::set<replica_id> receivers;  // of transfers in progress
+    std::set<replica_id> receivers;  // the replicas to which a snapshot is being transferred
     std::uint64_t busy_ticks, quiet_ticks;
   };
   void pass_tick();
@@ -244,18 +264,18 @@ class replica {
   replica_row row_;
   replica_identity identity_;
   ballot last_ballot_;
-  std::uint64_t ticks_since_commit_ = 0;         // as leader
-  std::uint64_t applied_ = 0, last_ = 0;         // of the state, and of the log
-  std::uint64_t last_membership_change_ = 0;     // its index in the log
-  std::map<std::uint64_t, proposal> proposals_;  // by index
-  std::vector<waiting> waiting_;                 // for the next sync
-  std::filesystem::path received_;               // the copy that came with the last message that offered one
+  std::uint64_t ticks_since_commit_ = 0;         // counted only while this replica leads
+  std::uint64_t applied_ = 0, last_ = 0;         // the index of the last applied entry, and of the last entry in the log
+  std::uint64_t last_membership_change_ = 0;     // the index of the latest membership change in the log
+  std::map<std::uint64_t, proposal> proposals_;  // the open proposals, by log index
+  std::vector<waiting> waiting_;                 // work and messages that wait for the next log sync
+  std::filesystem::path received_;               // the directory of the copy that came with the latest snapshot offer
   std::optional<retention> retention_;
   std::unique_ptr<state_copy> copy_;
-  std::optional<snapshot_metadata> offered_;  // what is in offered_state()
+  std::optional<snapshot_metadata> offered_;  // describes the copy in offered_state()
   copy_damage offered_damage_ = copy_damage::none;
-  std::unique_ptr<mending> mending_;
-  std::optional<consensus> consensus_;  // from the end of the constructor on
+  std::unique_ptr<copy_repair> copy_repair_;
+  std::optional<consensus> consensus_;  // always set once the constructor has finished
 };
 
 }  // namespace crema::cluster

@@ -1,4 +1,4 @@
-// How the engine and the modules declare their settings, and fill their own structs with the values.
+// The binder, with which the engine and the modules declare their settings and fill their settings structs with the values.
 #pragma once
 
 #include <algorithm>
@@ -18,11 +18,12 @@ namespace crema::config {
 /// Binds a setting to a struct member. The binding gives the name, bounds, unit and description, and the member's
 /// initializer gives the default.
 ///
-/// A binder has two modes: constructed from a registry, it declares settings; constructed from values, it fills the members.
+/// A binder has two modes, so that one function can serve both purposes. Constructed from a registry, it declares the settings. Constructed
+/// from values, it assigns the values to the members.
 class binder {
  public:
   explicit binder(registry& to_declare) : registry_(&to_declare) {}
-  explicit binder(const values& to_take) : values_(&to_take) {}
+  explicit binder(const values& to_assign) : values_(&to_assign) {}
 
   /// Binds a bool, number, string, list of strings or duration. A duration is expressed in the setting's unit.
   template <class T>
@@ -32,8 +33,9 @@ class binder {
     registry_->add(name, d, meaning, setting_of(member, d));
   }
 
-  /// Names a number, duration or bool that an operator has no reason to choose. Only tests can change it (vary_constants_variable). The
-  /// name of a duration ends in Ms or Seconds. If a message or a page uses the name, docs/settings.md gives the value.
+  /// Gives a name to a constant: a number, duration or bool that an operator has no reason to choose. Only tests can change a constant (see
+  /// vary_constants_variable). The name of a duration must end in Ms or Seconds. If a message or a page of the docs mentions the name, list
+  /// the constant and its value in docs/settings.md.
   template <class T>
   void constant(T& member, const std::string& name) const {
     auto d = std::is_same_v<T, bool> ? boolean() : integer(0, 16 * tib);
@@ -55,7 +57,8 @@ class binder {
     registry_->add(name, std::move(d), meaning, present->first);
   }
 
-  /// Binds another member to an existing setting. Throws std::logic_error if their defaults differ.
+  /// Binds a second member to a setting that is already declared. Throws std::logic_error if the member's initializer differs from the
+  /// setting's default.
   template <class T>
   void also(T& member, const std::string& name) const {
     if (registry_ == nullptr) return assign(member, values_->get(name), *values_->declared().find(name));
@@ -63,9 +66,11 @@ class binder {
     if (setting_of(member, d) != d.default_value) throw std::logic_error("two members that " + name + " fills have different defaults");
   }
 
+  /// Adds a check of a combination of settings, which runs after all values are loaded.
   void require(check c) const {
     if (registry_ != nullptr) registry_->require(std::move(c));
   }
+  /// Requires the integer setting `lower` to be at most the integer setting `upper`.
   void require_ordered(const std::string& lower, const std::string& upper) const {
     if (registry_ != nullptr) registry_->require_ordered(lower, upper);
   }

@@ -53,7 +53,7 @@ struct counting_iterator {
 };
 
 // Reads a settings file into a flat list of names, values and line numbers, without consulting the registry.
-// Each callback returns false, with `fault_` set, to stop the parser.
+// Each callback returns false, with `error_` set, to stop the parser.
 class flattener : public nlohmann::json_sax<nlohmann::json> {
  public:
   // Throws config_error if the file is unreadable, too large or invalid JSON, or contains null or a list of non-strings.
@@ -64,14 +64,15 @@ class flattener : public nlohmann::json_sax<nlohmann::json> {
     if (text.size() > file_bytes_max) throw config_error(file.string() + ": is longer than " + std::to_string(file_bytes_max) + " bytes");
     const counting_iterator begin{text.data(), &line_}, end{text.data() + text.size(), &line_};
     if (nlohmann::json::sax_parse(begin, end, this, nlohmann::json::input_format_t::json, true, true)) return std::move(lines_);
-    throw config_error(file.string() + ":" + std::to_string(key_line_) + ": " + (name().empty() ? "" : name() + " ") + fault_);
+    throw config_error(file.string() + ":" + std::to_string(key_line_) + ": " + (name().empty() ? "" : name() + " ") + error_);
   }
 
   bool null() override { return stop("is null; leave it out to use the default"); }
   bool boolean(bool v) override { return put(v); }
   bool number_integer(number_integer_t v) override { return put(static_cast<std::int64_t>(v)); }
   bool number_unsigned(number_unsigned_t v) override {
-    // Too large for any setting. As a double it fails the integer check, whose message states the bounds.
+    // The number is too large for any setting. It is stored as a double, so that it fails the integer check, whose message states the
+    // bounds.
     if (v > static_cast<number_unsigned_t>(std::numeric_limits<std::int64_t>::max())) return put(static_cast<double>(v));
     return put(static_cast<std::int64_t>(v));
   }
@@ -84,8 +85,8 @@ class flattener : public nlohmann::json_sax<nlohmann::json> {
   bool binary(binary_t&) override { return stop("is not text"); }
 
   bool start_object(std::size_t) override {
-    if (list_) return stop("has an object in its list");
-    if (keys_.size() >= depth_max) return stop("is nested too deep");
+    if (list_) return stop("has an object in its list; a list may contain only strings");
+    if (keys_.size() >= depth_max) return stop("is nested too deeply");
     keys_.emplace_back();
     named_.emplace_back();
     return true;
@@ -101,7 +102,8 @@ class flattener : public nlohmann::json_sax<nlohmann::json> {
     return true;
   }
   bool start_array(std::size_t) override {
-    if (list_ || keys_.empty()) return stop("has a list in its list");
+    if (list_ || keys_.empty())
+      return stop("has a list in its list, or is itself a list; the file must be a JSON object, and a list may contain only strings");
     list_.emplace();
     return true;
   }
@@ -122,12 +124,12 @@ class flattener : public nlohmann::json_sax<nlohmann::json> {
   }
   bool put(setting v) {
     if (list_) return stop("must contain only strings");
-    if (keys_.empty()) return stop("is not an object");
+    if (keys_.empty()) return stop("is not an object; the settings file must contain one JSON object");
     lines_.push_back({name(), std::move(v), key_line_});
     return true;
   }
   bool stop(std::string why) {
-    fault_ = std::move(why);
+    error_ = std::move(why);
     return false;
   }
 
@@ -136,7 +138,7 @@ class flattener : public nlohmann::json_sax<nlohmann::json> {
   std::vector<std::set<std::string>> named_;  // the keys seen in each open object
   std::optional<std::vector<std::string>> list_;
   std::vector<file_line> lines_;
-  std::string fault_;
+  std::string error_;
 };
 
 constexpr std::string_view environment_prefix = "CREMA_";
@@ -198,21 +200,21 @@ class loader {
   }
 
   // Standard variables such as OTEL_SERVICE_NAME override only the defaults.
-  void take_standard_variables(const std::vector<std::pair<std::string, std::string>>& environment) {
+  void apply_standard_variables(const std::vector<std::pair<std::string, std::string>>& environment) {
     for (const auto& d : result_.declared().all()) {
       for (auto variable = d.also_from.rbegin(); variable != d.also_from.rend(); ++variable) {
-        const auto is_it = [&](const auto& v) { return v.first == variable->name && !v.second.empty(); };
-        const auto at = std::find_if(environment.begin(), environment.end(), is_it);
+        const auto matches = [&](const auto& v) { return v.first == variable->name && !v.second.empty(); };
+        const auto at = std::find_if(environment.begin(), environment.end(), matches);
         if (at == environment.end()) continue;
         auto value = at->second;
         if (!variable->more.empty())
           while (value.ends_with('/')) value.pop_back();
-        take_text(d.name, value + variable->more, variable->name);
+        apply_text(d.name, value + variable->more, variable->name);
       }
     }
   }
 
-  void take_file(const std::filesystem::path& file) {
+  void apply_file(const std::filesystem::path& file) {
     std::set<std::string, std::less<>> seen;
     for (const auto& line : flattener().read(file)) {
       const auto origin = file.string() + ":" + std::to_string(line.line);
@@ -220,13 +222,13 @@ class loader {
       if (!seen.insert(d->name).second) throw config_error(origin + ": " + shown(line.name) + " is set twice in this file");
       const auto* path = std::get_if<std::string>(&line.value);
       if (is_path && path != nullptr)
-        take_secret(*d, *path, origin);
+        apply_secret_file(*d, *path, origin);
       else
         put(*d, from_file(*d, line.value), value_text(line.value), origin);
     }
   }
 
-  void take_environment(const std::vector<std::pair<std::string, std::string>>& environment) {
+  void apply_environment(const std::vector<std::pair<std::string, std::string>>& environment) {
     std::map<std::string, std::string, std::less<>> names;
     for (const auto& d : result_.declared().all()) {
       names[environment_name(d.name)] = d.name;
@@ -235,21 +237,22 @@ class loader {
     for (const auto& [name, value] : environment) {
       if (!name.starts_with(environment_prefix)) continue;
       if (const auto known = names.find(name); known != names.end())
-        take_text(known->second, value, name);
+        apply_text(known->second, value, name);
       else
-        refuse_variable(name);
+        reject_variable(name);
     }
   }
 
-  void take_text(std::string_view name, const std::string& value, const std::string& origin) {
+  void apply_text(std::string_view name, const std::string& value, const std::string& origin) {
     const auto [d, is_path] = declared(name, origin);
     if (is_path)
-      take_secret(*d, value, origin);
+      apply_secret_file(*d, value, origin);
     else
       put(*d, from_text(*d, value), value, origin);
   }
 
-  // For tests on a busy machine (config/README.md). A timeout that was changed is the subject of its test, and stays as it is.
+  // Multiplies the default timeouts by CREMA_TIMEOUT_FACTOR, for tests on a busy machine (config/README.md). A timeout that was set
+  // explicitly is not multiplied, because the test relies on that value.
   void stretch_default_timeouts(const std::vector<std::pair<std::string, std::string>>& environment) {
     const auto given = std::ranges::find(environment, timeout_factor_variable, &std::pair<std::string, std::string>::first);
     if (given == environment.end() || !may_vary_constants_) return;
@@ -261,13 +264,14 @@ class loader {
   }
 
   values finish() && {
-    for (const auto& is_fine : result_.declared().checks())
-      if (const auto fault = is_fine(result_)) throw config_error(result_.origin(fault->substr(0, fault->find(' '))) + ": " + *fault);
+    for (const auto& validate : result_.declared().checks())
+      if (const auto fault = validate(result_)) throw config_error(result_.origin(fault->substr(0, fault->find(' '))) + ": " + *fault);
     return std::move(result_);
   }
 
  private:
-  // Returns the named setting, and whether the name is a secret's `<name>File` variant.
+  // Returns the declaration of the named setting, and whether the name is the `<name>File` variant of a secret. Throws config_error if
+  // there is no such setting.
   std::pair<const declaration*, bool> declared(std::string_view name, const std::string& origin) const {
     const auto& all = result_.declared();
     if (const auto* d = all.find(name)) return {d, false};
@@ -278,12 +282,12 @@ class loader {
                        (near.empty() ? with_program_name("see crema config explain") : "the nearest is " + std::string(near)));
   }
 
-  void take_secret(const declaration& d, const std::string& path, const std::string& origin) {
+  void apply_secret_file(const declaration& d, const std::string& path, const std::string& origin) {
     std::ifstream in(path, std::ios::binary);
     std::string secret(secret_bytes_max + 1, '\0');
     in.read(secret.data(), static_cast<std::streamsize>(secret.size()));
     secret.resize(static_cast<std::size_t>(std::max<std::streamsize>(in.gcount(), 0)));
-    if (in.bad() || !in.eof()) {  // also a file that was not opened or is too long
+    if (in.bad() || !in.eof()) {  // also true if the file could not be opened, or is too long
       throw config_error(origin + ": " + d.name + std::string(file_suffix) + " names " + shown(path) +
                          ", which cannot be read or is longer than " + std::to_string(secret_bytes_max) + " bytes");
     }
@@ -291,8 +295,9 @@ class loader {
     put(d, setting(std::move(secret)), {}, origin + " → " + shown(path));
   }
 
-  // An empty secret would disable protection, and one with whitespace could not be sent in a header.
-  static std::optional<std::string> fault_of_secret(const setting& value) {
+  // Returns what is wrong with a secret, if anything. An empty secret would disable the protection, and a secret with whitespace could not
+  // be sent in a header.
+  static std::optional<std::string> secret_error(const setting& value) {
     const auto* text = std::get_if<std::string>(&value);
     if (text == nullptr || text->empty()) return "is empty; give the secret, or leave the setting out";
     const auto cannot_be_sent = [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7F; };
@@ -304,13 +309,14 @@ class loader {
     if (d.constant && !may_vary_constants_)
       throw config_error(origin + ": " + d.name + " is a constant (" + value_text(d.default_value) + "), not a setting; remove it");
     auto fault = value && in_bounds(d, *value) ? std::nullopt : std::optional("must be " + bounds_text(d));
-    if (!fault && d.secret) fault = fault_of_secret(*value);
+    if (!fault && d.secret) fault = secret_error(*value);
     if (fault) throw config_error(origin + ": " + d.name + " is " + (d.secret ? "set" : "\"" + shown(written) + "\"") + ", but " + *fault);
     result_.entries_.insert_or_assign(d.name, values::entry{std::move(*value), origin});
   }
 
-  // A variable without `__`, such as CREMA_URL, cannot be a setting. It is rejected only if it looks like a misspelled one.
-  void refuse_variable(const std::string& name) const {
+  // Throws config_error for a CREMA_ variable that names no setting. A variable without `__`, such as CREMA_URL, may have another purpose,
+  // so it is rejected only if it looks like a misspelled setting.
+  void reject_variable(const std::string& name) const {
     std::string dotted;
     for (std::string_view rest = std::string_view(name).substr(environment_prefix.size()); !rest.empty(); rest.remove_prefix(1)) {
       if (rest.starts_with("__")) {
@@ -322,7 +328,8 @@ class loader {
     }
     const bool meant = name.find("__") != std::string::npos;
     const auto near = result_.declared().nearest(dotted);
-    auto squeezed = environment_name(near), written = name;  // CREMA_HTTP_LISTEN for CREMA_HTTP__LISTEN
+    // Compared without underscores, to detect CREMA_HTTP_LISTEN for CREMA_HTTP__LISTEN.
+    auto squeezed = environment_name(near), written = name;
     std::erase(squeezed, '_');
     std::erase(written, '_');
     if (!meant && (near.empty() || written != squeezed)) return;
@@ -354,10 +361,10 @@ const values::entry& values::at(std::string_view name) const {
 values load(const registry& declared, const sources& from) {
   const auto allows = [](const auto& variable) { return variable.first == vary_constants_variable && variable.second == "yes"; };
   loader l(declared, std::ranges::any_of(from.environment, allows));
-  l.take_standard_variables(from.environment);
-  if (!from.file.empty()) l.take_file(from.file);
-  l.take_environment(from.environment);
-  for (const auto& f : from.flags) l.take_text(f.name, f.value, f.origin);
+  l.apply_standard_variables(from.environment);
+  if (!from.file.empty()) l.apply_file(from.file);
+  l.apply_environment(from.environment);
+  for (const auto& f : from.flags) l.apply_text(f.name, f.value, f.origin);
   l.stretch_default_timeouts(from.environment);
   return std::move(l).finish();
 }

@@ -86,7 +86,7 @@ declaration compared(declaration d, agreement how) {
 }
 
 declaration compared_without_sign_in(declaration d, agreement how) {
-  d.yields_to_sign_in = true;
+  d.applies_only_without_sign_in = true;
   return compared(std::move(d), how);
 }
 
@@ -134,7 +134,7 @@ std::string_view registry::nearest(std::string_view name) const {
       best_distance = far;
     }
   if (!best.empty()) return best;
-  // The last component matches, but the section is wrong or missing.
+  // No name is similar as a whole. Look for a name whose last component is similar, in case the section is wrong or missing.
   for (const auto& d : all_)
     if (!d.constant && edit_distance(last_part(name), last_part(d.name)) <= 1) return d.name;
   return {};

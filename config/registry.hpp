@@ -30,39 +30,51 @@ enum class kind : std::uint8_t { boolean, integer, decimal, text, list, choice }
 /// The alternatives are in the order of `kind`. A choice is stored as a string.
 using setting = std::variant<bool, std::int64_t, double, std::string, std::vector<std::string>>;
 
-/// Whether the nodes of a cluster compare a setting. Any difference is reported.
+/// Whether the nodes of a cluster compare a setting with each other, and what a difference means. Every difference in a compared setting is
+/// reported. A node that allows more access than another node is "more open", and is rejected (docs/cluster.md).
 enum class agreement : std::uint8_t {
+  /// The nodes do not compare the setting.
   none,
+  /// The value should be the same on all nodes, but a difference is only reported.
   same,
-  restricts,  ///< a node that has the default is more open than one that has not, and is refused
-  opens,      ///< the other way round
+  /// Changing the default restricts access, as http.managementToken does. A node that keeps the default while its peers change it is
+  /// rejected.
+  restricts,
+  /// Changing the default allows more access, as faults.enabled does. A node that changes the default while its peers keep it is rejected.
+  opens,
 };
 
+/// The description of one setting.
 struct declaration {
   using predicate = std::function<bool(std::string_view)>;
-  /// A standard environment variable for the same setting. `more` is appended to its value.
+  /// A standard environment variable, such as OTEL_SERVICE_NAME, that also provides the setting. `more` is a suffix that is appended to the
+  /// variable's value.
   struct standard_variable {
     std::string name, more;
   };
 
   std::string name{};  ///< "payment.bulkhead.callTimeoutMs"
   kind type = kind::integer;
-  setting default_value{};        ///< usually a member's initializer (see binder in settings.hpp)
+  setting default_value{};        ///< usually the initializer of a member (see binder.hpp)
   std::string meaning{};          ///< the description, including the effect of 0 or an empty value
   std::int64_t min = 0, max = 0;  ///< bounds of a number, of a string's length in bytes, or of a list's size
-  std::string unit{};             ///< "ms", "bytes", "%", …; empty: a count or none
+  std::string unit{};             ///< "ms", "bytes", "%", …; empty for a count, or if there is no unit
   std::vector<std::string> choices{};
-  std::string form{};                          ///< describes the format that `accepts` checks: "HOST:PORT"
-  predicate accepts{};                         ///< optional validator for a string or for each list item
-  bool secret = false;                         ///< never printed; `<name>File` names a file that holds it
-  bool constant = false;                       ///< no setting: see binder::constant
-  bool enables_authentication = false;         ///< if it differs from its default
-  agreement among_nodes = agreement::none;     ///< of a secret or a file, only whether it is set
-  bool yields_to_sign_in = false;              ///< it restricts or opens only a node without authentication
-  bool essential = false;                      ///< listed first: most deployments need it
-  std::vector<standard_variable> also_from{};  ///< the first one that is set applies; the file overrides it
+  std::string form{};   ///< describes the format that `accepts` checks: "HOST:PORT"
+  predicate accepts{};  ///< optional validator for a string or for each list item
+  /// Whether the value is a secret. A secret is never printed, and `<name>File` can name a file that contains it.
+  bool secret = false;
+  bool constant = false;                ///< whether this is a constant that only tests may change (binder::constant)
+  bool enables_authentication = false;  ///< whether any value other than the default enables authentication
+  /// Whether the nodes compare the setting. For a secret or a file, they compare only whether it is set.
+  agreement among_nodes = agreement::none;
+  /// Whether the setting affects clients' access only on a node without authentication.
+  bool applies_only_without_sign_in = false;
+  bool essential = false;  ///< whether the setting is listed first, because most deployments need it
+  /// Standard variables that also provide the setting. The first variable that is set applies, and the settings file overrides it.
+  std::vector<standard_variable> also_from{};
 
-  declaration also_by(std::vector<standard_variable> variables) && {
+  declaration with_standard_variables(std::vector<standard_variable> variables) && {
     also_from = std::move(variables);
     return std::move(*this);
   }
@@ -71,7 +83,7 @@ struct declaration {
 inline constexpr std::int64_t kib = 1024, mib = 1024 * kib, gib = 1024 * mib, tib = 1024 * gib;
 inline constexpr std::int64_t second_ms = 1000, minute_ms = 60 * second_ms, hour_ms = 60 * minute_ms;
 
-// Value constraints. registry::add supplies the name, description and default.
+// These functions return a declaration with a type and its constraints. registry::add supplies the name, description and default.
 declaration boolean();
 declaration integer(std::int64_t min, std::int64_t max, std::string_view unit = {});
 declaration decimal(std::int64_t min, std::int64_t max, std::string_view unit = {});
@@ -79,11 +91,12 @@ declaration text(std::string_view form = {}, declaration::predicate accepts = {}
 declaration list(std::string_view form = {}, declaration::predicate accepts = {});
 declaration secret();
 declaration http_url();
-/// Sets declaration::enables_authentication. Nodes compare it.
+/// Marks a setting that enables authentication (declaration::enables_authentication). The nodes of a cluster also compare the setting.
 declaration authenticating(declaration d);
-/// Sets declaration::among_nodes, for a setting that decides an answer.
+/// Marks a setting that the nodes of a cluster compare (declaration::among_nodes). Use it if the setting affects the response to a request,
+/// which should not depend on the node that a client reaches.
 declaration compared(declaration d, agreement how = agreement::same);
-/// The same, and sets declaration::yields_to_sign_in.
+/// Marks a setting that the nodes of a cluster compare, and that affects clients' access only on a node without authentication.
 declaration compared_without_sign_in(declaration d, agreement how);
 declaration choice_of(std::vector<std::string> choices);
 
@@ -129,19 +142,21 @@ std::string value_text(const setting& v);
 /// Whether the declaration allows `v`, which must be of the declared type.
 bool in_bounds(const declaration& d, const setting& v);
 
-/// what() is one line for the operator.
+/// An invalid setting or settings file. what() is a one-line message for the operator.
 struct config_error : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+/// A value of a setting that was given on the command line.
 struct flag {
   std::string name;  ///< the setting's name
   std::string value;
-  std::string origin;  ///< as it was written: "--listen", "--set"
+  std::string origin;  ///< the flag as the operator wrote it: "--listen", "--set"
 };
 
+/// The places from which load() reads values.
 struct sources {
-  std::filesystem::path file;                                    ///< empty: none
+  std::filesystem::path file;                                    ///< the settings file; empty if there is none
   std::vector<std::pair<std::string, std::string>> environment;  ///< names and values; unrelated variables are ignored
   std::vector<flag> flags;                                       ///< later flags override earlier ones
 };
@@ -158,11 +173,12 @@ class values {
  public:
   bool get_bool(std::string_view name) const { return get_as<bool>(name); }
   std::int64_t get_int(std::string_view name) const { return get_as<std::int64_t>(name); }
-  const std::string& get_text(std::string_view name) const& { return get_as<std::string>(name); }  ///< also for a choice
-  std::string get_text(std::string_view name) const&& { return get_text(name); }                   // a reference would dangle
+  /// Returns the value of a text setting or of a choice.
+  const std::string& get_text(std::string_view name) const& { return get_as<std::string>(name); }
+  std::string get_text(std::string_view name) const&& { return get_text(name); }  // a reference would dangle
   const std::vector<std::string>& get_list(std::string_view name) const { return get_as<std::vector<std::string>>(name); }
 
-  /// "default", "config/cafeteria.json:12", "CREMA_HTTP__LISTEN", "--listen".
+  /// Returns where the value came from, such as "default", "config/cafeteria.json:12", "CREMA_HTTP__LISTEN" or "--listen".
   const std::string& origin(std::string_view name) const { return at(name).origin; }
   const setting& get(std::string_view name) const { return at(name).value; }
   const registry& declared() const noexcept { return *registry_; }
@@ -194,7 +210,8 @@ values load(const registry& declared, const sources& from);
 /// The output of `crema config explain`: every setting with its description, bounds, default, current value and source.
 /// Settings are grouped by section, with the essential ones first. Secrets are masked. A constant is listed only if it was changed.
 std::string explain_text(const values& v);
-/// The same as JSON: [{name, type, meaning, default, bounds, min, max, unit, choices, value, origin, environment, secret, restart}].
+/// Returns the content of explain_text() as JSON: [{name, type, meaning, default, bounds, min, max, unit, choices, value, origin,
+/// environment, secret, restart}].
 nlohmann::json explain_json(const values& v);
 
 }  // namespace crema::config

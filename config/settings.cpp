@@ -36,24 +36,26 @@ void bind_data(const binder& bind, node_settings& s) {
 
 void bind_backup(const binder& bind, offsite::backup_settings& s) {
   bind(s.url, "backup.url", text(),
-       "Destination of the continuous backup: an existing directory, or s3://BUCKET/PREFIX. If empty, there is none.");
-  bind(s.base_interval, "backup.baseIntervalHours", integer(1, 8760, "hours"), "Time between two base backups.");
+       "Destination of the continuous backup: an existing directory, or s3://BUCKET/PREFIX. If empty, no continuous backup is made.");
+  bind(s.base_interval, "backup.baseIntervalHours", integer(1, 8760, "hours"),
+       "Time between two base backups. A base backup is a full copy of the data, to which the continuous backup adds the later commits.");
   bind(s.retention, "backup.retentionHours", integer(1, 87600, "hours"),
-       "Time for which a base backup and its commits are kept after the next base backup.");
+       "Time for which a base backup and its later commits are kept after a newer base backup has been made.");
   bind(s.buffer_bytes, "backup.bufferBytes", integer(64 * kib, 16 * gib, "bytes"),
-       "Maximum memory for commits that are not in the backup yet. It is divided among the shards, down to 16 MiB each. An overflow causes "
-       "a new base backup.");
+       "Maximum memory for commits that are waiting to be written to the backup. It is divided among the shards, but each shard gets at "
+       "least 16 MiB. If the buffer overflows, a new base backup is made.");
   bind(s.auto_restore, "backup.autoRestore", boolean(),
-       "Whether an empty node, or a cluster of empty nodes, restores the backup when it starts. If false, it begins a new history.");
+       "Whether an empty node, or a cluster of empty nodes, restores the backup when it starts. If false, it starts without data, on a new "
+       "timeline.");
   bind(s.key_file, "backup.keyFile", text(),
-       "File with a key of 64 hexadecimal digits, which encrypts the backup. Keys on further lines only decrypt. If empty, nothing is "
-       "encrypted.");
+       "File whose first line is the key that encrypts the backup, as 64 hexadecimal digits. Keys on further lines are used only to "
+       "decrypt. If empty, the backup is not encrypted.");
   bind(s.endpoint, "backup.s3.endpoint", text(), "URL of the S3-compatible service. If empty, AWS_ENDPOINT_URL_S3 or Amazon S3 is used.");
   bind(s.region, "backup.s3.region", text("letters, digits and dashes", is_plain_name),
        "Region of the bucket. If empty, AWS_REGION or us-east-1 is used.");
   bind(s.credentials_file, "backup.s3.credentialsFile", text(),
-       "File with one line, ACCESS_KEY_ID:SECRET_ACCESS_KEY. It is read for each request. If empty, the AWS_ variables or the machine's "
-       "role are used.");
+       "File with one line, ACCESS_KEY_ID:SECRET_ACCESS_KEY. It is read again for each request. If empty, the AWS_ environment variables "
+       "or the machine's IAM role are used.");
   bind(s.ca_file, "backup.s3.caFile", text(), "PEM file with additional CA certificates for backup.s3.endpoint.");
 }
 
@@ -61,23 +63,23 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind(s.threads, "runtime.threads", integer(0, 1024),
        "Number of threads that run actors. 0 uses one per core, within the container's CPU limit.");
   bind(s.outbox_max, "runtime.outboxMax", integer(100, 1000000000),
-       "Maximum number of durable messages and notifications waiting for one context, for example while it is stopped. Requests that would "
+       "Maximum number of undelivered messages in the outbox for one bounded context, for example while it is stopped. Requests that would "
        "add more are rejected (503).");
   bind(s.timers_max, "runtime.timersMax", integer(1, 1000000000),
-       "Maximum number of pending timers of one context. Requests that would set another are rejected (503).");
+       "Maximum number of pending timers of one context. Requests that would set a further timer are rejected (503).");
   bind(s.ask_time_limit, "runtime.askTimeoutMs", integer(1, 10 * minute_ms, "ms"),
        "Maximum time that a context waits for another context's reply.");
   bind(http.request_time_limit_ms, "runtime.requestTimeoutMs", integer(1, 10 * minute_ms, "ms"),
-       "Maximum duration of a request, including all its steps. After this time, the request has no effect and returns 504. Also the "
-       "longest time for which requests wait for a microservice that was stopped.");
+       "Maximum duration of a request, including all its steps. A request that takes longer has no effect and returns 504. This is also "
+       "the longest time that requests wait for a microservice that is being restarted.");
   bind(s.step_timeout, "runtime.stepTimeoutMs", integer(100, hour_ms, "ms"),
-       "Maximum time for one call of a rule, policy, projection or reader. After it, the thread is replaced and the message becomes a "
-       "dead letter.");
+       "Maximum time for one call of the system's own code: a rule, policy, projection or reader. If a call takes longer, its thread is "
+       "replaced and its message becomes a dead letter.");
   bind(s.restart_intensity, "runtime.restartIntensity", integer(0, 100000),
        "Maximum number of restarts that a supervisor allows within 10 seconds. A further failure escalates to the parent "
        "supervisor.");
   bind(s.idempotency_ttl, "runtime.idempotencyHours", compared(integer(1, 8760, "hours")),
-       "Retention time of an Idempotency-Key and its first response.");
+       "Time for which an Idempotency-Key and its first response are kept. A retry within this time gets the same response.");
   bind(s.clock_settle, "runtime.clockSettleMs", integer(0, hour_ms, "ms"),
        "Time for which the system clock must be stable after a jump before the node adopts the new time.");
 
@@ -93,15 +95,15 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind.constant(s.build_step_size, "runtime.buildStepSize");
 }
 
-void bind_books(const binder& bind, actors::runtime_settings& s) {
-  bind(s.books_pending, "books.pendingSeconds", integer(1, 86400, "s"),
-       "Time for which the two sides of a book (a consistency check) may differ for an order in progress. After this time, the book is "
-       "reported as broken.");
+void bind_invariants(const binder& bind, actors::runtime_settings& s) {
+  bind(s.invariants_pending, "invariants.pendingSeconds", integer(1, 86400, "s"),
+       "Time for which the two sums that an invariant compares may differ, for example while a saga is in progress. If they differ for "
+       "longer, the invariant is reported as violated.");
 }
 
 void bind_traces(const binder& bind, node_settings& s) {
   bind(s.http.trace_sample_percent, "trace.samplePercent", integer(0, 100, "%"),
-       "Percentage of requests to sample. The sampling decision in a traceparent header takes precedence.");
+       "Percentage of requests to sample for tracing. The sampling decision in a traceparent header takes precedence.");
 
   bind.constant(s.traces.slow, "trace.slowMs");
 }
@@ -127,12 +129,13 @@ void bind_faults(const binder& bind, node_settings& s) {
   bind.also(s.http.faults_enabled, "faults.enabled");
 }
 
-void bind_budgets(const binder& bind, http::budget_settings& s) {
-  bind(s.writes_per_minute, "http.budget.writesPerMinute", integer(2, 100000000),
-       "Ceiling of the commands and sign-ins of all strangers. Above it, those who have more than a fair share are rejected (429).");
+void bind_quotas(const binder& bind, http::quota_settings& s) {
+  bind(s.writes_per_minute, "http.quota.writesPerMinute", integer(2, 100000000),
+       "Maximum number of commands and sign-ins per minute from all anonymous clients together. Above this rate, clients that use more "
+       "than their fair share are rejected (429).");
 
-  bind.constant(s.enabled, "http.budget.enabled");
-  bind.constant(s.memory_bytes, "http.budget.memoryBytes");
+  bind.constant(s.enabled, "http.quota.enabled");
+  bind.constant(s.memory_bytes, "http.quota.memoryBytes");
 }
 
 void bind_http(const binder& bind, http::server_settings& s) {
@@ -157,8 +160,8 @@ void bind_http(const binder& bind, http::server_settings& s) {
        "Maximum idle time of a connection between requests. Set it higher than the idle timeout of any proxy or load balancer, or some "
        "requests will fail with 502. It is capped at http.requestReadTimeoutMs while more than 75% of http.connectionsMax are in use.");
   bind(s.drain_delay_ms, "http.drainDelayMs", integer(0, hour_ms, "ms"),
-       "Time during a graceful shutdown in which readiness is DOWN but requests are still accepted. Set it higher than the time that the "
-       "load balancer needs to detect the change.");
+       "Time at the start of a graceful shutdown during which readiness is DOWN but requests are still accepted. Set it higher than the "
+       "time that the load balancer needs to notice that the node is not ready.");
   bind(s.drain_limit_ms, "http.drainTimeoutMs", integer(0, hour_ms, "ms"),
        "Maximum time that a graceful shutdown waits for requests in flight.");
   bind(s.require_idempotency_key, "http.requireIdempotencyKey", compared(boolean()),
@@ -170,7 +173,7 @@ void bind_http(const binder& bind, http::server_settings& s) {
        "Allows cookies and client certificates in cross-origin requests. Cannot be combined with the origin *.");
   bind(s.trusted_proxies, "http.trustedProxies", list("addresses or networks (10.0.0.0/8)", is_address_or_network),
        "Proxies whose X-Forwarded-* and Forwarded headers are trusted. If empty, these headers are not trusted.");
-  bind_budgets(bind, s.budget);
+  bind_quotas(bind, s.quota);
   bind(s.tokens.keys_file, "security.keysFile", authenticating(text()),
        "JSON Web Key Set file with the token issuer's public keys. Enables authentication. Reloaded on SIGHUP. Without any authentication, "
        "every client that can connect has full access, except to management endpoints.");
@@ -190,16 +193,16 @@ void bind_http(const binder& bind, http::server_settings& s) {
        with_program_name(
            "File that lists the clients with an API key or a client certificate. It is written by 'crema key' and reloaded on SIGHUP."));
   bind(s.staff_roles, "security.staffRoles", compared(list()),
-       "Roles that are staff, in addition to those that the system declares as such.");
+       "Roles that count as staff, in addition to the staff roles that the system declares. Quotas do not apply to staff.");
   bind(s.permissions_file, "security.permissionsFile", text(),
-       "JSON file with role permissions that replace those declared by the system. It has the format of the collections in "
+       "JSON file with role permissions that replace the permissions declared by the system. It has the same format as the collections in "
        "/actuator/permissions.");
   bind(s.insecure, "security.insecure", compared_without_sign_in(boolean(), agreement::opens),
-       "Allows a non-loopback address without authentication or TLS, and forwarded requests without authentication. Use it only behind a "
-       "proxy that provides both.");
+       "Allows listening on a non-loopback address without authentication or TLS, and accepts forwarded requests without authentication. "
+       "Use it only behind a proxy that provides both authentication and TLS.");
   bind(s.allowed_hosts, "security.allowedHosts", list("host names without a port (crema.internal, .internal or *)", is_host_pattern),
-       "Host names besides localhost that a node without authentication answers to. A leading dot matches all subdomains. * matches every "
-       "name, which lets web pages reach the node by DNS rebinding.");
+       "Host names, besides localhost, that a node without authentication accepts in the Host header. A leading dot matches all "
+       "subdomains. * matches every name, which lets web pages reach the node by DNS rebinding.");
   bind(s.management_token, "http.managementToken", compared_without_sign_in(secret(), agreement::restricts),
        "Bearer token for the management endpoints under /actuator (contexts, dead letters, backup, faults). If unset, they accept only "
        "local clients and no cross-origin requests.");
@@ -233,32 +236,31 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.name, "cluster.name", text("letters, digits and dashes", is_plain_name),
        "Name of the cluster. Nodes with a different cluster name are rejected.");
   bind(s.shards, "cluster.shards", integer(1, 64),
-       with_program_name(
-           "Number of shards. Each has its own journal and leader, so more cores and nodes can process writes. Use 24 in a "
-           "cluster, the same on all nodes. A standalone node needs one for every four cores. Only 'crema restore --shards' can "
-           "change it. With cluster.contexts, it counts the shards of each microservice, which can spread its writes over that many "
-           "nodes."));
+       with_program_name("Number of shards. Each shard has its own journal and leader, so more shards let more cores and nodes process "
+                         "writes. In a cluster, use 24 on all nodes. A standalone node needs one shard for every four cores. Only 'crema "
+                         "restore --shards' can change the number. With cluster.contexts, this is the number of shards of each "
+                         "microservice, which can then spread its writes over that many nodes."));
   bind(s.replicas, "cluster.replicas", integer(0, 64),
-       "Number of replicas per shard: 3 tolerate the loss of one node, 5 the loss of two. Additional nodes add capacity. 0 puts every "
-       "shard on every node. It must be the same on all nodes.");
+       "Number of replicas per shard. 3 replicas tolerate the loss of one node, and 5 tolerate the loss of two nodes. Nodes beyond this "
+       "number add capacity. 0 puts every shard on every node. It must be the same on all nodes.");
   bind(s.contexts, "cluster.contexts", list(),
        "Contexts that this node runs, as a microservice: one context, or a group of cluster.microservices. 'none' makes the node a "
        "gateway. If empty, the system is not split, and each node runs all contexts.");
   bind(s.microservices, "cluster.microservices", list(),
        "Groups of contexts that share a microservice, such as order+payment+sale. Each other context is a microservice by itself. Use the "
        "same list on all nodes. cluster.shards and cluster.replicas then apply to each microservice.");
-  bind(s.spare_microservices, "cluster.spareMicroservices", integer(0, 61),
-       "Number of microservices that can be added to a running system, including those that were. Their shards exist from the first "
-       "start, so only a restore can change it. It must be the same on all nodes.");
+  bind(s.reserved_shard_ranges, "cluster.reservedShardRanges", integer(0, 61),
+       "Total number of microservices that can be added after the system's first start, including those already added. Their shards are "
+       "reserved at the first start, so only a restore can change this number. It must be the same on all nodes.");
   bind(s.added_microservices, "cluster.addedMicroservices", list(),
-       "Microservices that were added after the first start, each as a context or a group. Append a new one, and never change the order. "
-       "A program that does not declare one ignores it.");
+       "Microservices that were added after the first start, each given as a context or a group of contexts. Append new entries, and never "
+       "change the order. A program ignores an entry whose contexts it does not declare.");
   bind(s.join, "cluster.join", list("HOST:PORT", is_host_and_port),
        "Peer addresses (cluster.listen) of the cluster's nodes, which may include this node. Use the same list on all nodes. A new cluster "
        "starts once all listed nodes are up.");
   bind(s.remove_after, "cluster.removeAfterMs", integer(0, 24 * hour_ms, "ms"),
        "Time after which an unresponsive node is removed from the cluster, unless it is listed in cluster.join. Intended for autoscaling. "
-       "Such a node of a microservice also leaves the cluster when it is stopped. 0 disables automatic removal.");
+       "An unlisted node of a microservice also leaves the cluster when it is stopped. 0 disables automatic removal.");
   bind(s.peer_connections.listen, "cluster.listen", text("HOST:PORT", is_host_and_port),
        "Address on which the node accepts connections from other nodes.");
   bind(s.peer_connections.advertise, "cluster.advertise", text(), "Address advertised to other nodes. If empty, cluster.listen is used.");
@@ -273,12 +275,12 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.peer_connections.file_bytes_per_s, "cluster.copyBytesPerSecond", integer(mib, 64 * gib, "bytes"),
        "Maximum transfer rate of a snapshot to a new or lagging node.");
   bind(s.peer_connections.allow_open, "cluster.allowOpen", list(),
-       "Settings in which this node may be more open than the other nodes, or than at its last start, such as faults.enabled or sign-in. "
-       "Set it to open a cluster on purpose, and remove it afterwards.");
+       "Settings with which this node may allow more access than the other nodes, or than it did at its last start, such as faults.enabled "
+       "or sign-in. Otherwise such a node exits. Set this to relax a cluster's security on purpose, and remove it afterwards.");
   bind.require(check_allow_open);
   bind.constant(s.peer_connections.silence_max, "cluster.peerTimeoutMs");
   bind.constant(s.query_time_limit, "cluster.queryTimeoutMs");
-  bind.constant(s.fitness.slow_sync, "cluster.syncTimeoutMs");
+  bind.constant(s.node_health.slow_sync, "cluster.syncTimeoutMs");
 }
 
 void bind_bulkhead(const binder& bind, const std::string& name, actors::bulkhead_settings& s) {
@@ -286,16 +288,17 @@ void bind_bulkhead(const binder& bind, const std::string& name, actors::bulkhead
   bind(s.concurrent_max, at + "maxConcurrent", integer(1, 1000000),
        "Maximum number of concurrent calls to " + name + ". Calls that wait for the same aggregate count as one.");
   bind(s.queued_max, at + "maxQueued", integer(0, 1000000),
-       "Maximum number of calls waiting for a concurrency slot. Further calls are rejected immediately, as are calls that could not finish "
-       "in time. Further calls of a chain that was admitted may exceed it.");
+       "Maximum number of calls that wait for a concurrency slot. Further calls are rejected immediately, as are calls that could not "
+       "finish in time. Once a transaction has been admitted, its later calls may exceed this limit.");
   bind(s.call_timeout, at + "callTimeoutMs", integer(1, minute_ms, "ms"), "Time after which a call without a response fails.");
   bind(s.window, at + "windowMs", integer(100, hour_ms, "ms"),
        "Sliding window over which the failure rate and the slow call rate are measured.");
   bind(s.window_calls_min, at + "windowCallsMin", integer(1, 1000000),
-       "Minimum number of calls in the window before these rates can open the circuit. It also opens after this many consecutive failures "
-       "if no call has succeeded for callTimeoutMs.");
+       "Minimum number of calls in the window before the failure rate or the slow call rate can open the circuit. The circuit also opens "
+       "after this many consecutive failures, if no call has succeeded for callTimeoutMs.");
   bind(s.failure_rate_percent, at + "failureRatePercent", integer(1, 100, "%"),
-       "Percentage of failed calls at which the circuit opens. With sign-in, most recent senders must also be failing.");
+       "Percentage of failed calls at which the circuit opens. If sign-in is enabled, a majority of the recent senders must also have had "
+       "a failed or slow last call, so that one client cannot open the circuit for everyone.");
   bind(s.slow_call, at + "slowCallMs", integer(1, hour_ms, "ms"), "Duration above which a call counts as slow.");
   bind(s.slow_rate_percent, at + "slowRatePercent", integer(1, 100, "%"), "Percentage of slow calls at which the circuit opens.");
   bind(s.consecutive_errors, at + "consecutiveErrors", integer(0, 1000000),
@@ -336,7 +339,7 @@ void bind_calls(const binder& bind, const std::string& name, actors::service_set
   bind(s.retry_max, at + "retryMaxMs", integer(1, 24 * hour_ms, "ms"),
        "Maximum delay between attempts, unless the service requests a longer one (Retry-After).");
   bind(s.unknown_after, at + "unknownAfterMs", integer(1, 30 * (24 * hour_ms), "ms"),
-       "Time after the last possible attempt at which an unresolved call ends as unknown.");
+       "Time after a call's last possible attempt at which the call, if it still has no result, ends with the result unknown.");
 
   bind.constant(s.retry_min, at + "retryMinMs");
   bind.constant(s.repeatable_for_max, at + "repeatableForMaxMs");
@@ -353,14 +356,16 @@ void bind_service(const binder& bind, const context_declaration& c, const std::s
   bind_bulkhead(bind, section, own.bulkhead);
 }
 
-// Only asks pass through a bulkhead, so its settings have no effect on other contexts.
+// Whether any bounded context sends `c` a command and waits for the reply (an ask). Only asks pass through a bulkhead, so a context that
+// receives no asks gets no bulkhead settings.
 bool receives_asks(const system_declaration& system, const context_declaration& c) {
   return std::ranges::any_of(system.contexts, [&](const context_declaration& caller) {
     return std::ranges::any_of(caller.asks, [&](const record_type* command) { return c.handler_of(*command) != nullptr; });
   });
 }
 
-// The full name of a system's setting: "autoShip" becomes "breakfast.autoShip"; "alarm.prefix" already has a section.
+// Returns the full name of a system's setting. "autoShip" becomes "breakfast.autoShip". A name that already has a section, such as
+// "alarm.prefix", gets only the system prefix.
 std::string name_of(const system_declaration& system, const setting_declaration& s, const std::string& system_prefix) {
   return (s.name.find('.') != std::string::npos ? system_prefix : system.name + ".") + s.name;
 }
@@ -375,7 +380,7 @@ void bind_own(const binder& bind, const std::string& name, const setting_declara
   bind(std::get<std::string>(value), name, compared(std::move(d)), declared.meaning);
 }
 
-// Returns nullopt if the setting does not belong to a schedule.
+// Returns the declaration for the cron expression or the time zone of a schedule, or nullopt if the setting does not belong to a schedule.
 std::optional<declaration> schedule_form(const system_declaration& system, const std::string& setting) {
   for (const auto& s : system.schedules) {
     if (setting == s.cron_setting())
@@ -395,7 +400,7 @@ void bind_time_zone(const binder& bind, node_settings& n) {
 }
 
 // Describes the first conflict between settings, if there is one.
-std::optional<std::string> contradiction_in(const values& v) {
+std::optional<std::string> first_conflict_in(const values& v) {
   const auto has = [&](std::string_view name) { return !v.get_text(name).empty(); };
   const auto& origins = v.get_list("http.corsOrigins");
   if (v.get_bool("http.corsCredentials") && std::find(origins.begin(), origins.end(), "*") != origins.end())
@@ -419,8 +424,8 @@ std::optional<std::string> contradiction_in(const values& v) {
     return "cluster.contexts is set, but cluster.join is not: list the peer addresses of all microservices (docs/microservices.md)";
   if (!is_split && !v.get_list("cluster.microservices").empty())
     return "cluster.microservices is set, but cluster.contexts is not: name this node's contexts with --contexts, or none for a gateway";
-  if (std::ssize(v.get_list("cluster.addedMicroservices")) > v.get_int("cluster.spareMicroservices"))
-    return "cluster.addedMicroservices lists more than cluster.spareMicroservices allows: put the new context into a group of "
+  if (std::ssize(v.get_list("cluster.addedMicroservices")) > v.get_int("cluster.reservedShardRanges"))
+    return "cluster.addedMicroservices lists more than cluster.reservedShardRanges allows: put the new context into a group of "
            "cluster.microservices, or restore a backup with --microservices";
   if (v.get_int("cluster.replicas") != 0 && v.get_int("cluster.shards") <= 1 && !is_split)
     return "cluster.replicas is set, but there is only one shard, so additional nodes would be idle: set cluster.shards to 2 or more";
@@ -436,14 +441,15 @@ void bind_settings(const binder& bind, node_settings& n) {
   bind_data(bind, n);
   bind_runtime(bind, n.runtime, n.http);
   bind.also(n.http.sum_rows_max, "runtime.sortRowsMax");
-  bind_books(bind, n.runtime);
+  bind_invariants(bind, n.runtime);
   bind_traces(bind, n);
   bind_log(bind, n.log);
   bind_faults(bind, n);
   bind_http(bind, n.http);
   bind_cluster(bind, n.cluster);
   bind(n.http.start_command, "cluster.startCommand", text(),
-       "Command that starts a node of this cluster, with {node} for its name. Health and the console offer it when a node is down.");
+       "Shell command that starts a node of this cluster, with {node} in place of the node's name. The health report and the console "
+       "suggest this command when a node is down.");
   bind_feed(bind, n.feed);
   bind_backup(bind, n.backup);
 }
@@ -490,7 +496,7 @@ node_settings settings_of(const values& v, const system_declaration& system, con
 void check_services(const system_declaration& system, const system_settings& settings, const std::string& system_prefix) {
   for (const auto& c : system.contexts) {
     if (!c.service || !c.service->check_settings || !c.is_used(settings)) continue;
-    if (const auto wrong = c.service->check_settings(settings); !wrong.empty()) throw config_error(system_prefix + wrong);
+    if (const auto problem = c.service->check_settings(settings); !problem.empty()) throw config_error(system_prefix + problem);
   }
 }
 
@@ -499,7 +505,8 @@ shard_id shards_of_microservice(const values& v, shard_id microservices) {
   const auto wanted = static_cast<shard_id>(v.get_int("cluster.shards"));
   if (wanted <= most) return wanted;
   throw config_error("cluster.shards is " + std::to_string(wanted) + ", but each of " + std::to_string(microservices) +
-                     " microservices, including the spare ones, can have " + std::to_string(most) + " at most");
+                     " microservices, including the reserved shard ranges, can have " + std::to_string(most) +
+                     " at most; lower cluster.shards");
 }
 
 bool requires_sign_in(const values& v) {
@@ -532,7 +539,7 @@ registry runtime_settings() {
   bind_settings(binder(r), defaults);
   r.mark_essential({"data.directory", "http.listen", "http.certificateFile", "http.keyFile", "http.trustedProxies", "http.managementToken",
                     "security.keysFile", "node.timeZone", "log.level", "cluster.node", "cluster.listen", "cluster.join"});
-  r.require(contradiction_in);
+  r.require(first_conflict_in);
   return r;
 }
 

@@ -36,7 +36,8 @@ struct node_settings {
 
 /// Returns the settings that all systems of a process share.
 node_settings settings_of(const values& v);
-/// Also fills `runtime.contexts`, `runtime.system` and `endpoints` for one system, given its system prefix.
+/// Returns the shared settings, and also fills `runtime.contexts`, `runtime.system` and `endpoints` for one system. `system_prefix` must be
+/// the prefix that was given to add_system().
 node_settings settings_of(const values& v, const system_declaration& system, const std::string& system_prefix = {});
 /// Throws config_error if an external service that is in use rejects the system's settings.
 void check_services(const system_declaration& system, const system_settings& settings, const std::string& system_prefix = {});
@@ -44,16 +45,20 @@ void check_services(const system_declaration& system, const system_settings& set
 /// Whether any way to authenticate is configured.
 bool requires_sign_in(const values& v);
 
-/// Requires authentication and TLS if other machines can reach the address in the setting `listen`.
+/// Returns a check that requires authentication and TLS if other machines can reach the address in the setting named `listen`.
+/// security.insecure disables the check.
 check protected_listener(std::string listen);
-/// A CA file shows that the operator expects TLS, so the setting `url` must not name plain HTTP.
+/// Returns a check that requires an https:// URL in the setting named `url` if the setting named `ca_file` is set. An operator who gives a
+/// CA file expects TLS, so plain HTTP would be a mistake.
 check ca_file_needs_https(std::string ca_file, std::string url);
 
-/// The bindings of the shared settings and of one system's settings, used both to declare and to fill them.
+/// Bind the settings that all systems share, and the settings of one system. Depending on the binder's mode, these functions either declare
+/// the settings or fill `n` with their values.
 void bind_settings(const binder& bind, node_settings& n);
 void bind_system(const binder& bind, const system_declaration& system, const std::string& system_prefix, node_settings& n);
 
-/// cluster.shards in a system with this many microservices, including the spare ones. Throws config_error if they cannot have so many.
+/// Returns the number of shards of each microservice (cluster.shards). `microservices` is the number of microservices, including the
+/// reserved shard ranges. Throws config_error if their shards together would exceed the maximum number of shards.
 shard_id shards_of_microservice(const values& v, shard_id microservices);
 
 }  // namespace crema::config

@@ -20,19 +20,22 @@ std::string compared_text(const declaration& d, setting value) {
   if (auto* const items = std::get_if<std::vector<std::string>>(&value)) std::ranges::sort(*items);
   const auto text = value_text(value);
   if (text.empty()) return "not set";
-  // A path is the machine's own matter. A file's contents and a secret are replaced node by node, while the nodes run.
+  // For a file or a secret, compare only whether it is set. A path may differ between machines. A file's contents and a secret are replaced
+  // on one node after the other, so they differ during a rotation.
   if (d.secret || d.name.ends_with("File")) return "set";
   return d.type == kind::text || d.type == kind::list ? "'" + text + "'" : text;
 }
 
 openness openness_of(const declaration& d, const values& v) {
   if (d.among_nodes == agreement::same) return openness::by_default;
-  if (d.yields_to_sign_in && requires_sign_in(v)) return d.among_nodes == agreement::opens ? openness::by_default : openness::restricted;
+  if (d.applies_only_without_sign_in && requires_sign_in(v))
+    return d.among_nodes == agreement::opens ? openness::by_default : openness::restricted;
   if (v.get(d.name) == d.default_value) return openness::by_default;
   return d.among_nodes == agreement::opens ? openness::opened : openness::restricted;
 }
 
-using single_grant = std::tuple<std::string, std::string, std::string, std::string>;  // collection, role, operation, own field
+// Collection, role, operation, and the field that restricts the grant to a user's own rows.
+using single_grant = std::tuple<std::string, std::string, std::string, std::string>;
 
 std::set<single_grant> single_grants_of(const system_declaration& system) {
   std::set<single_grant> all;
@@ -81,7 +84,8 @@ std::optional<std::string> check_allow_open(const values& v) {
   for (const auto& d : v.declared().all())
     if (d.among_nodes > agreement::same) known.push_back(d.name);
   for (const auto& name : v.get_list("cluster.allowOpen"))
-    if (std::ranges::count(known, name) == 0) return "cluster.allowOpen has '" + name + "', but may name only these: " + value_text(known);
+    if (std::ranges::count(known, name) == 0)
+      return "cluster.allowOpen has '" + name + "', but may name only these settings: " + value_text(known);
   return std::nullopt;
 }
 

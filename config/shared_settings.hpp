@@ -1,5 +1,5 @@
-// Lists what the nodes of a cluster compare: the settings that are declared with an `agreement` (registry.hpp), the sign-in, and the
-// grants.
+// Lists what the nodes of a cluster compare with each other: the settings that are declared with an `agreement` (registry.hpp), whether
+// sign-in is required, and the permissions of each role.
 #pragma once
 
 #include <vector>
@@ -10,14 +10,15 @@
 
 namespace crema::config {
 
-/// Stands for all settings that enable authentication, also in cluster.allowOpen. FROZEN
+/// The name that stands for all settings that enable authentication, both in the comparison and in cluster.allowOpen. FROZEN
 inline constexpr const char* sign_in_name = "sign-in";
 
-/// `served` is `declared` with the grants of security.permissionsFile. The result has no secret.
+/// Returns the values that this node compares with other nodes. `declared` is the system as its code declares it, and `served` is the same
+/// system with the permissions of security.permissionsFile. The result contains no secret.
 std::vector<cluster::shared_setting> shared_settings_of(const values& v, const system_declaration& declared,
                                                         const system_declaration& served);
 
-/// cluster.allowOpen may name only what can make a node more open.
+/// Returns an error message if cluster.allowOpen names a setting that cannot give clients more access.
 std::optional<std::string> check_allow_open(const values& v);
 
 }  // namespace crema::config

@@ -41,7 +41,7 @@ std::function<timestamp(timestamp)> local_time_in(const std::string& name) {
   if (!is_time_zone(name) || !cctz::load_time_zone(name, &zone)) throw config_error("node.timeZone: unknown time zone '" + name + "'");
   return [zone](timestamp t) -> timestamp {
     using namespace std::chrono;
-    // Cached: every decision needs the offset, usually for the same second as the previous one.
+    // The last offset is cached, because every decision needs the offset, usually for the same second as the previous decision.
     thread_local std::optional<std::pair<cctz::time_zone, sys_seconds>> asked;
     thread_local int offset = 0;
     if (const std::pair now(zone, floor<seconds>(sys_time<milliseconds>(milliseconds(t.ms)))); now != asked) {

@@ -10,7 +10,7 @@
 
 namespace crema::config {
 
-/// The parsers of time zones and currencies.
+/// Returns the parsers for the text formats of time zones and currencies.
 text_formats built_in_formats();
 
 /// Returns a function that adds the zone's UTC offset to a timestamp. Deciders are pure, so they receive both UTC and local time.
@@ -19,7 +19,7 @@ std::function<timestamp(timestamp)> local_time_in(const std::string& zone);
 
 // Validators for setting values. Pure functions.
 bool is_host_and_port(std::string_view s);         ///< "0.0.0.0:8080", "localhost:0", "[::1]:8080"
-bool is_loopback(std::string_view host_and_port);  ///< reachable only from this machine
+bool is_loopback(std::string_view host_and_port);  ///< whether only this machine can reach the address
 bool is_address_or_network(std::string_view s);    ///< "10.0.0.0/8", "::1"
 /// "*", or an origin as browsers send it: lowercase scheme and host, and the port unless it is the default.
 bool is_origin(std::string_view s);

@@ -7,7 +7,7 @@ namespace crema::http {
 
 /// All members refer to static storage.
 struct page_file {
-  std::string_view name;  ///< below /ui/: "index.html", "app-5QZ3K2AB.js"
+  std::string_view name;  ///< the path below /ui/, such as "index.html" or "app-5QZ3K2AB.js"
   std::string_view plain;
   std::string_view gzip;
 };

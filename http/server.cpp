@@ -43,26 +43,28 @@ server_settings checked(server_settings s) {
 
 fair_shares::limits share_limits_of(const server_settings& s) {
   return {.connections = std::max<std::size_t>(s.connections_max / 2, 1),
-          .memory_bytes = s.budget.memory_bytes,
-          .writes_per_minute = static_cast<double>(s.budget.writes_per_minute),
+          .memory_bytes = s.quota.memory_bytes,
+          .writes_per_minute = static_cast<double>(s.quota.writes_per_minute),
           .heavy_cores = std::max(0.2, 0.1 * process::available_cores())};
 }
 
 std::unique_ptr<identity::audit_log> open_audit_log(const std::filesystem::path& file, fair_shares& shares) {
   const auto has_room = [&shares](const identity::audit_entry& e) {
     const bool is_known = !e.requester.empty() && e.requester != anonymous_role;
-    return !shares.spend(is_known ? user_named(e.requester) : client_at(e.from), budget::audit_lines, steady_ms());
+    return !shares.spend(is_known ? user_named(e.requester) : client_at(e.from), quota::audit_lines, steady_ms());
   };
   return file.empty() ? nullptr : std::make_unique<identity::audit_log>(file, has_room);
 }
 
-std::vector<mounted> reporting(const budget_report& budgets, std::vector<mounted> systems) {
-  for (auto& m : systems) m.budgets = &budgets;
+std::vector<mounted> reporting(const quota_report& quotas, std::vector<mounted> systems) {
+  for (auto& m : systems) m.quotas = &quotas;
   return systems;
 }
 
-// A bug in one handler ends its connection at worst.
-void log_failed_handler(const std::exception& e) { telemetry::log(telemetry::level::error, "an io handler failed", {{"what", e.what()}}); }
+// An exception from an I/O handler is logged, and the loop continues. So a bug in a handler ends at most its own connection.
+void log_failed_handler(const std::exception& e) {
+  telemetry::log(telemetry::level::error, "an I/O handler of the HTTP server failed with an unexpected exception", {{"what", e.what()}});
+}
 
 tcp protocol_of(int socket) {
   sockaddr_storage address{};
@@ -86,7 +88,7 @@ void io_loop::start() {
   thread_ = std::thread([this] { run(); });
 }
 
-// A round is what is ready at one time.
+// Wake-ups of other threads are batched. They are sent after the loop has run all handlers that were ready at the same time.
 void io_loop::run() {
   const process::watched_thread watched("http");
   const process::wake_batch round([this] { net::post(ioc_, &process::wake_batch::flush); });
@@ -103,7 +105,7 @@ void io_loop::end() {
   if (thread_.joinable()) thread_.join();
 }
 
-void io_loop::hand_over(const std::shared_ptr<engine>& owner, std::function<void()> work) {
+void io_loop::post_batched(const std::shared_ptr<engine>& owner, std::function<void()> work) {
   {
     const lock_guard lock(mutex_);
     inbox_.push_back(std::move(work));
@@ -129,8 +131,8 @@ void io_loop::run_inbox() {
 
 engine::engine(server_settings s, const std::vector<mounted>& served, telemetry::metrics& m, issuer_transport to_issuer)
     : settings(checked(std::move(s))),
-      budgets(m),
-      systems(settings, reporting(budgets, served), std::move(to_issuer)),
+      quotas(m),
+      systems(settings, reporting(quotas, served), std::move(to_issuer)),
       trusted(settings.trusted_proxies),
       cross_origin(settings),
       shares(share_limits_of(settings),
@@ -150,7 +152,8 @@ std::shared_ptr<net::ssl::context> engine::tls() const {
   return tls_;
 }
 
-// Invalid token keys must not prevent certificate renewal.
+// Reloads the token keys and the TLS certificate. An error in the keys is thrown only at the end, so that it does not prevent the renewal
+// of the certificate.
 void engine::reload_files() {
   std::exception_ptr failure;
   try {
@@ -164,7 +167,8 @@ void engine::reload_files() {
   if (failure) std::rethrow_exception(failure);
 }
 
-// Odd steps through the whole of 64 bits, mixed by the sessions' generators.
+// Returns a different seed for each session. The increment is odd, so the seeds repeat only after 2^64 calls. Each session's generator
+// mixes the bits.
 std::uint64_t engine::next_seed() { return seed_.fetch_add(0xd1342543de82ef95, std::memory_order_relaxed); }
 
 void engine::listen(std::optional<int> inherited_socket) {
@@ -196,20 +200,20 @@ void engine::start(bool listens, std::optional<int> inherited_socket) {
   accept_pause_.emplace(acceptor_->get_executor());
   drain_timer_.emplace(acceptor_->get_executor());
   if (listens) net::post(acceptor_->get_executor(), [self = shared_from_this()] { self->accept(); });
-  const auto run_slowly = [weak = weak_from_this()](std::function<void()> work) {
+  const auto run_blocking = [weak = weak_from_this()](std::function<void()> work) {
     const auto self = weak.lock();
     if (!self) return;
     const lock_guard lock(self->mutex_);
-    if (!self->stopped_) self->slow->post(std::move(work));
+    if (!self->stopped_) self->slow_pool->post(std::move(work));
   };
-  systems.handle_other_nodes(run_slowly);
-  // stop() waits for such a timer, so the delays must be short.
-  systems.run_later_by([run_slowly, loop = loops_.front().get_executor()](std::int64_t delay_ms, auto work) {
+  systems.handle_other_nodes(run_blocking);
+  // Handlers must schedule only short delays here, because stop() waits until every such timer has expired.
+  systems.run_later_by([run_blocking, loop = loops_.front().get_executor()](std::int64_t delay_ms, auto work) {
     const auto delay = std::make_shared<timer>(loop, std::chrono::milliseconds(delay_ms));
-    delay->async_wait([delay, run_slowly, work](const boost::system::error_code&) { run_slowly([work] { work(steady_ms()); }); });
+    delay->async_wait([delay, run_blocking, work](const boost::system::error_code&) { run_blocking([work] { work(steady_ms()); }); });
   });
   revocations_timer_.emplace(acceptor_->get_executor());
-  const auto* const only = systems.find("/");  // a cluster serves one system
+  const auto* const only = systems.find("/");  // in a cluster, the server has only one system, at the root path
   if (only != nullptr && only->facade.others() != nullptr && systems.auth.tokens()) tick_revocations(*only->facade.others());
   for (auto& l : loops_) l.start();
 }
@@ -222,7 +226,8 @@ void engine::tick_revocations(other_nodes& others) {
   });
 }
 
-// Ends by itself once no work waits. The handler does not own the engine, which owns its loop.
+// Calls fair_shares::tick() periodically, until no work is waiting. The handler may capture `this` without owning the engine, because the
+// engine owns the loop that runs the handler.
 void engine::tick_shares(const std::shared_ptr<timer>& next) {
   next->expires_after(fair_shares::tick_interval);
   next->async_wait([this, next](const boost::system::error_code&) {
@@ -236,11 +241,12 @@ io_loop& engine::next_loop() { return loops_[next_loop_++ % loops_.size()]; }
 void engine::accept() {
   auto& loop = next_loop();
   acceptor_->async_accept(loop.get_executor(), [self = shared_from_this(), &loop](const boost::system::error_code& ec, tcp_socket socket) {
-    // Also after the listener was closed: this connection was accepted before, and its client may be sending.
-    if (!ec) self->take(loop, std::move(socket));
+    // Start the session even if the listener has been closed meanwhile. The connection was accepted before that, and its client may already
+    // be sending a request.
+    if (!ec) self->start_session(loop, std::move(socket));
     if (!self->acceptor_->is_open()) return;
     if (ec != net::error::no_descriptors && ec != net::error::no_buffer_space && ec != net::error::no_memory) return self->accept();
-    // Out of descriptors: the connection stays in the queue until one is free.
+    // The process has run out of file descriptors or memory. Pause briefly; the connection stays in the listen backlog meanwhile.
     self->accept_pause_->expires_after(std::chrono::milliseconds(100));
     self->accept_pause_->async_wait([self](const boost::system::error_code&) {
       if (self->acceptor_->is_open()) self->accept();
@@ -248,12 +254,12 @@ void engine::accept() {
   });
 }
 
-void engine::take(io_loop& loop, tcp_socket socket) {
+void engine::start_session(io_loop& loop, tcp_socket socket) {
   if (stopping_) return;
   unique_lock lock(mutex_);
   if (sessions_.size() >= settings.connections_max) {
     lock.unlock();
-    refuse(std::move(socket));
+    reject(std::move(socket));
     return;
   }
   const auto made = std::make_shared<session>(shared_from_this(), loop, std::move(socket));
@@ -262,13 +268,14 @@ void engine::take(io_loop& loop, tcp_socket socket) {
   made->start();
 }
 
-// Sends 503 to a connection over the limit, without reading its request. These are limited too; further ones are just closed.
-void engine::refuse(tcp_socket socket) {
-  recorder.refused_connections.add();
-  if (tls()) return;  // a response would need a TLS handshake
+// Sends 503 to a connection that exceeds http.connectionsMax, without reading its request. At most 64 connections are rejected in this way
+// at a time. Further connections are closed without a response.
+void engine::reject(tcp_socket socket) {
+  recorder.rejected_connections.add();
+  if (tls()) return;  // close a TLS connection without a response, which would need a costly handshake
   constexpr std::size_t at_once_max = 64;
-  if (!try_enter(refusing_, at_once_max)) return;
-  struct refusal {
+  if (!try_enter(rejecting_, at_once_max)) return;
+  struct rejected_connection {
     tcp_socket socket;
     timer closes;
     std::string text;
@@ -280,9 +287,12 @@ void engine::refuse(tcp_socket socket) {
   r.times = systems.time_format_at(r.target);
   auto id_state = next_seed();
   r.trace = new_trace(id_state);
-  const auto answer = render(problem{problem_code::overloaded, "Too many connections are open.", {}, 1000}, r);
+  const auto answer = render(
+      problem{
+          problem_code::overloaded, "The node has reached its limit of open connections (http.connectionsMax). Try again later.", {}, 1000},
+      r);
   const auto at = socket.get_executor();
-  auto state = std::make_shared<refusal>(refusal{std::move(socket), timer(at), {}, {}});
+  auto state = std::make_shared<rejected_connection>(rejected_connection{std::move(socket), timer(at), {}, {}});
   state->text = "HTTP/1.1 503 Service Unavailable\r\nContent-Type: " + std::string(answer.content_type) +
                 "\r\nContent-Length: " + std::to_string(answer.body.size()) + "\r\ntraceparent: " + to_traceparent(r.trace) + "\r\n" +
                 "Cache-Control: no-store\r\n" + answer.headers + "Connection: close\r\n\r\n" + answer.body;
@@ -290,30 +300,31 @@ void engine::refuse(tcp_socket socket) {
   state->socket.non_blocking(true, ec);
   state->socket.write_some(net::buffer(state->text), ec);  // fits into the empty send buffer of a new connection
   state->socket.shutdown(tcp::socket::shutdown_send, ec);
-  // Kept open for a moment: closing with the request unread would reset it, and take the answer along.
+  // Keep the socket open for a moment. Closing it with the request unread would reset the connection, and the client could lose the
+  // response.
   state->closes.expires_after(std::chrono::milliseconds(500));
   state->closes.async_wait([self = shared_from_this(), state](const boost::system::error_code&) {
     boost::system::error_code ignored;
     while (state->socket.read_some(net::buffer(state->rest), ignored) > 0) {}
     state->socket.close(ignored);
-    self->refusing_.fetch_sub(1, std::memory_order_relaxed);
+    self->rejecting_.fetch_sub(1, std::memory_order_relaxed);
   });
 }
 
-// On the first loop.
+// Runs on the first loop.
 void engine::close_listener() {
   if (!acceptor_->is_open()) return;
   boost::system::error_code ec;
   if (!inherited_) {
-    // Closing would reset the connections in the backlog, so accept them, but not new arrivals, which may never stop. An inherited backlog
-    // passes to the successor process.
+    // Closing the listener would reset the connections in its backlog, so accept them first. The loop is bounded, because new connections
+    // may keep arriving. The backlog of an inherited socket is left for the successor process.
     acceptor_->non_blocking(true, ec);
     for (int queued = 0; queued < net::socket_base::max_listen_connections; ++queued) {
       auto& loop = next_loop();
       tcp_socket socket(loop.get_executor());
       acceptor_->accept(socket, ec);
       if (ec) break;
-      take(loop, std::move(socket));
+      start_session(loop, std::move(socket));
     }
   }
   acceptor_->close(ec);
@@ -328,7 +339,7 @@ std::vector<std::shared_ptr<session>> engine::all_sessions() {
   return all;
 }
 
-void engine::leave(session* s) {
+void engine::remove_session(session* s) {
   std::function<void()> done;
   {
     const lock_guard lock(mutex_);
@@ -342,14 +353,14 @@ void engine::leave(session* s) {
     });
 }
 
-void engine::announce_end() {
+void engine::announce_shutdown() {
   // Readiness goes DOWN first, so a client that is told to close its connection never finds the node UP afterwards.
   systems.set_draining();
   draining_.store(true, std::memory_order_release);
 }
 
 void engine::drain(std::function<void()> done) {
-  announce_end();
+  announce_shutdown();
   if (!acceptor_) return done();
   net::post(acceptor_->get_executor(), [self = shared_from_this(), done = std::move(done)]() mutable {
     self->close_listener();
@@ -367,27 +378,28 @@ void engine::drain(std::function<void()> done) {
 }
 
 query_pool& engine::pool_for(const query_port& facade) {
-  if (!facade.queries_wait({})) return *slow;
-  std::call_once(began_to_wait_,
-                 [this] { waiting_.emplace(settings.remote_query_threads, std::chrono::milliseconds(settings.request_time_limit_ms)); });
-  return waiting_ ? *waiting_ : *slow;
-}
-
-query_pool& engine::budgeted_pool_for(const query_port& facade) {
-  if (!facade.queries_wait({})) return *budgeted;
-  std::call_once(budgeted_began_to_wait_, [this] {
-    budgeted_waiting_.emplace(fair_shares::seats.back(), std::chrono::milliseconds(settings.request_time_limit_ms));
-    has_budgeted_waiting_ = true;
+  if (!facade.queries_wait({})) return *slow_pool;
+  std::call_once(remote_pool_created_, [this] {
+    remote_pool_.emplace(settings.remote_query_threads, std::chrono::milliseconds(settings.request_time_limit_ms));
   });
-  return has_budgeted_waiting_ ? *budgeted_waiting_ : *budgeted;
+  return remote_pool_ ? *remote_pool_ : *slow_pool;
 }
 
-std::optional<fair_shares::queue> engine::queue_before(const query_pool& pool) const noexcept {
-  if (&pool == &*budgeted) return fair_shares::queue::queries;
-  return has_budgeted_waiting_ && &pool == &*budgeted_waiting_ ? std::optional(fair_shares::queue::remote_queries) : std::nullopt;
+query_pool& engine::quota_pool_for(const query_port& facade) {
+  if (!facade.queries_wait({})) return *quota_pool;
+  std::call_once(remote_quota_pool_created_, [this] {
+    remote_quota_pool_.emplace(fair_shares::seats.back(), std::chrono::milliseconds(settings.request_time_limit_ms));
+    has_remote_quota_pool_ = true;
+  });
+  return has_remote_quota_pool_ ? *remote_quota_pool_ : *quota_pool;
 }
 
-// On the first loop, which owns drain_timer_.
+std::optional<fair_shares::queue> engine::fair_queue_of(const query_pool& pool) const noexcept {
+  if (&pool == &*quota_pool) return fair_shares::queue::queries;
+  return has_remote_quota_pool_ && &pool == &*remote_quota_pool_ ? std::optional(fair_shares::queue::remote_queries) : std::nullopt;
+}
+
+// Runs on the first loop, which owns drain_timer_.
 void engine::finish_drain() {
   unique_lock lock(mutex_);
   const auto done = std::exchange(drained_, nullptr);
@@ -404,12 +416,12 @@ void engine::stop() {
   systems.handle_other_nodes({});
   pending.stop();
   scans_->join();
-  slow->join();
-  budgeted->join();
-  std::call_once(began_to_wait_, [] {});
-  if (waiting_) waiting_->join();
-  std::call_once(budgeted_began_to_wait_, [] {});
-  if (budgeted_waiting_) budgeted_waiting_->join();
+  slow_pool->join();
+  quota_pool->join();
+  std::call_once(remote_pool_created_, [] {});
+  if (remote_pool_) remote_pool_->join();
+  std::call_once(remote_quota_pool_created_, [] {});
+  if (remote_quota_pool_) remote_quota_pool_->join();
   std::promise<void> told;
   net::post(acceptor_->get_executor(), [this, &told] {
     boost::system::error_code ec;
@@ -421,13 +433,14 @@ void engine::stop() {
     for (const auto& s : all_sessions()) s->close();
     told.set_value();
   });
-  told.get_future().wait();  // work that is posted to a stopped loop never runs, and would leak its session and so the engine
-  for (std::size_t i = loops_.size(); i-- > 0;) loops_[i].end();  // the first one last: a connection's end is told there
+  told.get_future().wait();  // wait until the sessions are told to close; a stopped loop would never run that work, and they would leak
+  // End the first loop last, because closing sessions post to it.
+  for (std::size_t i = loops_.size(); i-- > 0;) loops_[i].end();
   readers.stop();
-  slow.reset();  // tasks posted after join() hold their sessions, and so this engine
+  slow_pool.reset();  // destroy the pools: a task queued after join() holds its session, which would keep this engine alive forever
   scans_.reset();
-  budgeted.reset();
-  budgeted_waiting_.reset();
+  quota_pool.reset();
+  remote_quota_pool_.reset();
   handshakes.join();
 }
 
@@ -437,7 +450,7 @@ server::~server() { stop(); }
 void server::start(std::optional<int> inherited_socket) { engine_->start(true, inherited_socket); }
 void server::start_without_listener() { engine_->start(false, {}); }
 std::uint16_t server::port() const noexcept { return engine_->port(); }
-void server::announce_end() { engine_->announce_end(); }
+void server::announce_shutdown() { engine_->announce_shutdown(); }
 void server::set_management_token(const std::string& token) { engine_->systems.auth.management.set_token(token); }
 void server::reload_keys() { engine_->systems.auth.reload(); }
 void server::sample_conditions(const std::vector<telemetry::reading>& readings) const { engine_->systems.sample_conditions(readings); }

@@ -3,8 +3,8 @@
 // The listener accepts connections. A session (http/connection/session.hpp) serves one connection on its assigned thread. The router
 // (http/handlers/router.hpp) turns a request into a response, an ask or a stream. I/O threads never block.
 //
-// Thread-safety: start, drain and stop are called from the thread that owns the server (drain also from a signal thread). The system
-// facades and the metrics outlive stop(); later results are dropped safely.
+// Thread-safety: call start(), drain() and stop() from the thread that owns the server. drain() may also be called from a signal-handling
+// thread. The system facades and the metrics must stay alive until stop() returns. Results that arrive after stop() are dropped safely.
 #pragma once
 
 #include <cstdint>
@@ -27,22 +27,23 @@ class server {
   /// Throws std::invalid_argument for an invalid setting or prefix, or an unreadable certificate.
   /// `to_issuer`: the connection to the issuer, which must outlive the server. Without it, there is no sign-in at the issuer.
   server(server_settings settings, const std::vector<mounted>& systems, telemetry::metrics& metrics, issuer_transport to_issuer = {});
-  ~server();  ///< stops
+  ~server();  ///< calls stop()
   server(const server&) = delete;
   server& operator=(const server&) = delete;
 
-  /// Listens and runs its own threads. `inherited_socket`: a listening socket handed down (socket activation), owned from here on. Throws
-  /// std::runtime_error if the address cannot be bound, std::invalid_argument for an invalid setting.
+  /// Starts listening, and starts the I/O threads. `inherited_socket` is a listening socket from the parent process (socket activation);
+  /// the server takes ownership of it. Throws std::runtime_error if the address cannot be bound, and std::invalid_argument for an invalid
+  /// setting.
   void start(std::optional<int> inherited_socket = {});
 
-  /// Serves only the requests that other nodes forward.
+  /// Starts the server without an HTTP port. It then serves only the requests that other nodes forward.
   void start_without_listener();
 
-  /// The port in use, also where 0 was asked for. 0 before start().
+  /// Returns the port on which the server listens, which is useful if the settings ask for port 0. Returns 0 before start().
   std::uint16_t port() const noexcept;
 
   /// Sets readiness to DOWN, and closes each connection after its next response. New connections are still served.
-  void announce_end();
+  void announce_shutdown();
 
   /// Replaces the management token. Thread-safe.
   void set_management_token(const std::string& token);
@@ -50,20 +51,22 @@ class server {
   /// Reloads certificates and token keys. Throws std::invalid_argument naming the setting, whose old value stays in use. Thread-safe.
   void reload_files();
 
-  /// Only the keys for tokens. As reload_files.
+  /// Reloads the token signing keys and the list of machine clients, but not the TLS certificates. Throws std::invalid_argument if a file
+  /// is invalid; its old contents stay in use.
   void reload_keys();
 
-  /// As condition_monitor::sample. Thread-safe.
+  /// Passes a sample of the metrics to each system's condition_monitor. Thread-safe.
   void sample_conditions(const std::vector<telemetry::reading>& readings) const;
 
-  /// Readiness goes DOWN and the listener closes at once; requests in flight are answered, connections end after their next answer.
-  /// `done` is called once, on an io thread, when no connection is left or the limit has passed. It must not call stop() itself.
+  /// Shuts down gracefully. Readiness goes DOWN and the listener closes at once. Requests in flight get their responses, and each
+  /// connection closes after its next response. `done` is called once, on an I/O thread, when no connection is left or drain_limit_ms has
+  /// passed. `done` must not call stop().
   void drain(std::function<void()> done);
 
-  /// Ends what is left and joins the threads. Not from an io thread. Safe to call twice.
+  /// Closes the remaining connections, and joins the threads. Must not be called on an I/O thread. It is safe to call it twice.
   void stop();
 
-  /// For another listener that shares this server's authentication and certificate.
+  /// Returns the engine, for another listener, such as Kafka's, that shares this server's authentication and certificate.
   const class engine& shared() const noexcept { return *engine_; }
 
  private:

@@ -25,7 +25,7 @@ logged_options log_options_of(const node_store_options& options) {
   o.log.read_only = options.state.read_only;
   o.log.on_purge_error = o.purge.on_error;
   o.log.reserve_bytes = options.state.reserve_bytes;
-  // Enough that retained segments never take space that a flush or work in progress needs.
+  // This threshold is high enough that retained segments never occupy disk space that a flush or work in progress needs.
   o.log.retention_free_bytes_min = options.state.reserve_bytes + options.state.preallocate_bytes + 3 * o.memory_bytes_max;
   o.open_copy = [of = options.state](const std::filesystem::path& copy) mutable {
     of.preallocate_bytes = 0;
@@ -41,7 +41,7 @@ std::unique_ptr<store> compose_node_store(std::shared_ptr<store> state, const st
   options.log.purge.leftovers = {directory / replaced_directory_name, directory / base_backup_directory_name};
   auto logged = make_logged_store(make_packed_store(std::move(state)), log_directory_of(directory), log_options_of(options));
   if (options.filter_bytes == 0) return logged;
-  return make_filtered_store(std::move(logged), options.filter_bytes, learning::in_background, options.filter_learnt);
+  return make_filtered_store(std::move(logged), options.filter_bytes, filter_loading::in_background, options.on_filter_loaded);
 }
 
 std::unique_ptr<store> open_state_store(const std::filesystem::path& directory, const node_store_options& options) {
@@ -55,7 +55,7 @@ std::string find_damage(const store& copy, const std::stop_token& stop) {
     if (!part.damaged.empty()) return part.damaged.front();
     if (part.ended) return {};
   }
-  throw storage_error(storage_errc::stopped, "The copy is no longer needed.");
+  throw storage_error(storage_errc::stopped, "The check of the copied data was stopped, because the copy is no longer needed.");
 }
 
 void accept_copy(store& copy, const std::filesystem::path& directory) {
@@ -68,7 +68,7 @@ void accept_copy(store& copy, const std::filesystem::path& directory) {
 std::unique_ptr<store> open_node_store(const std::filesystem::path& directory, node_store_options options) {
   auto state = open_data_file(directory, options.state);
   if (const auto integrity_warning = state->integrity_warning(); !integrity_warning.empty())
-    require_intact_pages(directory, integrity_warning);  // before anything reads them
+    require_intact_pages(directory, integrity_warning);  // before LMDB reads pages that may be damaged
   return compose_node_store(std::move(state), directory, std::move(options));
 }
 

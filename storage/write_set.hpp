@@ -1,4 +1,4 @@
-// The changes of one commit, as encoded in a log entry. FROZEN: docs/formats/log.md.
+// A write set: the changes of one commit, encoded as the payload of a log entry. The encoding is FROZEN: docs/formats/log.md.
 //
 // A change is one byte (the table, plus 128 for an erase), the key and, for a put, the value. Key and value are length-prefixed.
 #pragma once
@@ -17,7 +17,7 @@ namespace crema::storage {
 struct change {
   table where = table::meta;
   std::string_view key;
-  std::optional<std::string_view> value;  ///< nothing: erased
+  std::optional<std::string_view> value;  ///< nullopt if the key is erased
 };
 
 inline constexpr std::uint8_t erased_flag = 0x80;
@@ -36,14 +36,14 @@ inline void append_change(std::string& out, const change& c) {
   out.append(one.view());
 }
 
-inline void apply_change(transaction& to, const change& c) {
+inline void apply_change(write_transaction& to, const change& c) {
   if (c.value)
     to.put(c.where, c.key, *c.value);
   else
     to.erase(c.where, c.key);
 }
 
-/// Calls visit(change) for each, in their order. Throws decode_error.
+/// Calls visit(change) for each change in the encoded write set, in order. Throws decode_error.
 template <class Visit>
 void visit_changes(std::string_view encoded, Visit visit) {
   for (wire::reader in(encoded); !in.done();) {
@@ -56,7 +56,8 @@ void visit_changes(std::string_view encoded, Visit visit) {
   }
 }
 
-/// The first bytes of a key, zero-padded, as integers that sort like the key. Keys with equal prefixes may differ.
+/// The first 16 bytes of a key, zero-padded, as two integers that sort like the key. Comparing prefixes is faster than comparing keys, but
+/// two keys with equal prefixes may still differ.
 struct key_prefix {
   std::uint64_t first = 0, second = 0;
 

@@ -7,11 +7,11 @@
 
 namespace crema::testing {
 
-/// Throws a failure if the system has no such setting, or the value is of another type or out of its bounds.
+/// Throws `failure` if the system has no setting of this name, or if the value has the wrong type or is out of the setting's bounds.
 void check_setting(const system_declaration& system, const std::string& name, const setting_value& is);
-/// Throws a failure for a secret that the service does not declare.
+/// Throws `failure` if `secrets` contains a secret that the service does not declare.
 void check_secrets(const context_declaration& service, const service_secrets& secrets);
-/// Throws a failure unless it is empty or a currency's code.
+/// Throws `failure` unless `code` is empty or an ISO 4217 currency code, such as "EUR".
 void check_currency(const std::string& code);
 
 }  // namespace crema::testing

@@ -12,7 +12,9 @@ local_shards::local_shards(system_declaration system, actors::runtime_settings s
     settings.place = {shard, count};
     auto& n = nodes_.emplace_back(shared, settings, nullptr);
     if (count > 1) n.connect(std::bind_front(&local_shards::send, this));
-    ++settings.seed;  // it decides the history id, which must differ between shards
+    // Each shard gets its own seed, because the seed determines the random id of the shard's journal history (its timeline), which must
+    // differ between shards.
+    ++settings.seed;
   }
 }
 
@@ -42,12 +44,12 @@ void local_shards::make_router(std::uint64_t seed) {
 }
 
 void local_shards::load_shard_map() {
-  if (shard_map_) shard_map_->learn(storage::shard_map::list_old(*nodes_.back().disk()->read(), system()));
+  if (shard_map_) shard_map_->load_list(storage::shard_map::list_old(*nodes_.back().disk()->read(), system()));
 }
 
 void local_shards::stop() {
   for (auto& n : nodes_) n.stop();
-  under_way_.clear();
+  in_flight_.clear();
   router_.reset();
 }
 
@@ -65,11 +67,11 @@ void local_shards::set_down(shard_range shards) {
 }
 
 void local_shards::send(const shard_message& m) {
-  if (!down_.contains(m.from()) && !down_.contains(m.to())) under_way_.push_back(m);
+  if (!down_.contains(m.from()) && !down_.contains(m.to())) in_flight_.push_back(m);
 }
 
-void local_shards::carry() {
-  for (const auto& m : std::exchange(under_way_, {})) nodes_[m.to()].receive(m);
+void local_shards::deliver_messages() {
+  for (const auto& m : std::exchange(in_flight_, {})) nodes_[m.to()].receive(m);
 }
 
 void local_shards::run_until_idle() {
@@ -77,14 +79,14 @@ void local_shards::run_until_idle() {
     for (shard_id shard = 0; shard < count(); ++shard)
       if (!down_.contains(shard)) nodes_[shard].run_until_idle();
   };
-  for (run_each(); has_messages_under_way(); run_each()) carry();
+  for (run_each(); has_messages_in_flight(); run_each()) deliver_messages();
 }
 
 void local_shards::pass_time(std::chrono::milliseconds d) {
   for (auto& n : nodes_) n.pass_time(d);
 }
 
-void local_shards::level() {
+void local_shards::align_sequences() {
   std::uint64_t furthest = 0;
   for (auto& n : nodes_) {
     while (n.commit()) {}

@@ -1,4 +1,5 @@
-// All shards of a system in one thread: a virtual node for each, the messages between them, and one facade. The caller steps them.
+// Runs all shards of a system on the caller's thread: one virtual node for each shard, the messages between the shards, and one facade for
+// the whole system. Nothing runs until the caller steps the shards. Used by test_node and by the simulation.
 #pragma once
 
 #include <deque>
@@ -18,15 +19,16 @@ class local_shards {
   local_shards(const local_shards&) = delete;
   local_shards& operator=(const local_shards&) = delete;
 
-  /// With a store for each shard. `seed` chooses the shards of new aggregates. Throws what a node's start throws.
+  /// Starts the shards, each on its own element of `stores`. `seed` determines in which shards new aggregates are created. Propagates any
+  /// exception from the start of a node.
   void start(const std::vector<std::shared_ptr<storage::store>>& stores, std::uint64_t seed);
-  /// Keeps in memory where the aggregates from before a resharding live. Until then, each is looked up.
+  /// Loads into memory which shard holds each aggregate from before a resharding. Until then, each such aggregate is looked up in a store.
   void load_shard_map();
-  /// Uncommitted steps are lost, and so are the messages under way.
+  /// Stops all shards. Uncommitted steps and messages in flight are lost.
   void stop();
-  /// These shards are down, as the others know, until end_outage(). Requests must not go to them.
+  /// Takes `shards` down until end_outage(), and tells the other shards so. The caller must not send requests to a shard that is down.
   void begin_outage(shard_range shards) { set_down(shards); }
-  /// They start again. The facade is a new one.
+  /// Restarts the shards that are down. This replaces the facade, so earlier results of facade() become invalid.
   void end_outage();
 
   shard_id count() const noexcept { return static_cast<shard_id>(nodes_.size()); }
@@ -36,17 +38,17 @@ class local_shards {
   std::vector<virtual_node*> all();
   const system_declaration& system() const { return nodes_.front().system(); }
   virtual_clock& clock() { return nodes_.front().clock(); }
-  /// From start() to stop().
+  /// The facade of the whole system. Valid from start() until stop().
   system_facade& facade() { return router_ ? static_cast<system_facade&>(*router_) : nodes_.front().node(); }
 
-  bool has_messages_under_way() const noexcept { return !under_way_.empty(); }
-  /// The messages under way arrive.
-  void carry();
-  /// Until nothing is left to do at this moment.
+  bool has_messages_in_flight() const noexcept { return !in_flight_.empty(); }
+  /// Delivers all messages that are in flight between the shards.
+  void deliver_messages();
+  /// Runs all shards and delivers their messages until no work is left at the current virtual time.
   void run_until_idle();
   void pass_time(std::chrono::milliseconds d);
-  /// Brings all journals to the same sequence, as a backup and the event feed need it. No actor runs.
-  void level();
+  /// Advances all journals to the same sequence, which a backup and the event feed require. Runs no actor.
+  void align_sequences();
 
  private:
   void send(const shard_message& m);
@@ -55,7 +57,7 @@ class local_shards {
 
   const std::uint64_t sort_rows_max_;
   shard_range down_{0, 0};
-  std::vector<shard_message> under_way_;
+  std::vector<shard_message> in_flight_;
   std::optional<storage::shard_map> shard_map_;
   std::deque<virtual_node> nodes_;
   std::optional<cluster::shard_router> router_;

@@ -15,7 +15,7 @@ std::string to_text(const replay& r) {
 }
 
 replay parse_replay(const std::string& text) {
-  const auto unreadable = [&] { return std::invalid_argument("the form is 'seed=17 nodes=1 commands=3,9 faults=crash@300:1'"); };
+  const auto unreadable = [&] { return std::invalid_argument("the expected format is 'seed=17 nodes=1 commands=3,9 faults=crash@300:1'"); };
   std::istringstream words(text);
   const auto value_after = [&](std::string_view key) {
     std::string word;

@@ -1,4 +1,5 @@
-// One run of a generated simulation as a text: "seed=17 nodes=1 commands=3,9 faults=crash@300:1".
+// Identifies one run of a generated simulation, so that the run can be repeated. The text form is the value of CREMA_REPLAY, for example
+// "seed=17 nodes=1 commands=3,9 faults=crash@300:1".
 #pragma once
 
 #include <cstdint>
@@ -13,12 +14,13 @@ namespace crema::sim {
 struct replay {
   std::uint64_t seed = 1;
   std::size_t nodes = 1;
-  std::optional<std::vector<std::size_t>> commands;  ///< the positions of the commands to send, ascending; nullopt: all
+  /// The positions of the commands to send, in ascending order. If nullopt, all commands are sent.
+  std::optional<std::vector<std::size_t>> commands;
   fault_list faults;
 };
 
 std::string to_text(const replay& r);
-/// Throws std::invalid_argument.
+/// Parses the result of to_text(). Throws std::invalid_argument if the text is malformed.
 replay parse_replay(const std::string& text);
 
 }  // namespace crema::sim

@@ -1,4 +1,4 @@
-// How many seeds a random test runs under.
+// Selects the seeds with which a randomized test runs.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,8 @@
 
 namespace crema::testing {
 
-/// 1 … `by_default`; CREMA_SEEDS overrides it: "1-5000", or "7" for one that failed.
+/// Returns the first and the last seed to run, by default 1 and `by_default`. The environment variable CREMA_SEEDS overrides the range:
+/// "1-5000" runs many seeds, and "7" repeats a single seed.
 inline std::pair<std::uint64_t, std::uint64_t> seeds(std::uint64_t by_default) {
   const char* given = std::getenv("CREMA_SEEDS");  // NOLINT(concurrency-mt-unsafe): one thread
   if (given == nullptr) return {1, by_default};

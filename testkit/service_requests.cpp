@@ -23,8 +23,8 @@ http_request authorized(http_request request, const context_declaration& service
 exchange_report report_of(http_response response) {
   exchange_report report;
   std::uint32_t seconds = 0;
-  if (const auto client_operation = response.header("Retry-After");
-      client_operation && std::from_chars(client_operation->begin(), client_operation->end(), seconds).ec == std::errc{})
+  if (const auto retry_after_header = response.header("Retry-After");
+      retry_after_header && std::from_chars(retry_after_header->begin(), retry_after_header->end(), seconds).ec == std::errc{})
     report.retry_after = std::chrono::seconds(seconds);
   report.response = std::move(response);
   return report;

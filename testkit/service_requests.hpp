@@ -12,18 +12,18 @@
 
 namespace crema::testing {
 
-/// Throws a failure that lists the system's external services if it has none of this name.
+/// Returns the external service of this name. If there is none, throws a `failure` that lists the system's external services.
 const context_declaration& service_named(const system_declaration& system, std::string_view name);
-/// The request as the service gets it: with the headers that are made of the secrets.
+/// Returns the request as the service receives it, that is, with the authorization headers that are derived from `secrets`.
 http_request authorized(http_request request, const context_declaration& service, const service_secrets& secrets);
-/// What a node's transport reports of this response.
+/// Converts a service's response to the report that a node's real transport would produce, including the Retry-After delay.
 exchange_report report_of(http_response response);
 
-/// What a router needs for webhooks. `settings` outlive it; `secrets` are by service.
+/// Returns what an HTTP router needs to handle webhooks. `settings` must outlive the result. `secrets` is keyed by the service's name.
 http::webhook_dependencies webhook_dependencies_of(const system_settings& settings, std::map<std::string, service_secrets> secrets);
-/// A request to a node, in HTTP/1.1. Adds Host and Content-Length.
+/// Serializes a request to a node as HTTP/1.1, adding the headers Host and Content-Length.
 std::string bytes_of(const http_request& request);
-/// A node's response, as its client sees it.
+/// Converts a node's internal response to the status, headers and body that a client receives.
 http_response plain(const http::response& response);
 
 }  // namespace crema::testing

@@ -12,17 +12,17 @@ struct shard_message {
   shard_id from() const noexcept { return is_reply() ? envelope.header.to : envelope.header.from; }
   shard_id to() const noexcept { return is_reply() ? envelope.header.from : envelope.header.to; }
 
-  /// Whether it is such a message, or a reply to one.
+  /// Whether this is a request of the type `Message`, or a reply to such a request.
   template <class Message>
   bool is_about() const noexcept {
     return envelope.header.kind == Message::kind;
   }
-  /// Whether its payload is such a message.
+  /// Whether this is a request of the type `Message`.
   template <class Message>
   bool is() const noexcept {
     return is_about<Message>() && !is_reply();
   }
-  /// Whether its payload is the response to such a message.
+  /// Whether this is the response to a request of the type `Message`.
   template <class Message>
   bool responds_to() const noexcept {
     return is_about<Message>() && envelope.is == actors::request_envelope::type::response;

@@ -25,13 +25,13 @@ class simulated_network {
 
   void send(delivery d, std::uint64_t now) {
     if (is_cut(d.from, d.to) || (loses_one_in_ > 0 && random_.one_in(loses_one_in_))) return;
-    if (loses_one_in_ > 0 && random_.one_in(30)) under_way_.emplace(now + delay(), d);
-    under_way_.emplace(now + delay(), std::move(d));
+    if (loses_one_in_ > 0 && random_.one_in(30)) in_flight_.emplace(now + delay(), d);
+    in_flight_.emplace(now + delay(), std::move(d));
   }
-  /// The messages that arrive now, not in sending order.
+  /// Removes and returns the messages that arrive by the tick `now`. Their order may differ from the order of sending.
   std::vector<delivery> arrivals(std::uint64_t now) {
     std::vector<delivery> all;
-    for (auto at = under_way_.begin(); at != under_way_.end() && at->first <= now; at = under_way_.erase(at))
+    for (auto at = in_flight_.begin(); at != in_flight_.end() && at->first <= now; at = in_flight_.erase(at))
       all.push_back(std::move(at->second));
     return all;
   }
@@ -47,12 +47,12 @@ class simulated_network {
   }
 
  private:
-  // Usually the next tick; occasionally so late that the receiver is in another term.
+  // The latency in ticks. It is usually short, but occasionally so long that the receiver has moved on to another Raft term.
   std::uint64_t delay() { return 1 + (loses_one_in_ == 0 ? 0 : random_.one_in(40) ? random_.below(60) : random_.below(3)); }
 
   rng& random_;
   std::uint64_t loses_one_in_ = 20;
-  std::multimap<std::uint64_t, delivery> under_way_;  // by when they arrive
+  std::multimap<std::uint64_t, delivery> in_flight_;  // the messages in flight, by their tick of arrival
   std::set<std::pair<cluster::replica_id, cluster::replica_id>> cuts_;
 };
 

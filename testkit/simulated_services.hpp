@@ -1,4 +1,4 @@
-// The external services of a test_node: the test's own functions answer.
+// The external services of a test_node. Each call is answered by the function that the test has passed to test_node::answer_calls().
 #pragma once
 
 #include <algorithm>
@@ -20,7 +20,7 @@ namespace crema::testing {
 
 class simulated_services final : public service_transport {
  public:
-  /// Call it when a node starts. The previous node's attempts are dropped. Both arguments live as long as that node.
+  /// Call this function whenever a node starts. It drops the attempts of the previous node. Both arguments must outlive the new node.
   void serve(const actors::clock& time, const std::map<std::string, service_secrets>& secrets) {
     time_ = &time;
     secrets_ = &secrets;
@@ -39,8 +39,8 @@ class simulated_services final : public service_transport {
     return {};
   }
 
-  /// Handles one attempt that was sent or has timed out. Returns false if there is none. It runs outside any actor, so a responder's
-  /// exception reaches the test.
+  /// Handles one attempt that was sent or has timed out. Returns false if there is no such attempt. This function runs outside any actor,
+  /// so an exception from a responder reaches the test.
   bool respond() {
     if (!time_outs_.empty() && time_outs_.begin()->first <= time_->steady_ms()) {
       time_outs_.extract(time_outs_.begin()).mapped()({.failure_reason = "no response in time"});
@@ -64,7 +64,7 @@ class simulated_services final : public service_transport {
     return std::chrono::milliseconds(std::max<std::int64_t>(1, time_outs_.begin()->first - time_->steady_ms()));
   }
 
-  // By service.
+  // Both maps are keyed by the service's name.
   std::map<std::string, std::function<std::optional<http_response>(const http_request&)>> responders;
   std::map<std::string, std::vector<http_request>> received;
 

@@ -1,5 +1,5 @@
-// The public simulation: it generates a workload from the declaration, runs its seeds (sim/simulation.hpp), and shrinks the first that
-// fails.
+// Implements the public class `simulation`. It generates a workload from the declaration, runs the workload with each seed
+// (sim/simulation.hpp), and shrinks the first run that fails.
 #include <crema/testing/simulation.hpp>
 
 #include <algorithm>
@@ -28,10 +28,10 @@ namespace crema::testing {
 
 namespace {
 
-constexpr std::uint64_t twice_one_in = 10;  // one in this many seeds runs twice
-constexpr int shrinking_runs_max = 200;     // a count and not a time, so that each machine prints the same
+constexpr std::uint64_t twice_one_in = 10;  // one in this many seeds runs twice, to check that runs are deterministic
+constexpr int shrinking_runs_max = 200;     // a count and not a time limit, so that every machine prints the same report
 
-// Four seeds in a row have each combination.
+// Any four consecutive seeds cover all combinations of one or three shards, with and without tokens.
 shard_id shards_of_seed(std::uint64_t seed) { return seed % 2 == 0 ? 3 : 1; }
 bool uses_tokens(std::uint64_t seed) { return seed % 4 >= 2; }
 
@@ -44,12 +44,12 @@ struct simulation_options {
   std::map<std::string, std::vector<setting_value>> settings;
   sim::chosen_values values;
   std::chrono::milliseconds timers_run_for = std::chrono::days(400);
-  std::vector<std::pair<std::string, std::function<void(const system_data&)>>> invariants;
+  std::vector<std::pair<std::string, std::function<void(const system_data&)>>> final_checks;
   std::set<std::string, std::less<>> exempt;
   fake_services::factories services;
 };
 
-// Faults make thousands of warnings.
+// Mutes the log within a scope, because injected faults cause thousands of warnings.
 class muted_log {
  public:
   explicit muted_log(bool muted) : before_(telemetry::mute_log(muted)) {}
@@ -69,7 +69,7 @@ void check_node_count(std::size_t nodes) {
   if (nodes != 1 && nodes != 3 && nodes != 5) throw failure("A simulation has 1, 3 or 5 nodes, not " + std::to_string(nodes) + ".");
 }
 
-std::string request_line(const sim::asked& a) {
+std::string request_line(const sim::request_record& a) {
   auto line = std::string(http::name_of(a.verb)) + " " + a.path + (a.body.is_null() ? "" : " " + dump_json(a.body));
   if (!a.role.empty()) line += " as " + a.role;
   line += a.sent > 1 ? " (sent " + std::to_string(a.sent) + " times) -> " : " -> ";
@@ -77,7 +77,7 @@ std::string request_line(const sim::asked& a) {
   return line + (a.last_status == 0 ? "no answer" : std::to_string(a.last_status) + " " + a.last_problem);
 }
 
-// With the default settings, or with one of the simulation's values in place of its default.
+// Whether the context is in use with the default settings, or with any one of the values that the test has given for a setting.
 bool is_ever_used(const context_declaration& c, const system_declaration& system, const simulation_options& options) {
   std::vector<system_settings> variants(1);
   for (const auto& setting : system.settings) variants.front()[setting.name] = setting.default_value;
@@ -86,7 +86,7 @@ bool is_ever_used(const context_declaration& c, const system_declaration& system
   return std::ranges::any_of(variants, [&](const auto& settings) { return c.is_used(settings); });
 }
 
-// Without the verbs of unused contexts: their commands could never be accepted.
+// Returns the declaration without the HTTP verbs of unused contexts, because their commands could never be accepted.
 system_declaration system_in_use(const simulation_options& options) {
   auto system = options.declare();
   for (const auto& [name, one_of] : options.settings)
@@ -112,7 +112,7 @@ class generated_campaign {
   simulation_report go() && {
     if (report_.commands.empty()) {
       report_.violations.emplace_back(
-          "no command has an HTTP verb or an action, so there is nothing to send; declare one, as by on_create");
+          "no command has an HTTP verb or an action, so there is nothing to send; declare a verb, for example with on_create");
       return std::move(report_);
     }
     const char* const asked = std::getenv("CREMA_REPLAY");  // NOLINT(concurrency-mt-unsafe): one thread
@@ -144,14 +144,14 @@ class generated_campaign {
       const auto result = run_and_count(r);
       if (!result.found.none()) {
         describe(smallest(r));
-        if (report_.passed()) report_.violations = result.found.all();  // it did not fail again
+        if (report_.passed()) report_.violations = result.found.all();  // the failure did not recur
         return;
       }
       if ((seed - first) % twice_one_in == 0 && run(r).hash != result.hash) {
         report_.seed = seed;
         report_.violations.emplace_back(
-            "the same run gave other events or answers the second time: a rule reads a clock, a random number or a variable that outlives "
-            "it");
+            "the same run gave different events or responses when it was repeated: a rule is not deterministic, because it reads a clock, "
+            "a random number or a variable that persists between calls");
         return;
       }
     }
@@ -164,10 +164,9 @@ class generated_campaign {
   void require_accepted_commands() {
     for (const auto& [name, count] : report_.commands)
       if (count.accepted == 0 && !options_.exempt.contains(name))
-        report_.violations.push_back(
-            name +
-            " was never accepted, so its rule is untested. Give its fields examples (with_example), choose them by "
-            "values(), run more seeds, or exempt it by may_never_accept().");
+        report_.violations.push_back(name +
+                                     " was never accepted, so its rule is untested. Give its fields examples with with_example(), choose "
+                                     "their values with values(), run more seeds, or exempt the command with may_never_accept().");
     if (report_.passed() && std::ranges::none_of(report_.commands, [](const auto& c) { return c.second.accepted > 0; }))
       report_.violations.emplace_back("no command was accepted, so nothing was tested");
   }
@@ -185,14 +184,14 @@ class generated_campaign {
     };
     s.next = sim::operation_generator(system_, options_.values, options_.currency, r.seed, r.commands);
     s.check = [this](const sim::final_state& end, sim::violations& found) {
-      for (const auto& [name, check] : options_.invariants) {
+      for (const auto& [name, check] : options_.final_checks) {
         try {
           check(sim::data_at_end(end));
-        } catch (const std::exception& e) { found.add("the invariant '", name, "' does not hold: ", e.what()); }
+        } catch (const std::exception& e) { found.add("the final check '", name, "' fails: ", e.what()); }
       }
     };
     s.timers_run_for = options_.timers_run_for;
-    s.refusal_may_be_one_event = true;
+    s.rejection_may_be_one_event = true;
     s.services = options_.services;
     s.follows_links = true;
     s.imported = options_.imported;
@@ -235,14 +234,14 @@ class generated_campaign {
     return result;
   }
 
-  void count(const sim::asked& a) {
+  void count(const sim::request_record& a) {
     const std::string name(a.command->name);
     auto& c = report_.commands[name];
     ++c.sent;
     if (a.granted) ++c.accepted;
     if (a.granted || a.last_status / 100 != 4) return;
     ++c.rejected;
-    const bool is_routine = a.last_status == 404 || a.last_status == 412;  // any other says more about the rule
+    const bool is_routine = a.last_status == 404 || a.last_status == 412;  // any other status says more about the rule
     if (is_routine && !c.most_common_rejection.empty()) return;
     auto& times = rejections_[name];
     if (const auto often = times[a.last_problem] += is_routine ? 0 : 1;
@@ -250,7 +249,7 @@ class generated_campaign {
       c.most_common_rejection = a.last_problem;
   }
 
-  // Faults first: many bugs need none, and then the commands shrink without them.
+  // Shrinks a failing run. The faults are shrunk first: many bugs need no fault, and the commands can then be shrunk without faults.
   sim::replay smallest(sim::replay r) const {
     int runs_left = shrinking_runs_max;
     const auto fails = [&](const sim::replay& other) { return runs_left-- > 0 && !run(other).found.none(); };
@@ -258,8 +257,8 @@ class generated_campaign {
       r.faults = sim::shrink(r.faults, [&](const sim::fault_list& some) { return fails({r.seed, r.nodes, r.commands, some}); });
     };
     shrink_faults();
-    // The last ones are left out first: whether a late command is sent at all depends on all that came before it.
-    std::vector<std::size_t> last_first(run(r).requests);  // more than it has commands
+    // The last commands are removed first, because whether a late command is sent at all depends on everything that came before it.
+    std::vector<std::size_t> last_first(run(r).requests);  // an upper bound on the number of commands
     std::iota(last_first.rbegin(), last_first.rend(), 1);
     const auto only = [&](const std::vector<std::size_t>& some) {
       return sim::replay{r.seed, r.nodes, std::vector(some.rbegin(), some.rend()), r.faults};
@@ -330,9 +329,10 @@ std::string to_string(const simulation_report& report) {
   for (const auto& [name, c] : report.commands)
     out += "  " + name + ": " + std::to_string(c.sent) + " sent, " + std::to_string(c.accepted) + " accepted, " +
            std::to_string(c.rejected) + " rejected" + (c.rejected > 0 ? ", most often: " + c.most_common_rejection : "") + "\n";
-  if (!report.cross_shard_asks.empty()) out += "Asks to another shard (a placement would save each two commits):\n";
+  if (!report.cross_shard_asks.empty()) out += "Asks to another shard (a placement would save two commits for each ask):\n";
   for (const auto& [between, asks] : report.cross_shard_asks) out += "  " + between + ": " + std::to_string(asks) + "\n";
-  if (!report.conflicts.empty()) out += "Asks that waited for another chain (if they commute, declare them by overlaps):\n";
+  if (!report.conflicts.empty())
+    out += "Asks that waited for another transaction (if their steps commute, declare them with overlaps()):\n";
   for (const auto& [ask, times] : report.conflicts) out += "  " + ask + ": " + std::to_string(times) + "\n";
   if (!report.cases.empty()) out += "External services:\n";
   for (const auto& [what, times] : report.cases) out += "  " + what + ": " + std::to_string(times) + "\n";
@@ -372,7 +372,7 @@ simulation& simulation::replay(std::string run) {
 
 simulation& simulation::starts_from(const std::string& file) {
   std::ifstream in(file, std::ios::binary);
-  if (!in) throw failure("starts_from(): " + file + " cannot be opened. A relative path begins at the test's working directory.");
+  if (!in) throw failure("starts_from(): " + file + " cannot be opened. A relative path is resolved against the test's working directory.");
   std::string lines(std::istreambuf_iterator<char>(in), {});
   auto system = plan_->declare();
   system.formats = config::built_in_formats();
@@ -405,7 +405,7 @@ simulation& simulation::values(std::string field_name, std::initializer_list<std
   std::vector<nlohmann::json> parsed;
   for (const auto text : json_values)
     if (parsed.emplace_back(json_or_discarded(text)).is_discarded())
-      throw failure("values(): " + std::string(text) + " of '" + field_name + "' is not JSON. A text needs its quotes.");
+      throw failure("values(): " + std::string(text) + " of '" + field_name + "' is not JSON. A string must be enclosed in double quotes.");
   plan_->values[std::move(field_name)] = std::move(parsed);
   return *this;
 }
@@ -429,8 +429,8 @@ simulation& simulation::services(fake_services of_module) {
   return *this;
 }
 
-simulation& simulation::invariant(std::string name, std::function<void(const system_data&)> check) {
-  plan_->invariants.emplace_back(std::move(name), std::move(check));
+simulation& simulation::final_check(std::string name, std::function<void(const system_data&)> check) {
+  plan_->final_checks.emplace_back(std::move(name), std::move(check));
   return *this;
 }
 

@@ -16,7 +16,7 @@ T or_failure(result<T> found, call_site where) {
   return std::move(*found);
 }
 
-std::vector<reference_row> numbered_rows(const std::vector<stored_row>& found) {
+std::vector<reference_row> rows_with_ids(const std::vector<stored_row>& found) {
   std::vector<reference_row> all;
   all.reserve(found.size());
   for (const auto& r : found) all.push_back({r.id, r.row});
@@ -27,7 +27,7 @@ std::vector<reference_row> numbered_rows(const std::vector<stored_row>& found) {
 
 std::vector<reference_row> system_data::list(const record_type& row, std::string_view collection, call_site where) const {
   const auto from = or_failure(collection_with(facade().system(), row, collection), where);
-  return numbered_rows(or_failure(facade().list(from, {.limit = 1'000'000, .sort = {}}), where).rows);
+  return rows_with_ids(or_failure(facade().list(from, {.limit = 1'000'000, .sort = {}}), where).rows);
 }
 
 value system_data::get(const record_type& row, std::string_view collection, std::uint64_t id, call_site where) const {
@@ -41,11 +41,11 @@ value system_data::get(const record_type& row, std::string_view collection, std:
 std::vector<reference_row> system_data::search(const record_type& row, std::string_view collection, std::string_view name,
                                                std::initializer_list<finder_argument> arguments, call_site where) const {
   const auto from = or_failure(collection_with(facade().system(), row, collection), where);
-  return numbered_rows(or_failure(find_all(facade(), from, name, arguments), where));
+  return rows_with_ids(or_failure(find_all(facade(), from, name, arguments), where));
 }
 
 std::vector<recorded_event<value>> system_data::events() const {
-  // The combined stream holds back an event until all shards have reached its offset.
+  // Reads the journals directly, because the merged event stream withholds an event until all shards have reached the event's offset.
   std::multimap<std::uint64_t, recorded_event<value>> by_offset;
   for (auto* const shard : shards())
     for (const auto& r : sim::read_journal(*shard->disk(), shard->system()))

@@ -44,7 +44,8 @@ actors::runtime_settings runtime_settings_for(const system_declaration& system, 
     check_setting(system, name, is);
     settings.system[name] = is;
   }
-  settings.partitions = storage::is_empty(*data.read()) ? std::uint16_t{2} : storage::partitions_of(data);  // each has actors to start
+  // A new store gets only two partitions, because each partition has actors that take time to start.
+  settings.partitions = storage::is_empty(*data.read()) ? std::uint16_t{2} : storage::partitions_of(data);
   if (!is_time_zone(options.time_zone)) throw failure("Unknown time zone '" + options.time_zone + "'.");
   settings.time_zone = options.time_zone;
   settings.local_time = config::local_time_in(options.time_zone);
@@ -56,16 +57,16 @@ system_declaration with_formats(system_declaration system) {
   return system;
 }
 
-// Returns the time of its last record, if it has one.
+// Restores the backup into the stores. Returns the time of the backup's last record, or nullopt if the backup has no records.
 std::optional<timestamp> load_backup(const std::string& directory, const system_declaration& system, const store_list& into) try {
   const storage::node_store_options options;
   const tests::temporary_directory work;
   auto files = std::filesystem::path(directory);
   if (storage::has_backup(files)) {
     storage::directory_store objects(std::exchange(files, work.path / "data"), 0);
-    const auto history = storage::find_backup(objects);
-    if (!history) throw std::runtime_error("it has no base backup");
-    storage::download_backup(objects, *history, files, {options, {}, work.path / "objects"});
+    const auto timeline = storage::find_backup(objects);
+    if (!timeline) throw std::runtime_error("it has no base backup");
+    storage::download_backup(objects, *timeline, files, {options, {}, work.path / "objects"});
   }
   const storage::shard_set shards(files);
   std::vector<std::unique_ptr<storage::store>> from;
@@ -93,7 +94,8 @@ std::string token(const std::vector<std::string>& roles, const std::vector<std::
   return sim::token_for(roles, claims);
 }
 
-// One version of the system. The next one takes over its stores, its clock, its notifications and its services.
+// One running version of the system. After restart_with(), the next version takes over the stores, the clock, the delivered notifications
+// and the simulated services.
 class test_node::running : public local_shards {
  public:
   running(const system_declaration& system, const node_options& options, store_list data)
@@ -103,7 +105,7 @@ class test_node::running : public local_shards {
     for (const auto& [name, all] : secrets) check_secrets(service_named(system, name), all);
   }
   ~running() {
-    halt();  // before the services go
+    halt();  // before the simulated services are destroyed
     if (!embedding || embedding->node != this) return;
     embedding->node = nullptr;
     while (embedding->client->run_due()) {}
@@ -111,7 +113,7 @@ class test_node::running : public local_shards {
   running(const running&) = delete;
   running& operator=(const running&) = delete;
 
-  /// Runs the node, and lets time pass if that is not enough. Returns whether `done` came true within a virtual minute.
+  /// Runs the node, and advances virtual time if necessary, until `done` returns true. Returns false if that takes over a virtual minute.
   template <class Done>
   bool run_until(Done done) {
     run_with_services();
@@ -158,8 +160,9 @@ result<std::uint64_t> ask(std::optional<std::uint64_t> id, const value& command,
   request.command = command;
   const auto answer = std::make_shared<std::optional<command_response>>();
   facade().ask(std::move(request), [answer](command_response a) { *answer = std::move(a); });
-  if (!run_until([&] { return answer->has_value(); })) throw failure(to_string(command) + " got no answer", where);
-  if ((*answer)->refused) return *(*answer)->refused;
+  if (!run_until([&] { return answer->has_value(); }))
+    throw failure(to_string(command) + " got no response within one minute of virtual time", where);
+  if ((*answer)->rejected) return *(*answer)->rejected;
   return (*answer)->resource.id;
 }
 
@@ -167,20 +170,22 @@ void switch_context(std::string_view name, bool to_running, call_site where) {
   for (auto& n : *this) {
     const auto answer = std::make_shared<std::optional<std::string>>();
     n.node().switch_context(name, to_running, [answer](std::optional<rejection> why) { *answer = why ? why->detail : ""; });
-    if (!run_until([&] { return answer->has_value(); })) throw failure(std::string(name) + " does not answer", where);
+    if (!run_until([&] { return answer->has_value(); }))
+      throw failure(std::string(name) + " was not started or stopped within one minute of virtual time", where);
     if (!(*answer)->empty()) throw failure(**answer, where);
   }
 }
 
 http_response send(const http_request& whole, const http::server_settings& server, call_site where) {
-  if (count() > 1) level();
+  if (count() > 1) align_sequences();
   sim::transport through(facade(), clock(), ++requests, webhook_dependencies_of((*this)[0].shared().settings.system, secrets), server);
   const auto x = through.send(bytes_of(whole));
   const auto is_answered = [&] {
     through.run_due();
     return x->answer.has_value();
   };
-  if (!run_until(is_answered)) throw failure(whole.method + " " + whole.target + " got no answer", where);
+  if (!run_until(is_answered))
+    throw failure(whole.method + " " + whole.target + " got no response within one minute of virtual time", where);
   return plain(*x->answer);
 }
 
@@ -247,7 +252,7 @@ std::uint64_t test_node::create(const any_record& command, call_site where) {
 
 void test_node::send(std::uint64_t id, const any_record& command, call_site where) {
   if (const auto done = try_send(id, command, where); !done)
-    throw failure(to_string(command) + " to number " + std::to_string(id) + " was rejected as " + to_string(done.why()), where);
+    throw failure(to_string(command) + " to id " + std::to_string(id) + " was rejected as " + to_string(done.why()), where);
 }
 
 system_client test_node::client() {
@@ -289,7 +294,7 @@ std::vector<http_request> test_node::calls_to(std::string_view service) const {
 
 timestamp test_node::now() const { return running_->clock().wall(); }
 
-// Pauses double, so that retries with a back-off get their turns, and a year takes few steps.
+// The time step doubles while no timer is due. Short steps let retries with a backoff run on time, and long steps let a year pass quickly.
 void test_node::advance(milliseconds duration) {
   for (milliseconds pause(1); duration.count() > 0;) {
     const auto timer = std::max(milliseconds(1), sim::until_next_timer(running_->all()).value_or(milliseconds::max()));
@@ -312,7 +317,7 @@ void test_node::crash_and_restart() {
 
 void test_node::restart_with(system_declaration system, const node_options& options, call_site where) {
   if (options.start || !options.backup.empty() || (options.shards != 1 && total_shards(system, options.shards) != running_->count()))
-    throw failure("a restart keeps the clock, the data and its shards; leave out start, backup and shards", where);
+    throw failure("a restart keeps the clock, the data and the number of shards, so omit the options start, backup and shards", where);
   auto next = std::make_unique<running>(system, options, running_->stores);
   for (shard_id shard = 0; shard < next->count(); ++shard) {
     (*next)[shard].clock() = running_->clock();
@@ -326,21 +331,21 @@ void test_node::restart_with(system_declaration system, const node_options& opti
   } catch (const std::exception& e) {
     next.reset();
     running_->start_and_recover();
-    throw failure(std::string("the node refuses to start: ") + e.what(), where);
+    throw failure(std::string("the node does not start: ") + e.what(), where);
   }
   running_ = std::move(next);
 }
 
 void test_node::verify(call_site where) const {
   const system_settings no_settings;
-  const std::vector<sim::asked> no_requests;
+  const std::vector<sim::request_record> no_requests;
   auto& first = (*running_)[0];
   sim::final_state end{first.system(), no_settings, running_->facade(), *first.disk(), {}, no_requests, first.sink->delivered};
   end.shards = shards();
   for (const auto& shard : running_->stores) std::ranges::move(sim::read_journal(*shard, first.system()), std::back_inserter(end.journal));
   sim::violations found;
-  for (const auto check : {sim::check_no_dead_letters, sim::check_books, sim::check_verify}) check(end, found);
-  if (running_->count() == 1) sim::check_reported_books(end, found);  // shards exchange amounts only when time passes
+  for (const auto check : {sim::check_no_dead_letters, sim::check_invariants, sim::check_verify}) check(end, found);
+  if (running_->count() == 1) sim::check_reported_invariants(end, found);  // shards exchange amounts only when time passes
   std::string all;
   for (const auto& sentence : found.all()) all.append("\n  ").append(sentence);
   if (!all.empty()) throw failure("the node's data is inconsistent:" + all, where);

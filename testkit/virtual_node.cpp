@@ -20,9 +20,9 @@ void recording_sink::deliver(outgoing_notification n, std::function<void(deliver
     ++hanging;
     return;
   }
-  auto report = answers ? answers(n) : delivery_report{failures_left > 0 ? verdict::retry : verdict::succeeded, "not now"};
+  auto report = answers ? answers(n) : delivery_report{failures_left > 0 ? result_kind::retry : result_kind::succeeded, "not now"};
   if (failures_left > 0) --failures_left;
-  if (report.is == verdict::succeeded) delivered.push_back({n.id, n.to, n.text, n.trace, n});
+  if (report.is == result_kind::succeeded) delivered.push_back({n.id, n.to, n.text, n.trace, n});
   done(std::move(report));
 }
 
@@ -32,7 +32,7 @@ virtual_node::virtual_node(std::shared_ptr<const system_declaration> system, act
 
 virtual_node::~virtual_node() { stop(); }
 
-// The layer outlasts the node's crashes. Its requests end with each run all the same, and their numbers are never reused.
+// The request layer survives the node's crashes. Its pending requests still end at each crash, and request numbers are never reused.
 void virtual_node::connect(std::function<void(const shard_message&)> send) {
   const auto place = settings_.place;
   requests_ = std::make_unique<actors::request_layer>(actors::request_layer::parts{
@@ -53,7 +53,7 @@ void virtual_node::set_down(shard_id other, bool is_down) {
 }
 
 void virtual_node::start() {
-  if (settings_.place.shards > 1 && !requests_) connect([](const shard_message&) {});  // the other shards are silent
+  if (settings_.place.shards > 1 && !requests_) connect([](const shard_message&) {});  // messages to the other shards are dropped
   failed_with.clear();
   metrics_ = std::make_unique<telemetry::metrics>();
   traces_ = std::make_unique<telemetry::trace_ring>(trace_settings);
@@ -162,9 +162,9 @@ caf::scheduler::test_coordinator& virtual_node::coordinator() {
 void virtual_node::count_cross_shard_asks(std::map<std::string, std::uint64_t>& to) const {
   if (!node_ || settings_.place.shards == 1 || !has_started_) return;
   for (const auto& asker : system_->contexts)
-    for (const auto& partner : system_->contexts)
-      if (const auto asks = node_->shared().contexts[asker.index].asks_to_other_shards[partner.index].load(); asks > 0)
-        to[asker.name + " -> " + partner.name] += asks;
+    for (const auto& participant : system_->contexts)
+      if (const auto asks = node_->shared().contexts[asker.index].asks_to_other_shards[participant.index].load(); asks > 0)
+        to[asker.name + " -> " + participant.name] += asks;
 }
 
 void virtual_node::start_with(actors::shard_environment parts) {
@@ -180,7 +180,7 @@ void virtual_node::wrap_store_with_faults(actors::shard_environment& parts) {
   const auto plan = std::make_shared<storage::fault_plan>(1, [this](std::chrono::milliseconds d) { clock_.advance(d); });
   faulty_disk_ = storage::make_faulty_store(disk_, plan);
   parts.store = faulty_disk_.get();
-  parts.install_commit_hook = [plan](storage::commit_fault_hook ask) { plan->advise(std::move(ask)); };
+  parts.install_commit_hook = [plan](storage::commit_fault_hook ask) { plan->set_commit_hook(std::move(ask)); };
   parts.kill_process = [this] { ++killed; };
 }
 

@@ -1,5 +1,6 @@
-// A whole node in virtual time: its actors and its journal run only when they are stepped, on the caller's thread. It depends on no test
-// framework: test_node.cpp and Crema's own tests step it by hand, the simulator by a seed (sim/simulation.hpp).
+// A whole node in virtual time. Its actors and its journal run only when the caller steps them, on the caller's thread. test_node.cpp and
+// Crema's own tests step the node explicitly, and the simulation steps it in a seeded random order (sim/simulation.hpp). The class depends
+// on no test framework.
 #pragma once
 
 #include <functional>
@@ -26,7 +27,7 @@ class virtual_clock final : public actors::clock {
   void advance(std::chrono::microseconds d) { now_us_ += d.count(); }
   /// Shifts the wall clock forward or back. The steady clock is unaffected.
   void jump(std::chrono::milliseconds d) { wall_jump_ms_ += d.count(); }
-  /// The sum of all jumps.
+  /// How far the wall clock deviates from the true time, which is the sum of all jumps.
   std::chrono::milliseconds error() const noexcept { return std::chrono::milliseconds(wall_jump_ms_); }
   void reset_wall_clock() { wall_jump_ms_ = 0; }
 
@@ -38,14 +39,14 @@ class virtual_clock final : public actors::clock {
 /// Records delivered notifications. Can be set to fail for all or some receivers.
 class recording_sink final : public notification_sink {
  public:
-  using verdict = call_verdict::kind;
+  using result_kind = call_result::kind;
   struct letter {
     std::string id, to, text;
     trace_context trace;
     notification whole{};
   };
   std::vector<letter> delivered;
-  std::map<std::string, int> tries;  ///< by id
+  std::map<std::string, int> tries;  ///< the number of delivery attempts, by notification id
   int failures_left = 0;
   std::function<delivery_report(const outgoing_notification&)> answers;  ///< if set, decides each attempt's result
   std::function<bool(const outgoing_notification&)> hangs;               ///< if set, selects the attempts that never complete
@@ -57,40 +58,41 @@ class virtual_node {
  public:
   virtual_node(system_declaration system, actors::runtime_settings settings, std::shared_ptr<storage::store> disk)
       : virtual_node(std::make_shared<const system_declaration>(std::move(system)), std::move(settings), std::move(disk)) {}
-  /// Shards behind one shard router must share their declaration: a query names its finder by address.
+  /// All shards behind one shard router must share the same declaration object, because a query refers to its declaration by a pointer.
   virtual_node(std::shared_ptr<const system_declaration> system, actors::runtime_settings settings, std::shared_ptr<storage::store> disk);
   ~virtual_node();
   virtual_node(const virtual_node&) = delete;
   virtual_node& operator=(const virtual_node&) = delete;
 
-  /// With several shards, before the first start: gives the node a request layer, in which one virtual node leads each shard. All messages
-  /// go to `send`, also those to its own shard.
+  /// Gives the node a request layer, in which each shard is led by one virtual node. If the system has several shards, call this function
+  /// before the first start. All messages go to `send`, including messages to the node's own shard.
   void connect(std::function<void(const shard_message&)> send);
-  /// A message for its shard arrives. It may be stopped.
+  /// Delivers a message to this node's shard. May be called while the node is stopped.
   void receive(const shard_message& m);
-  /// Tells it whether another shard is known to be down.
+  /// Tells this node whether the shard `other` is known to be down.
   void set_down(shard_id other, bool is_down);
 
   void start();
-  /// As a cluster's leader does: with parts and settings of its own.
+  /// Starts the actors on the given store, environment and settings, as a cluster node does when it becomes a shard's leader.
   void start_on(std::shared_ptr<storage::store> disk, actors::shard_environment parts, actors::runtime_settings settings);
-  /// Uncommitted steps are lost.
+  /// Stops the actors. Uncommitted steps are lost.
   void stop();
-  /// As if the process had been killed: what is not committed is gone.
+  /// Restarts the node as if its process had been killed. Uncommitted steps are lost.
   void crash();
   /// Ends the process and releases its store.
   void die();
-  /// Stops it. The next start uses this store.
+  /// Stops the node, and sets the store that the next start uses.
   void replace_store(std::shared_ptr<storage::store> disk);
   /// Crashes, and continues with another store object for the same disk.
   void crash_and_replace_store(std::shared_ptr<storage::store> disk);
 
-  /// Runs the actors only, as far as they get without the disk.
+  /// Runs the actors until all mailboxes are empty, without committing anything.
   void run_actors();
+  /// Commits one batch of the journal. Returns false if there was nothing to commit.
   bool commit();
-  /// Until nothing is left to do at this moment.
+  /// Runs actors and commits until no work is left at the current virtual time.
   void run_until_idle();
-  /// One actor handles one message, or, where no actor has anything to do, one commit happens. False: nothing is left to do.
+  /// Lets one actor handle one message or, if all actors are idle, makes one commit. Returns false if no work is left.
   bool step();
   /// Advances time without running the work that becomes due.
   void pass_time(std::chrono::milliseconds d);
@@ -101,7 +103,7 @@ class virtual_node {
   /// Advances time in small steps, and runs all work that becomes due.
   void advance(std::chrono::milliseconds d);
 
-  /// Adds those of all its runs, by "asker -> partner".
+  /// Adds to `to` how many asks this node has sent to other shards, across all its restarts. The key is "caller -> participant".
   void add_cross_shard_asks(std::map<std::string, std::uint64_t>& to) const;
 
   bool up() const noexcept { return node_ != nullptr; }
@@ -114,17 +116,19 @@ class virtual_node {
   caf::scheduler::test_coordinator& coordinator();
 
   std::shared_ptr<recording_sink> sink = std::make_shared<recording_sink>();
-  std::string failed_with;                       ///< why this run of the node failed; empty if it has not
-  std::function<void()> confirm_leadership;      ///< throws if it is lost; applies from the next start
-  std::shared_ptr<service_transport> transport;  ///< likewise
+  std::string failed_with;  ///< the fatal error since the last start; empty if there was none
+  /// Must throw if the node has lost its leadership. Takes effect at the next start.
+  std::function<void()> confirm_leadership;
+  /// Sends the calls to external services. Takes effect at the next start.
+  std::shared_ptr<service_transport> transport;
   const storage::shard_map* shard_map = nullptr;
-  int killed = 0;                                          ///< how often a fault meant to kill the process
-  telemetry::trace_settings trace_settings{16000, {}, 0};  ///< from the next start on
+  int killed = 0;                                          ///< how many times an injected fault would have killed a real process
+  telemetry::trace_settings trace_settings{16000, {}, 0};  ///< takes effect at the next start
 
  private:
   void count_cross_shard_asks(std::map<std::string, std::uint64_t>& to) const;
   void start_with(actors::shard_environment parts);
-  // Repeated at each start of the node, as in a real process.
+  // Wraps the store so that faults can be injected. It runs at each start of the node, as in a real process.
   void wrap_store_with_faults(actors::shard_environment& parts);
 
   std::shared_ptr<const system_declaration> system_;

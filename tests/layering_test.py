@@ -47,8 +47,8 @@ SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
 SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "app/backup/settings.hpp", "storage/settings.hpp",
             "core/base/telemetry/log.hpp", "core/base/telemetry/trace.hpp", "core/feed/settings.hpp")
 STORES = ("storage/kv/lmdb/", "storage/kv/memory/", "storage/kv/faulty/faulty_store")
-READ_LMDB_FILES = ("storage/kv/lmdb/", "storage/node_store.", "storage/maintenance/page_damage.", "storage/maintenance/mend_copy.cpp", "storage/backup/backup_copy.cpp")
-CORE = ("core/declaration", "core/encoding", "core/import", "core/messages", "core/ports", "core/queries", "core/reports", "core/values", "core/base/text", "core/base/process/sender_id.hpp", "core/base/telemetry/duty.hpp", "core/base/telemetry/trace_context.hpp")
+READ_LMDB_FILES = ("storage/kv/lmdb/", "storage/node_store.", "storage/maintenance/page_damage.", "storage/maintenance/repair_copy.cpp", "storage/backup/backup_copy.cpp")
+CORE = ("core/declaration", "core/encoding", "core/import", "core/messages", "core/ports", "core/queries", "core/reports", "core/values", "core/base/text", "core/base/process/sender_id.hpp", "core/base/telemetry/background_job.hpp", "core/base/telemetry/trace_context.hpp")
 MUTEX_HEADER = "core/base/process/mutex.hpp"  # for any layer of the engine
 
 
@@ -140,7 +140,7 @@ WORDS_OF_A_TRADE = re.compile(r"[Ss]hop|[Pp]hone")
 # of them.
 ROOMS = {
     "storage": ["store", "settings", "write_set", "kv", "layout", "filtered", "journal", "states", "tables", "queries", "erasure", "maintenance", "backup"],
-    "actors": ["settings", "execution", "journal", "faults", "dispatch", "network", "reference", "books", "transactions", "messaging", "calls", "entity", "background",
+    "actors": ["settings", "execution", "journal", "faults", "dispatch", "network", "reference", "invariants", "transactions", "messaging", "calls", "entity", "background",
                "supervision", "reports"],
     "http": ["identity", "page_file", "settings", "message", "extension", "access", "resources", "openapi", "handlers", "connection", "server"],
 }
@@ -290,7 +290,7 @@ class Canaries(unittest.TestCase):
             ("modules/payments/testing/providers/stripe_account.cpp", '"modules/payments/limits.hpp"'),
             ("tools/sandbox/sandbox.cpp", '"modules/payments/testing/fake_provider.hpp"'),
             ("actors/shard.cpp", '"testkit/rng.hpp"'),
-            ("recovery/tables/lineage.cpp", '"recovery/protocol/shard_recovery.hpp"'),
+            ("recovery/tables/epoch_history.cpp", '"recovery/protocol/shard_recovery.hpp"'),
             ("storage/kv/memory/store.cpp", "<lmdb.h>"),
             ("storage/kv/lmdb/store.cpp", "<caf/all.hpp>"),
             ("storage/kv/memory/store.cpp", '"storage/kv/lmdb/store.hpp"'),

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Stands at build/release/crema from the first ./run.sh until the linker replaces it with the complete program.
+# A placeholder for build/release/crema. The first ./run.sh copies this script there, and the linker replaces it with the complete program.
 # A command for a running node is answered at once by crema-cafeteria. Any other command completes the build first.
 here=$(dirname -- "$(readlink -f -- "$0")")
 {  # bash reads this block before the file is replaced

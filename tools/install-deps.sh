@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Installs the packages of Debian or Ubuntu that are missing, and says nothing when none is.
-#   tools/install-deps.sh         what building and running takes
-#   tools/install-deps.sh test    also what ./test.sh takes
-#   tools/install-deps.sh all     also what ./test.sh --all and `ninja check` take
-#   tools/install-deps.sh soak    also what ./test.sh --soak takes
-#   tools/install-deps.sh bench   also what the benchmarks take
-#   tools/install-deps.sh package also what a Debian package takes
-#   tools/install-deps.sh site    also what the documentation site takes
+# Installs the Debian or Ubuntu packages that are missing. Prints nothing if no package is missing.
+#   tools/install-deps.sh         the packages for building and running Crema
+#   tools/install-deps.sh test    also those for ./test.sh
+#   tools/install-deps.sh all     also those for ./test.sh --all and `ninja check`
+#   tools/install-deps.sh soak    also those for ./test.sh --soak
+#   tools/install-deps.sh bench   also those for the benchmarks
+#   tools/install-deps.sh package also those for building a Debian package
+#   tools/install-deps.sh site    also those for building the documentation site
 # With CREMA_INSTALL=no it installs nothing: you provide the dependencies.
 set -euo pipefail
 
@@ -29,9 +29,10 @@ build_packages=(
   prometheus-cpp-dev catch2 libxxhash-dev libzstd-dev zlib1g-dev libssl-dev libcjose-dev libcurl4-openssl-dev libjemalloc-dev libsystemd-dev libpq-dev
   protobuf-compiler libphonenumber-dev libphonenumber8 libprotobuf-dev libabsl-dev
 )
-# Debian 12 and Ubuntu 24.04 have a new Rust beside their old one. One from elsewhere will do, and refuses theirs beside itself.
+# Debian 12 and Ubuntu 24.04 offer a new Rust under another package name. It is installed only if no suitable Rust is present, because a
+# Rust from another source may conflict with the distribution's package.
 "$here/find-rust.sh" >/dev/null 2>&1 || build_packages+=('cargo-web|cargo-1.85|cargo')
-# For the browser pages. A nodejs from elsewhere brings its own npm, and refuses Debian's beside it.
+# Node.js builds the browser pages. A nodejs package from another source includes npm, and conflicts with Debian's npm package.
 command -v npm >/dev/null || build_packages+=(nodejs npm)
 test_packages=(git python3 python3-pytest python3-pytest-timeout python3-requests)
 all_packages=(
@@ -44,10 +45,11 @@ all_packages=(
   postgresql
 )
 soak_packages=(spin systemd-container)
-# For a generated client. Maven takes any Java.
+# Java and Maven build a generated API client. Maven works with any Java version.
 command -v javac >/dev/null || all_packages+=(default-jdk-headless)
 command -v mvn >/dev/null || all_packages+=(maven)
-# python3-munkres: one of two that matplotlib's fonts take; the other, which apt tries first, needs a Boost that the build's excludes.
+# matplotlib's font library needs python3-munkres or an alternative. apt would choose the alternative, whose Boost version conflicts with
+# the build's.
 bench_packages=(
   python3 python3-requests python3-matplotlib python3-munkres
   wrk valgrind postgresql

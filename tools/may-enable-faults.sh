@@ -4,7 +4,7 @@
 #   tools/may-enable-faults.sh CREMA [crema serve arguments]
 set -euo pipefail
 
-# `crema serve` reports an invalid setting.
+# Errors are discarded here, because `crema serve` reports an invalid setting afterwards.
 explained=$("$1" config explain "${@:2}" 2>/dev/null)
 changed=$(grep -E '^[A-Za-z.]+ = ' <<<"$explained" | grep -v '    (default)$' || true)
 

@@ -5,7 +5,7 @@ set -euo pipefail
 
 url=$1 provider=${2:-} sandbox_url=${3:-}
 
-# POST /shops would replace the settings of a café that is set up. With several shards, the first product may have any number.
+# POST /shops would replace the settings of a café that is set up. With several shards, the first product may have any id.
 if [[ $(curl -s --max-time 5 "$url/shops") == *'"shops":[]'* ]]; then
   cat <<END
 

@@ -7,7 +7,7 @@
 payment_tools=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 declare -A key_settings=([stripe]=stripe.apiKeyFile [toss]=toss.secretKeyFile)
 
-refuse_payments() {
+reject_payments() {
   echo "$1" >&2
   exit 2
 }
@@ -21,12 +21,12 @@ take_payment_options() {
       --payments=* | --payments-key=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
       --payments)
         provider=${2:-}
-        [[ $provider =~ ^(stripe|toss)$ ]] || refuse_payments "--payments needs stripe or toss: ./run.sh cafe --payments stripe"
+        [[ $provider =~ ^(stripe|toss)$ ]] || reject_payments "--payments needs stripe or toss: ./run.sh cafe --payments stripe"
         shift
         ;;
       --payments-key)
         key_file=${2:-}
-        [[ -f $key_file && -r $key_file ]] || refuse_payments "--payments-key needs a file that holds the provider's secret key. See examples/cafe/docs/payments-guide.md."
+        [[ -f $key_file && -r $key_file ]] || reject_payments "--payments-key needs a file that holds the provider's secret key. See examples/cafe/docs/payments-guide.md."
         shift
         ;;
       *) other_arguments+=("$1") ;;
@@ -34,13 +34,14 @@ take_payment_options() {
     shift
   done
   if [[ -n ${key_file:-} ]]; then
-    [[ -n $provider ]] || refuse_payments "--payments-key needs --payments stripe or --payments toss."
+    [[ -n $provider ]] || reject_payments "--payments-key needs --payments stripe or --payments toss."
     other_arguments+=(--set "${key_settings[$provider]}=$key_file")
   fi
 }
 
 # prepare_payments PROVIDER DATA_DIRECTORY "NODE_URLS" PROGRAM ARGUMENTS...: sets `payment_settings`, the arguments to add to ARGUMENTS, and
-# `sandbox_url`, which is empty with a key. An empty DATA_DIRECTORY means the one of the settings. The sandbox's owner is this process.
+# `sandbox_url`, which is empty if a real key is set. If DATA_DIRECTORY is empty, the setting data.directory is used. The sandbox watches
+# this process, and ends ten minutes after it.
 prepare_payments() {
   local provider=$1 data=$2 urls=($3) program=$4 explained explaining=()
   shift 4
@@ -62,14 +63,14 @@ prepare_payments() {
   sandbox_url=
   if ! is_unset "${key_settings[$provider]}"; then
     [[ ! -d $directory ]] ||
-      refuse_payments "The orders in $data were paid in the sandbox, and the provider does not know them. Add --data data/$provider."
+      reject_payments "The orders in $data were paid in the sandbox, and the provider does not know them. Add --data data/$provider."
     (umask 077 && mkdir -p "$data" && touch "$mark")
     return
   fi
   [[ ! -e $mark ]] ||
-    refuse_payments "The orders in $data were paid at a real provider, and the sandbox does not know them. Add --payments-key, or choose another --data."
+    reject_payments "The orders in $data were paid at a real provider, and the sandbox does not know them. Add --payments-key, or choose another --data."
 
-  # No longer than the sandbox's lateMs, so that "Pay late" is late.
+  # The expiry must not exceed the sandbox's lateMs, so that the button "Pay late" really pays after the expiry.
   ! is_unset payment.expiryMs || payment_settings+=(--set payment.expiryMs=120000)
   start_sandbox "$provider" "$directory" "${urls[@]}"
   payment_settings+=(--set "$provider.url=$sandbox_url/$provider" --set "${key_settings[$provider]}=$directory/$provider-key")
@@ -88,17 +89,17 @@ start_sandbox() {
     echo whsec_sandbox >"$directory/stripe-webhook-secret"
     echo test_sk_sandbox >"$directory/toss-key"
   )
-  # It stays in this process group, so Ctrl-C reaches it. It prints one line when it listens, and nothing if it fails.
+  # The sandbox stays in this process group, so Ctrl-C reaches it. It prints one line when it listens, and nothing if it fails.
   if ! read -r said < <(exec "$program" --listen "$listen" --state "$directory/state.json" --owner $$ "${webhooks[@]}" 2>"$directory/errors" </dev/null); then
     cat "$directory/errors" >&2
-    refuse_payments "If its address is taken, choose another: CREMA_SANDBOX_LISTEN=127.0.0.1:9091 ./run.sh cafe --payments $provider"
+    reject_payments "The payment sandbox did not start. If its address is taken, choose another: CREMA_SANDBOX_LISTEN=127.0.0.1:9091 ./run.sh cafe --payments $provider"
   fi
   sandbox_url=${said##* }
 }
 
 if [[ ${BASH_SOURCE[0]} == "$0" ]]; then
   set -euo pipefail
-  [[ ${1:-} =~ ^(stripe|toss)$ && ${4:-} == -- && $# -gt 5 ]] || refuse_payments "$(sed -n '3s/^# */Usage: /p' "$0")"
+  [[ ${1:-} =~ ^(stripe|toss)$ && ${4:-} == -- && $# -gt 5 ]] || reject_payments "$(sed -n '3s/^# */Usage: /p' "$0")"
   prepare_payments "${@:1:3}" "${@:5}"
   exec "${@:5}" "${payment_settings[@]}"
 fi

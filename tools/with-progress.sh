@@ -2,8 +2,8 @@
 # Runs a long command, and reports progress on stderr every 20 seconds. Shows the command's output only if it fails, and exits with its exit
 # code.
 #   tools/with-progress.sh "Building crema" ninja crema
-# The progress is the command's last line of output. A line like ninja's "[12/60] …" counts steps. They take from a moment to minutes, so
-# they give no estimate of the remaining time.
+# The reported progress is the command's last line of output. A line like ninja's "[12/60] …" is reported as a count of steps. Steps take
+# from a moment to minutes, so no remaining time is estimated.
 set -uo pipefail
 
 what=$1

@@ -19,9 +19,9 @@ export interface Page {
   readonly load: () => Promise<{ default: ComponentType<PageProps> }>;
   /** The roles that use the page. If absent, everyone. */
   readonly roles?: readonly string[];
-  /** Not in the menu: other pages lead there. */
+  /** If true, the page is not in the menu, and is reached by links on other pages. */
   readonly unlisted?: boolean;
-  /** Whether it is shown without a sign-in. */
+  /** Whether the page is shown without a sign-in. */
   readonly isPublic?: () => boolean;
   /** "compact": a header of one line. "none": the page has the whole screen. By default, see Storefront. */
   readonly frame?: "compact" | "none";
@@ -49,7 +49,7 @@ export interface FirstOrder {
   readonly isSample?: (row: AnyRow) => boolean;
 }
 
-/** What the pages.ts of a directory of pages exports. */
+/** The exports of the file pages.ts in a directory of pages. */
 export interface SystemPages {
   /** The system that has these pages. If absent, every system of the program. */
   readonly system?: string;
@@ -59,13 +59,13 @@ export interface SystemPages {
   readonly slots?: Slots;
   /** Whether the header leaves out the button for signing out. */
   readonly hidesSignOut?: () => boolean;
-  /** A hook. It reads nothing unless `isNeeded`. Undefined: there is no storefront. */
+  /** A hook that returns the storefront, or undefined if there is none. It sends no request unless `isNeeded` is true. */
   readonly useStorefront?: (isNeeded: boolean) => Storefront | "loading" | undefined;
-  /** What pages call the system's roles. */
+  /** The names under which pages display the system's roles. */
   readonly roleNames?: Readonly<Record<string, () => string>>;
   readonly firstOrder?: FirstOrder;
-  /** For the Books page: the sentences and sides of the system's books, keyed by their English text. */
-  readonly booksInKorean?: Readonly<Record<string, string>>;
+  /** For the Invariants page: the sentences and sides of the system's invariants, keyed by their English text. */
+  readonly invariantsInKorean?: Readonly<Record<string, string>>;
 }
 
 const own = ofSystems.filter(
@@ -79,7 +79,7 @@ function exported<Name extends keyof SystemPages>(name: Name): SystemPages[Name]
   return found[0]?.[name];
 }
 
-/** A system without pages of its own has the console's Data page. */
+/** The system's own pages. A system without any shows the console's Data page instead. */
 export const pagesOfSystem: readonly Page[] = own.flatMap(({ pages, moduleName }) => (moduleName ? [] : pages));
 
 export const pagesOfModules: readonly Page[] = own.flatMap(({ pages, moduleName }) => (moduleName ? pages : []));
@@ -90,8 +90,8 @@ export const roleNames = exported("roleNames") ?? {};
 
 export const firstOrder = exported("firstOrder");
 
-for (const { booksInKorean, slots } of own) {
-  Object.assign(declaredInKorean, booksInKorean);
+for (const { invariantsInKorean, slots } of own) {
+  Object.assign(declaredInKorean, invariantsInKorean);
   if (slots) filledSlots.push(slots);
 }
 

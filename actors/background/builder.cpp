@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "actors/background/duty_names.hpp"
+#include "actors/background/job_names.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/time_left.hpp"
 #include "storage/tables/build.hpp"
@@ -16,7 +16,7 @@ namespace crema::actors {
 
 namespace {
 
-constexpr milliseconds look_at_waiting_builds_every{1000};
+constexpr milliseconds waiting_build_poll_interval{1000};
 constexpr milliseconds retry_failed_step_after{5000};
 constexpr milliseconds log_progress_every{10000};
 
@@ -29,7 +29,8 @@ class builder : public base_actor {
   builder(caf::actor_config& cfg, const builder_dependencies& shared) : base_actor(cfg), shared_(shared), catalog_(shared.system) {}
 
   caf::behavior make_behavior() override {
-    shared_.journal.after_durable(this, load_builds{});  // a predecessor's last step may still be in the queue
+    // The last step of the previous builder may still be in the journal's queue, so wait for it before reading the stored progress.
+    shared_.journal.after_durable(this, load_builds{});
     return handle([this](build_added) { shared_.journal.after_durable(this, load_builds{}); }, [this](load_builds) { load(); },
                   [this](take_step) { step(); }, [this](step_written) { end_turn(); });
   }
@@ -43,20 +44,22 @@ class builder : public base_actor {
     std::unique_ptr<storage::build> build;
     bool removes = false;
     std::int64_t logged_ms = 0, not_before_ms = 0;
-    std::string error{};  // of the last step
+    std::string error{};  // the error of the last step; empty if that step succeeded
     std::optional<storage::build_state> logged{};
   };
 
   void load() {
     const auto unfinished = storage::unfinished_builds(*shared_.store.read());
-    const bool is_idle = jobs_.empty();  // otherwise a step is under way or scheduled
+    const bool is_idle = jobs_.empty();  // if there are jobs, a step is already running or scheduled
     for (const auto& state : unfinished) {
       if (std::ranges::any_of(jobs_, [&](const job& j) { return j.build->state().of == state.of; })) continue;
-      note_progress(state);  // an erasure may begin a build long after the start
+      // Report progress now, which restarts the deadline that the health check applies to this build. An erasure may begin a build long
+      // after the node has started.
+      report_progress(state);
       jobs_.push_back(
           {std::make_unique<storage::build>(state, catalog_, shared_.store, shared_.types), state.phase == storage::build_phase::removing});
       if (jobs_.back().build->finished())
-        jobs_.pop_back();  // its global projector fills it
+        jobs_.pop_back();  // another actor, the view's global projector, fills this view
       else
         log_progress(jobs_.back());
     }
@@ -71,7 +74,7 @@ class builder : public base_actor {
       }
       rotate();
     }
-    if (!jobs_.empty()) send_after(this, look_at_waiting_builds_every, take_step{});
+    if (!jobs_.empty()) send_after(this, waiting_build_poll_interval, take_step{});
   }
 
   std::optional<storage::commit_item> try_step(job& j) {
@@ -82,25 +85,27 @@ class builder : public base_actor {
       j.error.clear();
       return item;
     } catch (const std::exception& e) {
-      shared_.duties.fail(duty_names::view(j.build->state().name), e.what());
+      shared_.jobs.fail(job_names::view(j.build->state().name), e.what());
       j.not_before_ms = now_ms + retry_failed_step_after.count();
       if (std::exchange(j.error, e.what()) == j.error) return std::nullopt;
-      telemetry::log(telemetry::level::error,
-                     j.build->state().of.is_states()
-                         ? "a refold failed; if the error is in evolve, correct it, raise the context's version again and restart"
-                         : "a build failed and is retried; if the error is in a projection, correct it and restart",
-                     {{"name", j.build->state().name}, {"error", j.error}});
+      telemetry::log(
+          telemetry::level::error,
+          j.build->state().of.is_states()
+              ? "a state rebuild failed; if the error is in evolve, correct evolve, raise the context's version again and restart the node"
+              : "the build of a view or finder failed and will be retried; if the error is in a projection, correct the projection and "
+                "restart the node",
+          {{"name", j.build->state().name}, {"error", j.error}});
       return j.build->note_failure();
     }
   }
 
   void end_turn() {
     auto& j = jobs_.front();
-    note_progress(j.build->state());
+    report_progress(j.build->state());
     if (j.build->finished()) {
       if (j.build->state().phase == storage::build_phase::complete)
         telemetry::log(telemetry::level::info,
-                       j.build->state().of.is_states() ? "the states of a context were folded again"
+                       j.build->state().of.is_states() ? "the states of a context were rebuilt from their events"
                        : j.removes                     ? "a view or finder was removed"
                                                        : "a view or finder was built",
                        {{"name", j.build->state().name}});
@@ -112,8 +117,8 @@ class builder : public base_actor {
     step();
   }
 
-  void note_progress(const storage::build_state& of) const {
-    if (!of.failed) shared_.duties.succeed(duty_names::view(of.name), shared_.time.steady_ms());
+  void report_progress(const storage::build_state& of) const {
+    if (!of.failed) shared_.jobs.succeed(job_names::view(of.name), shared_.time.steady_ms());
   }
 
   void rotate() {
@@ -128,7 +133,7 @@ class builder : public base_actor {
     j.logged_ms += elapsed.count();
     const auto done = before.phase == storage::build_phase::filling ? now.done - before.done : 0;
     telemetry::log(telemetry::level::info,
-                   now.of.is_states() ? "the states of a context are being folded again"
+                   now.of.is_states() ? "the states of a context are being rebuilt from their events"
                    : j.removes        ? "a view or finder is being removed"
                                       : "a view or finder is being built",
                    {{"name", now.name}, {"progress", now.progress()}, {"time_left", time_left(elapsed, done, now.total - before.done)}});

@@ -8,8 +8,9 @@
 
 namespace crema::actors {
 
-/// For a commit that stores a position in another shard's journal: makes this shard's journal reach that position. So if the shards of a
-/// backup end at one sequence, each has all that another one has taken from it.
+/// Extends `commit`, which stores a read position in another shard's journal, so that this shard's own journal reaches at least that
+/// position. Backups rely on this: if all shards of a backup end at the same sequence, then every record that one shard has read from
+/// another shard is also in the backup.
 inline void cover_position(append_request& commit, std::uint64_t position, journal& own, record_clock& records) {
   if (position <= own.next_sequence()) return;
   if (!commit.record) commit.record = records.new_record({});

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "actors/background/builder.hpp"
-#include "actors/background/duty_names.hpp"
+#include "actors/background/job_names.hpp"
 #include "actors/calls/call_dispatcher.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
@@ -19,15 +19,20 @@ namespace {
 
 using storage::erasure_phase;
 
-constexpr milliseconds suspension_time_limit{250};  // for the actors to confirm; well below the time limit of an ask
+// How long the actors may take to confirm that they have paused for a redaction. This is well below the time limit of a request between
+// aggregates.
+constexpr milliseconds suspension_time_limit{250};
 constexpr milliseconds erasure_retry_min{20}, erasure_retry_max{5000};
-constexpr milliseconds report_obstacle_from{500};             // a pause; most obstacles have gone before
-constexpr std::size_t replicated_redaction_max = 32U << 20U;  // bytes; half of what a peer connection buffers
+// The reason why an erasure is blocked is reported once the retry delay has grown to this value. Most erasures are unblocked sooner.
+constexpr milliseconds report_obstacle_from{500};
+// The largest redaction that a cluster commits, in bytes. This is half of what a peer connection buffers.
+constexpr std::size_t replicated_redaction_max = 32U << 20U;
 
-// A scan needs so many passes only if new records keep teaching it. Requests are refused until a retry pauses for the first time, and then
-// admitted for the second.
+// A scan needs more than `quiet_passes_max` passes only if new records keep adding data of the person. The eraser then rejects requests
+// that name the person. It does so until the retry delay reaches `reject_requests_until`, and then admits such requests again for
+// `admit_requests_for`.
 constexpr int quiet_passes_max = 6;
-constexpr milliseconds refuse_requests_until{1000}, admit_requests_for{60'000};
+constexpr milliseconds reject_requests_until{1000}, admit_requests_for{60'000};
 
 std::string waits_for_build(const storage::snapshot& now) {
   const auto builds = storage::unfinished_builds(now);
@@ -36,7 +41,7 @@ std::string waits_for_build(const storage::snapshot& now) {
 
 }  // namespace
 
-// The barrier covers a predecessor's last appends.
+// The empty append is a barrier: the first step waits until the last appends of the previous eraser are durable.
 eraser::eraser(const eraser_dependencies& shared, caf::actor_addr owner, std::function<void()> wake)
     : shared_(shared), owner_(std::move(owner)), wake_(std::move(wake)) {
   append({.deferrable = true});
@@ -47,7 +52,7 @@ void eraser::receive(response_to<erasure_copy> copy) {
   updates_.push_back({std::move(copy.what.state)});
 }
 
-// If this shard has no copy yet, the sender learns nothing from the response, and polls.
+// If this shard has not stored the erasure yet, the response only echoes the sender's copy, and the sender polls again later.
 void eraser::receive(incoming<erasure_copy> copy) {
   const auto now = shared_.store.read();
   const auto stored = now->get(storage::table::meta, copy.what.state.key());
@@ -59,7 +64,7 @@ std::optional<milliseconds> eraser::step() {
   if (*unwritten_ > 0) return std::nullopt;
   if (!is_loaded_) load();
   if (redacting_ != nullptr) {
-    work_on(*redacting_);
+    advance_job(*redacting_);
     return milliseconds(1);
   }
   const auto now_ms = shared_.time.steady_ms();
@@ -71,14 +76,14 @@ std::optional<milliseconds> eraser::step() {
   auto& next = std::ranges::min_element(jobs_, {}, [](const auto& j) { return j.second.due_ms; })->second;
   if (next.due_ms > now_ms) return milliseconds(next.due_ms - now_ms);
   next.due_ms = now_ms;
-  work_on(next);
+  advance_job(next);
   return milliseconds(0);
 }
 
-// A predecessor may have ended during a suspension.
+// The previous eraser may have terminated while aggregates were suspended, so that suspension is lifted first.
 void eraser::load() {
   if (shared_.directory.suspension.get()) resume();
-  publish_refused_names();
+  publish_rejected_names();
   for (const auto& [id, state] : storage::read_erasures(*shared_.store.read()))
     if (state.phase() != erasure_phase::complete) job_of(state);
   is_loaded_ = true;
@@ -89,7 +94,7 @@ void eraser::merge(erasure_update update) {
   if (received.shards.size() != shared_.settings.place.shards) return;
   const auto now = shared_.store.read();
   const auto stored = now->get(storage::table::meta, received.key());
-  if (stored && !jobs_.contains(received.id)) return;  // it is complete
+  if (stored && !jobs_.contains(received.id)) return;  // the erasure is already complete
   auto& j = job_of(received);
   const auto phase = j.state.phase();
   j.state.merge(received);
@@ -102,21 +107,22 @@ eraser::job& eraser::job_of(const storage::erasure& state) {
   return jobs_.try_emplace(state.id, job{state, {shared_.network, owner_}}).first->second;
 }
 
-// Call it only while the job's state is durable. Each shard gets a change at once. A shard that has not completed its part is also polled,
-// so the request layer knows when the erasure waits for a shard that is silent.
+// Sends the erasure's state to the other shards. Call it only while that state is durable. Every shard is sent a change immediately. A
+// shard that has not completed its part is also polled, so that the request layer can report when the erasure is waiting for a shard that
+// does not respond.
 void eraser::exchange_copies(job& j) {
   const bool has_changed = std::exchange(j.has_changed, false);
   for (shard_id to = 0; to < j.state.shards.size(); ++to) {
     if (to == shard_) continue;
     const bool is_awaited = j.state.shards[to].phase != erasure_phase::complete;
     if (has_changed)
-      j.copies.send(to, {j.state}, is_awaited ? duty_names::erasures : "");
+      j.copies.send(to, {j.state}, is_awaited ? job_names::erasures : "");
     else if (is_awaited && !j.copies.is_open(to))
-      j.copies.poll(to, {j.state}, duty_names::erasures);
+      j.copies.poll(to, {j.state}, job_names::erasures);
   }
 }
 
-void eraser::work_on(job& j) try {
+void eraser::advance_job(job& j) try {
   if (redacting_ != nullptr) return continue_redaction(j);
   const auto phase = j.state.shards[shard_].phase;
   if (phase > j.state.phase() || phase == erasure_phase::complete) return retry_later(j, {});
@@ -125,7 +131,7 @@ void eraser::work_on(job& j) try {
   if (phase <= erasure_phase::searching) return search(j);
   if (phase <= erasure_phase::following) return follow(j);
   phase == erasure_phase::purging ? purge(j) : prepare_redaction(j);
-} catch (const std::exception& e) { retry_later(j, std::string("A step has failed, and is retried: ") + e.what()); }
+} catch (const std::exception& e) { retry_later(j, std::string("A step of the erasure has failed, and will be retried: ") + e.what()); }
 
 void eraser::search(job& j) {
   if (!j.search) j.search.emplace(shared_.system, j.state);
@@ -134,7 +140,8 @@ void eraser::search(job& j) {
   finish_phase(j);
 }
 
-// What it misses because of new records, the redaction passes on to the recheck.
+// Collects the data that is linked to the person being erased. Records that are written meanwhile may link more data. The redaction finds
+// such data later, and passes it on to the erasure's recheck phase.
 void eraser::follow(job& j) {
   if (!j.data) j.data.emplace(shared_.system, j.state);
   if (!j.data->advance(*shared_.store.read(), shared_.types) && j.data->passes() <= quiet_passes_max) return;
@@ -142,42 +149,44 @@ void eraser::follow(job& j) {
   finish_phase(j);
 }
 
-// A first plan finds most obstacles without suspending anything.
+// Makes a trial plan of the redaction while the aggregates keep running. The trial finds most of what would block the real redaction,
+// without delaying requests.
 void eraser::prepare_redaction(job& j) {
   if (!j.data) j.data.emplace(shared_.system, j.state);
   const auto now = shared_.store.read();
   if (const auto build = waits_for_build(*now); !build.empty()) return retry_later(j, build);
   const bool is_scanned = j.data->advance(*now, shared_.types);
   if (j.state.is_dry_run && (is_scanned || j.data->passes() > quiet_passes_max)) {
-    for (const auto& [context, id] : j.data->only_theirs()) j.state.aggregates.insert({shared_.system.contexts[context].id, id, 0});
+    for (const auto& [context, id] : j.data->exclusive_aggregates())
+      j.state.aggregates.insert({shared_.system.contexts[context].id, id, 0});
     return finish_phase(j);
   }
-  if (j.data->passes() > quiet_passes_max) refuse_new_requests(j);
+  if (j.data->passes() > quiet_passes_max) reject_new_requests(j);
   if (!is_scanned) return;
   if (!storage::timers_to_cancel(*now, shared_.system, *j.data).empty()) return suspend(j);
   const auto plan = storage::plan_redaction(*now, shared_.system, *j.data);
-  if (const auto obstacle = clear_obstacles(plan)) {
-    if (!obstacle->empty()) refuse_new_requests(j);
+  if (const auto obstacle = resolve_obstacles(plan)) {
+    if (!obstacle->empty()) reject_new_requests(j);
     return retry_later(j, *obstacle);
   }
   plan.changes.changes.empty() ? finish_phase(j) : suspend(j);
 }
 
-void eraser::refuse_new_requests(job& j) {
-  if (!j.refused_names.empty() || shared_.time.steady_ms() < j.may_refuse_at_ms) return;
-  j.refused_names = j.data->names();
-  if (!j.refused_names.empty()) j.pause = {};
-  publish_refused_names();
+void eraser::reject_new_requests(job& j) {
+  if (!j.rejected_names.empty() || shared_.time.steady_ms() < j.may_reject_at_ms) return;
+  j.rejected_names = j.data->names();
+  if (!j.rejected_names.empty()) j.pause = {};
+  publish_rejected_names();
 }
 
 void eraser::admit_new_requests(job& j) {
-  j.refused_names.clear();
-  publish_refused_names();
+  j.rejected_names.clear();
+  publish_rejected_names();
 }
 
-void eraser::publish_refused_names() {
+void eraser::publish_rejected_names() {
   auto all = std::make_shared<storage::personal_data::text_set>();
-  for (const auto& [id, j] : jobs_) all->insert(j.refused_names.begin(), j.refused_names.end());
+  for (const auto& [id, j] : jobs_) all->insert(j.rejected_names.begin(), j.rejected_names.end());
   shared_.directory.names_being_erased.set(all->empty() ? nullptr : std::move(all));
 }
 
@@ -200,19 +209,19 @@ void eraser::redact(job& j) {
   const auto now = shared_.store.read();
   if (const auto build = waits_for_build(*now); !build.empty()) return retry_later(j, build);
   if (!j.data->catch_up(*now, shared_.types)) {
-    refuse_new_requests(j);
+    reject_new_requests(j);
     return retry_later(j, "New records with the person's data keep arriving.");
   }
   if (cancel_timers(storage::timers_to_cancel(*now, shared_.system, *j.data))) return;
   auto plan = storage::plan_redaction(*now, shared_.system, *j.data);
-  if (const auto obstacle = clear_obstacles(plan)) return retry_later(j, *obstacle);
+  if (const auto obstacle = resolve_obstacles(plan)) return retry_later(j, *obstacle);
   j.data->add_to(j.state);
   redaction_step_ = redaction_step::committing;
-  tell_consumers(plan);
+  notify_consumers(plan);
   finish_phase(j, {.derived = std::move(plan.changes)});
 }
 
-// Returns whether there are any. The next step sees the result.
+// Cancels the timers, and returns true if there were any. The next step runs after the cancellations are durable.
 bool eraser::cancel_timers(const std::vector<storage::stored_message>& timers) {
   for (const auto& timer : timers) {
     const auto r = shared_.records.new_record(timer.to);
@@ -227,13 +236,13 @@ bool eraser::cancel_timers(const std::vector<storage::stored_message>& timers) {
   return !timers.empty();
 }
 
-// Before the redaction, so that a crash can only repeat an announcement.
-void eraser::tell_consumers(const storage::redaction& plan) {
-  for (const auto& [number, aggregate] : plan.forgotten) {
+// The announcements are appended before the redaction. So a crash can repeat an announcement, but cannot lose one.
+void eraser::notify_consumers(const storage::redaction& plan) {
+  for (const auto& [forgotten_id, aggregate] : plan.forgotten) {
     const auto r = shared_.records.new_record(aggregate);
     auto& m = r->messages.emplace_back();
     m.to = m.from = m.correlation = r->correlation = aggregate;
-    m.ref.where = shared_.locations.lane_of(aggregate);
+    m.ref.where = shared_.locations.queue_of(aggregate);
     m.principal = r->principal = principal(principal_kind::node_operator);
     m.payload = value::of(announce_erasure{});
     r->partition = m.ref.where.partition;
@@ -241,8 +250,9 @@ void eraser::tell_consumers(const storage::redaction& plan) {
   }
 }
 
-// Returns why the plan cannot be committed, and starts what changes that. Actors have copies of pending messages, so these must end first.
-std::optional<std::string> eraser::clear_obstacles(const storage::redaction& plan) {
+// Returns the reason why the plan cannot be committed yet, and starts to remove that obstacle where possible. Pending messages with the
+// person's data must finish first, because actors have copies of them in memory.
+std::optional<std::string> eraser::resolve_obstacles(const storage::redaction& plan) {
   std::optional<std::string> obstacle;
   for (const auto& p : plan.pending) {
     if (p.is_timer && !p.is_renamed) continue;
@@ -253,26 +263,29 @@ std::optional<std::string> eraser::clear_obstacles(const storage::redaction& pla
                            : is_intent ? "A step"
                                        : "A message") +
                " with the person's data is pending for '" + shared_.system.contexts[p.ref.where.context].name +
-               with_program_name("'; see: crema ") + (is_intent ? "holds" : "outbox");
+               with_program_name("'; see: crema ") + (is_intent ? "locks" : "outbox");
   }
   if (obstacle) return obstacle;
   if (shared_.journal.confirms() && plan.changes.changes.size() > replicated_redaction_max)
-    return "The person has too many records for one commit of a cluster. Take a backup and restore it, which completes the erasure.";
+    return "The person has too many records to erase in one commit of a cluster. Take a backup and restore it; the restore completes the "
+           "erasure.";
   if (!plan.changes_chain_end) return std::nullopt;
-  append({.record = shared_.records.new_record({})});  // the journal's writer continues from the last checksum
+  // The journal's writer continues from the last record's checksum, so add a record that the redaction does not change.
+  append({.record = shared_.records.new_record({})});
   return "";
 }
 
-// Their rows come from all shards, which have now redacted their records.
+// Requests a rebuild of each view that spans shards and has personal data. Returns true once all of these rebuilds have begun. The rebuilt
+// rows are free of the person's data, because every shard has redacted its records by now.
 bool eraser::has_rebuilt_global_views(job& j, const storage::snapshot& now) {
   append_request request;
   for (const auto& view : shared_.system.views) {
-    if (!storage::follows_all_shards(view, shared_.settings.place) || !storage::takes_personal_data(view)) continue;
+    if (!storage::follows_all_shards(view, shared_.settings.place) || !storage::may_have_personal_data(view)) continue;
     const auto key = storage::rebuild_request_key(view.resource.id.id);
     if (!j.has_requested_rebuilds) {
       request.derived.meta.emplace_back(key, "1");
     } else if (now.get(storage::table::meta, key)) {
-      retry_later(j, "/" + view.resource.collection + " is to be built again.");
+      retry_later(j, "/" + view.resource.collection + " is waiting to be rebuilt without the person's data.");
       return false;
     }
   }
@@ -289,7 +302,7 @@ void eraser::purge(job& j) {
   if (j.purge == 0) {
     if (!has_rebuilt_global_views(j, *now)) return;
     if (const auto build = waits_for_build(*now); !build.empty()) return retry_later(j, build);
-    // By the clock, so that data which were rolled back do not reuse a number.
+    // The purge number is at least the current time, so that a store that was rolled back does not use the same number twice.
     j.purge = std::max(storage::requested_purge(*now) + 1, static_cast<std::uint64_t>(shared_.time.wall().ms));
     request.derived.changes.raw(storage::purge_request(j.purge, storage::to_erasure_list(storage::read_erasures(*now))));
     return append(std::move(request));
@@ -341,8 +354,8 @@ void eraser::retry_later(job& j, const std::string& obstacle) {
   if (redacting_ != nullptr) resume();
   j.pause = std::clamp(j.pause * 5 / 4, erasure_retry_min, erasure_retry_max);
   j.due_ms = shared_.time.steady_ms() + j.pause.count();
-  if (!j.refused_names.empty() && j.pause >= refuse_requests_until) {
-    j.may_refuse_at_ms = j.due_ms + admit_requests_for.count();
+  if (!j.rejected_names.empty() && j.pause >= reject_requests_until) {
+    j.may_reject_at_ms = j.due_ms + admit_requests_for.count();
     admit_new_requests(j);
   }
   auto& own = j.state.shards[shard_];
@@ -357,7 +370,7 @@ void eraser::save(job& j, append_request with) {
   append(std::move(with));
 }
 
-// If the journal refuses, the node is stopping, and no further step is taken.
+// If the journal rejects the append, the node is stopping. `unwritten_` then never returns to 0, so no further step runs.
 void eraser::append(append_request request) {
   ++*unwritten_;
   request.on_durable.emplace_back([unwritten = unwritten_, wake = wake_] {

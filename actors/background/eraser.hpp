@@ -1,5 +1,7 @@
-// Carries out this shard's part of each erasure (storage/erasure/erasure.hpp) while the node serves. It reads the whole journal, so it runs
-// on the housekeeper's thread. Its progress is stored: after a crash or on a new leader, the current phase begins again.
+// The eraser executes this shard's part of each erasure of personal data (storage/erasure/erasure.hpp), while the node keeps serving
+// requests. An erasure reads the whole journal, so the eraser runs inside the housekeeper actor, on the housekeeper's thread.
+//
+// The eraser stores its progress after each phase. After a crash, or on a new leader, the current phase begins again.
 #pragma once
 
 #include <atomic>
@@ -24,20 +26,21 @@
 
 namespace crema::actors {
 
-/// To the housekeeper: a new erasure.
+/// Tells the housekeeper about a new erasure. `on_stored` is called once the erasure is durable.
 struct erasure_update {
   storage::erasure state;
   durable_callback on_stored = {};
 };
 
-/// Names a replica or a copy elsewhere that has not completed this purge; empty if there is none.
+/// Returns the name of a replica or an external copy that has not completed purge `number`, or an empty string if all have. A purge removes
+/// the remains of erased data from the files on disk.
 using purge_check = std::function<std::string(std::uint64_t number)>;
 
 struct eraser_dependencies : shard_dependencies {
   record_clock& records;
   reference_data& references;
   actors::directory& directory;
-  const request_endpoint* network;  ///< null with one shard
+  const request_endpoint* network;  ///< null if the system has only one shard
   const purge_check& unpurged_copy;
   message_dispatcher& dispatcher;
   const locator& locations;
@@ -45,30 +48,32 @@ struct eraser_dependencies : shard_dependencies {
 
 class eraser {
  public:
-  /// `wake` must cause a call of step(). It is called on any thread. The responses of other shards go to `owner`.
+  /// The eraser calls `wake`, on any thread, when it needs another call of step(). The responses of other shards are sent to `owner`.
   eraser(const eraser_dependencies& shared, caf::actor_addr owner, std::function<void()> wake);
 
-  /// These take effect with the next step.
+  /// The receive() functions queue a new or changed erasure. The next step() applies it.
   void receive(erasure_update update) { updates_.push_back(std::move(update)); }
   void receive(response_to<erasure_copy> copy);
-  /// Also responds with this shard's durable copy.
+  /// Queues an erasure's state that another shard has sent, and responds with this shard's durable state of that erasure.
   void receive(incoming<erasure_copy> copy);
-  /// Does a piece of work. Returns the pause before the next step, or nullopt if only `wake` or receive() can make one necessary.
+  /// Does a small amount of work. Returns how long to wait before the next step, or nullopt if no step is needed until `wake` or receive()
+  /// is called.
   std::optional<milliseconds> step();
 
  private:
   struct job {
     storage::erasure state;
     shard_requests<erasure_copy> copies;
-    bool has_changed = true;  // since the other shards were sent a copy
+    bool has_changed = true;  // the state has changed since it was last sent to the other shards
     std::optional<storage::person_search> search{};
     std::optional<storage::personal_data> data{};
-    std::uint64_t purge = 0;  // the number of its request; 0: not requested yet
+    std::uint64_t purge = 0;  // the number of the purge that was requested; 0 if none has been requested yet
     bool has_requested_rebuilds = false;
     std::int64_t due_ms = 0;
-    storage::personal_data::text_set refused_names{};  // see directory::names_being_erased
-    std::int64_t may_refuse_at_ms = 0;
-    milliseconds pause{0};  // before the last retry
+    // Identifiers of the person being erased; requests that contain one are rejected (directory::names_being_erased).
+    storage::personal_data::text_set rejected_names{};
+    std::int64_t may_reject_at_ms = 0;
+    milliseconds pause{0};  // the delay before the latest retry
   };
   enum class redaction_step : std::uint8_t { suspending, draining, committing };
 
@@ -76,18 +81,18 @@ class eraser {
   void merge(erasure_update update);
   job& job_of(const storage::erasure& state);
   void exchange_copies(job& j);
-  void work_on(job& j);
+  void advance_job(job& j);
   void search(job& j);
   void follow(job& j);
   void prepare_redaction(job& j);
   void continue_redaction(job& j);
   void redact(job& j);
-  std::optional<std::string> clear_obstacles(const storage::redaction& plan);
+  std::optional<std::string> resolve_obstacles(const storage::redaction& plan);
   bool cancel_timers(const std::vector<storage::stored_message>& timers);
-  void tell_consumers(const storage::redaction& plan);
-  void refuse_new_requests(job& j);
+  void notify_consumers(const storage::redaction& plan);
+  void reject_new_requests(job& j);
   void admit_new_requests(job& j);
-  void publish_refused_names();
+  void publish_rejected_names();
   bool has_rebuilt_global_views(job& j, const storage::snapshot& now);
   void purge(job& j);
 
@@ -103,17 +108,19 @@ class eraser {
   const shard_id shard_ = shared_.settings.place.shard;
   const caf::actor_addr owner_;
   const std::function<void()> wake_;
-  const std::shared_ptr<std::atomic<std::size_t>> unwritten_ = std::make_shared<std::atomic<std::size_t>>(0);  // own appends
+  // How many of the eraser's appends are not durable yet.
+  const std::shared_ptr<std::atomic<std::size_t>> unwritten_ = std::make_shared<std::atomic<std::size_t>>(0);
   bool is_loaded_ = false;
   std::vector<erasure_update> updates_;
-  std::map<std::string, job> jobs_;  // by id; only unfinished ones stay
+  std::map<std::string, job> jobs_;  // the unfinished erasures, by id
 
-  // Of the one redaction that is under way
+  // The state of the redaction (the rewriting of records without the personal data) in progress. Only one redaction runs at a time.
   job* redacting_ = nullptr;
   suspension_ptr suspension_;
   redaction_step redaction_step_ = redaction_step::suspending;
   std::int64_t suspended_at_ms_ = 0;
-  std::vector<storage::record_ptr> announcements_;  // their messages are dispatched after it
+  // Records that announce the erasure to consumers. Their messages are dispatched after the redaction.
+  std::vector<storage::record_ptr> announcements_;
 };
 
 }  // namespace crema::actors

@@ -12,7 +12,7 @@
 namespace crema::actors {
 
 namespace {
-struct random_read {};
+struct timer_tick {};
 struct deferred_due {
   std::uint64_t number = 0;
 };
@@ -33,20 +33,21 @@ class fault_injector : public base_actor {
 
   caf::behavior make_behavior() override {
     tick();
-    return handle([this](intercepted_delivery& d) { receive(std::move(d)); }, [this](faults_changed) { look(); },
+    return handle([this](intercepted_delivery& d) { receive(std::move(d)); }, [this](faults_changed) { release_due(); },
                   [this](deferred& d) {
                     send_after(this, milliseconds(std::max<std::int64_t>(1, d.due_ms - shared_.time.steady_ms())),
                                deferred_due{++numbers_});
                     deferred_.emplace(numbers_, std::move(d.run));
                   },
                   [this](deferred_due m) { deferred_.extract(m.number).mapped()(); },
-                  [this](random_read) {
+                  [this](timer_tick) {
                     ticking_ = false;
-                    look();
+                    release_due();
                   });
   }
 
-  // Stops the detour. Held deliveries are redelivered, in order for each pair.
+  // Stops routing messages through this actor. A delayed delivery is redelivered when it is destroyed, so the deliveries of each pair of
+  // sender and receiver are destroyed in order.
   void on_exit() override {
     shared_.directory.fault_injector.set({});
     for (auto& [key, at] : lines_) {
@@ -66,9 +67,9 @@ class fault_injector : public base_actor {
   using message_route = std::pair<std::uint16_t, std::uint16_t>;
   struct line {
     intercepted_delivery first;  // the delayed delivery
-    std::uint64_t fault = 0;     // the fault that delays it
+    std::uint64_t fault = 0;     // the id of the fault that delays `first`
     std::int64_t due_ms = 0;
-    bool dropped = false;  // when it is due it is sent again, and may be dropped again
+    bool dropped = false;  // `first` was dropped: it is sent again when due, and may be dropped again
     std::deque<intercepted_delivery> behind;
   };
   using lines = std::map<pair_key, line>;
@@ -82,22 +83,22 @@ class fault_injector : public base_actor {
       at->second.behind.push_back(std::move(d));
       return;
     }
-    if (const auto slow_one = to_be_overtaken_.find(message_route_of(*d.what)); slow_one != to_be_overtaken_.end()) {
-      const auto overtaken = lines_.find(slow_one->second);
-      to_be_overtaken_.erase(slow_one);
+    if (const auto delayed = to_be_overtaken_.find(message_route_of(*d.what)); delayed != to_be_overtaken_.end()) {
+      const auto overtaken = lines_.find(delayed->second);
+      to_be_overtaken_.erase(delayed);
       pass(std::move(d));
-      if (overtaken != lines_.end()) go_on(overtaken);
+      if (overtaken != lines_.end()) release_queue(overtaken);
       return;
     }
     line at;
-    if (!held_up(d, at)) return;
+    if (!apply_fault(d, at)) return;
     at.first = std::move(d);
     lines_.emplace(key, std::move(at));
     tick();
   }
 
-  // Checks the fault registry. Returns false if the delivery was passed on or lost.
-  bool held_up(intercepted_delivery& d, line& at) {
+  // Applies a fault to the delivery, if one fires. Returns true if the delivery must wait in `at`, and false if it was passed on or lost.
+  bool apply_fault(intercepted_delivery& d, line& at) {
     const auto now = shared_.time.steady_ms();
     const auto hit = shared_.faults.at_route(d.what->from.context, d.what->to.context, now);
     if (!hit) {
@@ -125,20 +126,20 @@ class fault_injector : public base_actor {
     }
   }
 
-  // Releases the head of a queue, and the following deliveries until one is delayed.
-  void go_on(lines::iterator at) {
+  // Releases the first delivery of a queue, and then the following deliveries, until a fault delays another delivery.
+  void release_queue(lines::iterator at) {
     auto& l = at->second;
     if (l.dropped) shared_.spans.mark(mark_kind::redelivery, *l.first.what);
-    bool judged = !l.dropped;
+    bool is_checked = !l.dropped;
     for (;;) {
       auto d = std::move(l.first);
-      if (judged) {
+      if (is_checked) {
         pass(std::move(d));
-      } else if (held_up(d, l)) {
+      } else if (apply_fault(d, l)) {
         l.first = std::move(d);
         return;
       }
-      judged = false;
+      is_checked = false;
       if (l.behind.empty()) break;
       l.first = std::move(l.behind.front());
       l.behind.pop_front();
@@ -146,7 +147,8 @@ class fault_injector : public base_actor {
     lines_.erase(at);
   }
 
-  // The watch ends only after the delivery is in the receiver's mailbox, so later direct sends cannot overtake it.
+  // Passes a message on to its receiver. Until the message is in the receiver's mailbox, `d` keeps later messages routed through this
+  // actor, so that none of them can overtake it.
   void pass(intercepted_delivery d) { shared_.dispatcher.hand_over(std::move(d.what)); }
 
   void pass_twice(intercepted_delivery d) {
@@ -158,7 +160,7 @@ class fault_injector : public base_actor {
     shared_.dispatcher.hand_over(std::move(again));
   }
 
-  void look() {
+  void release_due() {
     const auto now = shared_.time.steady_ms();
     shared_.faults.expire(now);
     for (auto at = lines_.begin(); at != lines_.end();) {
@@ -167,14 +169,14 @@ class fault_injector : public base_actor {
       if (l.due_ms <= now || !shared_.faults.lasts(l.fault, now)) {
         const auto overtaken = to_be_overtaken_.find(message_route_of(*l.first.what));
         if (overtaken != to_be_overtaken_.end() && overtaken->second == at->first) to_be_overtaken_.erase(overtaken);
-        go_on(at);
+        release_queue(at);
       }
       at = next;
     }
     while (!lost_.empty() && lost_.begin()->first <= now) {
       auto d = std::move(lost_.begin()->second);
       lost_.erase(lost_.begin());
-      shared_.dispatcher.refuse(
+      shared_.dispatcher.reject(
           *d.what, rejection::timed_out("The request to '" + shared_.system.contexts[d.what->to.context].name + "' was lost."));
     }
     tick();
@@ -184,13 +186,13 @@ class fault_injector : public base_actor {
     const bool busy = !lines_.empty() || !lost_.empty();
     if (ticking_ || (!busy && !shared_.faults.next_end_ms())) return;
     ticking_ = true;
-    send_after(this, busy ? tick_busy : tick_idle, random_read{});
+    send_after(this, busy ? tick_busy : tick_idle, timer_tick{});
   }
 
   const fault_injector_dependencies shared_;
   lines lines_;
   std::map<message_route, pair_key> to_be_overtaken_;
-  std::multimap<std::int64_t, intercepted_delivery> lost_;  // asks, by their deadline
+  std::multimap<std::int64_t, intercepted_delivery> lost_;  // dropped asks, by their deadline
   std::map<std::uint64_t, std::function<void()>> deferred_;
   std::uint64_t numbers_ = 0;
   bool ticking_ = false;

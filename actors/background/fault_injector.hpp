@@ -1,9 +1,13 @@
-// Applies faults to message routes, and expires faults. A child of the root supervisor if fault injection is enabled.
+// The fault injector is the actor that applies injected faults to the routes between contexts, and retires expired faults. It is a child of
+// the root supervisor, and exists only if fault injection is enabled.
 //
-// Faults drop, delay, duplicate and reorder messages between contexts, but must keep the order per sender and receiver, and lose no durable
-// message. While any route has a fault, all messages between contexts take a detour through this actor. A delayed message blocks later ones
-// of the same pair. A dropped durable message is resent shortly, since it is still in the outbox; a dropped ask times out. If this actor is
-// killed, its messages are redelivered.
+// Faults drop, delay, duplicate and reorder messages. They must still preserve the order between each sender and receiver, and must not
+// lose a durable message. While any route has a fault, all messages between contexts take a detour through this actor:
+// - A delayed message blocks later messages from the same sender to the same receiver.
+// - A dropped durable message is sent again shortly, because it is still in the outbox.
+// - A dropped ask times out.
+//
+// If this actor is killed, the messages that it was delaying are redelivered.
 #pragma once
 
 #include <cstdint>
@@ -31,13 +35,13 @@ struct fault_injector_dependencies {
   actors::directory& directory;
 };
 
-/// Asks the fault keeper to call `run` at `due_ms`. Dropped if the keeper terminates first.
+/// Asks the fault injector to call `run` at `due_ms`. If the fault injector terminates first, `run` is never called.
 struct deferred {
-  std::int64_t due_ms = 0;  ///< steady clock
+  std::int64_t due_ms = 0;  ///< on the steady clock
   std::function<void()> run;
 };
 
-/// `parent` monitors it.
+/// Spawns the fault injector. `parent` monitors the new actor.
 caf::actor spawn_fault_injector(base_actor& parent, const fault_injector_dependencies& shared);
 
 }  // namespace crema::actors

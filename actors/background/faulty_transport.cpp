@@ -9,13 +9,14 @@ namespace crema::actors {
 
 namespace {
 
-// A request in flight. If it is destroyed unreported, for example with a killed fault keeper, it reports a timeout.
+// A request in flight. If it is destroyed before it has reported a result, for example because the fault injector was killed, it reports a
+// timeout.
 struct open_exchange {
   const context_declaration& service;
   http_request request;
   bool is_repeatable;
   trace_context trace;
-  std::int64_t deadline_ms;  // steady clock
+  std::int64_t deadline_ms;  // on the steady clock
   std::function<void(exchange_report)> done;
 
   void report(exchange_report r) { std::exchange(done, nullptr)(std::move(r)); }
@@ -50,7 +51,7 @@ class faulty_transport final : public service_transport {
   }
 
  private:
-  // For duplicates, the last response is reported, so that none is still in flight.
+  // Sends `copies` copies of the request. Only the last response is reported, so that no copy is still in flight after the report.
   void pass(const exchange_ptr& e, int copies = 1) {
     const auto time_left = milliseconds(e->deadline_ms - shared_.time.steady_ms());
     if (time_left.count() <= 0) return e->time_out();
@@ -70,11 +71,11 @@ class faulty_transport final : public service_transport {
     hold(e, *hit, [e, response = std::move(r)] { e->report(response); });
   }
 
-  void hold(const exchange_ptr& e, const fired_fault& hit, std::function<void()> go_on) {
+  void hold(const exchange_ptr& e, const fired_fault& hit, std::function<void()> resume) {
     const auto due_ms = shared_.time.steady_ms() + hit.delay_ms;
     const bool is_lost = hit.kind == fault_kind::drop || due_ms >= e->deadline_ms;
     send_to(shared_.directory.fault_injector.get(),
-            is_lost ? deferred{e->deadline_ms, [e] { e->time_out(); }} : deferred{due_ms, std::move(go_on)});
+            is_lost ? deferred{e->deadline_ms, [e] { e->time_out(); }} : deferred{due_ms, std::move(resume)});
   }
 
   const std::shared_ptr<service_transport> real_;

@@ -1,8 +1,9 @@
-// Wraps the node's service_transport if fault injection is enabled. Drops, delays and duplicates traffic according to the fault registry.
+// Wraps the node's service_transport if fault injection is enabled. The wrapper drops, delays and duplicates the traffic with external
+// services, as the fault registry directs.
 //
-// It keeps the port's contract: a request is not sent after its time limit, and twice only if it is repeatable. A loss is reported as a
-// timeout of a request that may have been sent, as on a real network. The fault keeper does the waiting, so this also works in virtual
-// time.
+// The wrapper keeps the contract of service_transport: a request is never sent after its time limit, and is sent twice only if it is
+// repeatable. A lost request or response is reported as a timeout of a request that may have been sent, as on a real network. Delays are
+// timed by the fault injector actor, so they also work in virtual time.
 #pragma once
 
 #include <memory>
@@ -21,7 +22,8 @@ struct faulty_transport_dependencies {
   fault_registry& faults;
   span_recorder& spans;
   actors::directory& directory;
-  const process::lifetime_guard& alive;  ///< closed before the other members are destroyed; later responses are dropped
+  /// Closed before the other dependencies are destroyed. Responses that arrive later are dropped.
+  const process::lifetime_guard& alive;
 };
 
 std::shared_ptr<service_transport> with_faults(std::shared_ptr<service_transport> real, const faulty_transport_dependencies& shared);

@@ -8,7 +8,7 @@
 
 #include "actors/background/builder.hpp"
 #include "actors/background/cover_position.hpp"
-#include "actors/background/duty_names.hpp"
+#include "actors/background/job_names.hpp"
 #include "actors/network/journal_message.hpp"
 #include "actors/network/shard_requests.hpp"
 #include "core/base/telemetry/log.hpp"
@@ -19,15 +19,20 @@ namespace crema::actors {
 
 namespace {
 
-constexpr milliseconds ask_admission_again_after{500};
+constexpr milliseconds admission_retry_interval{500};
 constexpr std::size_t merged_records_per_write = 2000;
-constexpr std::size_t buffered_records_min = 1000;  // of one shard: below this, more are fetched
-constexpr milliseconds source_silent_after{500};    // then the records of the other sources no longer wait for it
-constexpr milliseconds write_interval_min{20};      // in a microservice, where each round wakes the processes of all sources
-constexpr milliseconds look_whether_cleared_every{20}, look_at_obstacle_every{500}, retry_failed_view_after{5000};
-constexpr milliseconds traced_age_max{60000};  // a view that is built or catches up adds no spans to older traces
+// More records are fetched from a shard when fewer than this many of its records are buffered.
+constexpr std::size_t buffered_records_min = 1000;
+// If a source shard does not respond within this time, the view applies the records of the other shards without waiting for it.
+constexpr milliseconds source_timeout{500};
+// The minimum time between two writes of a view in a microservice. It saves CPU time, because each round of fetching wakes the process of
+// every source shard.
+constexpr milliseconds write_interval_min{20};
+constexpr milliseconds clearing_poll_interval{20}, obstacle_poll_interval{500}, retry_failed_view_after{5000};
+// A record that is older than this gets no tracing span, so that a view that is being built or is catching up adds nothing to old traces.
+constexpr milliseconds traced_age_max{60000};
 
-struct look_for_silence {};
+struct check_source_timeouts {};
 struct resume_projecting {};
 
 class global_projector : public base_actor {
@@ -39,15 +44,15 @@ class global_projector : public base_actor {
 
   caf::behavior make_behavior() override {
     shared_.directory.global_projector(view_.index).set(caf::actor_cast<caf::actor>(this));
-    shared_.journal.after_durable(this, resume_projecting{}, guard_);  // those of a predecessor
+    shared_.journal.after_durable(this, resume_projecting{}, guard_);  // wait until the previous projector's appends are durable
     return handle([this](const response_to<journal_request>& piece) { receive(piece); },
                   [this](const incoming<event_notice>& notice) { receive(notice.from, notice.what); },
                   [this](resume_projecting) {
                     is_busy_ = false;
                     work();
                   },
-                  [this](look_for_silence) {
-                    will_look_ = false;
+                  [this](check_source_timeouts) {
+                    is_check_scheduled_ = false;
                     work();
                   });
   }
@@ -58,12 +63,19 @@ class global_projector : public base_actor {
 
  private:
   struct source {
-    bool has_more = true;                    // a request would bring records, or an event has been announced since the last one
-    bool is_needed = false;                  // as its open request says to the request layer
-    std::uint64_t round = 0;                 // of the merge, when that request was made
-    std::uint64_t answered_round = 0;        // likewise, of the last request that it has answered
-    std::uint64_t end = 0;                   // of its journal, when it last answered
-    std::optional<std::uint64_t> first_end;  // the view is built when it has come here
+    // The source has more records to fetch, or has announced an event since the last request.
+    bool has_more = true;
+    // Whether the view depended on this source shard when the open request was made. Only the waits for such shards are reported to
+    // operators.
+    bool is_needed = false;
+    // The journals are fetched and merged in numbered rounds. This is the round in which the latest request to this shard was made.
+    std::uint64_t round = 0;
+    // The number of the fetch round whose request this shard has answered most recently.
+    std::uint64_t answered_round = 0;
+    // The end of the source's journal, according to its last response.
+    std::uint64_t end = 0;
+    // The end of the source's journal in its first response. The build is complete when the view has reached this position in every source.
+    std::optional<std::uint64_t> first_end;
   };
 
   void drop_rows() {
@@ -79,7 +91,8 @@ class global_projector : public base_actor {
     take(response.from, response.what);
   }
 
-  // A request that is on its way will be answered with the same records, and the source's further notices follow that answer.
+  // Handles a source shard's notice of new events. If a request to that shard is in flight, the records in the notice are ignored, because
+  // the response will bring them again.
   void receive(shard_id shard, const event_notice& notice) {
     if (shard >= sources_.size()) return;
     const auto& merge = rows_->sources();
@@ -104,55 +117,56 @@ class global_projector : public base_actor {
       from.first_end = from.first_end.value_or(piece.end);
       shared_.unreadable.clear(reader_, shard);
     } catch (const decode_error& e) {
-      merge.mark_silent(shard);
+      merge.mark_unresponsive(shard);
       shared_.unreadable.report(reader_, shard, e.what());
     }
     work();
   }
 
   void start_over(shard_id lost) {
-    telemetry::log(telemetry::level::warn, "a view is built again, because a shard has lost events that it shows",
+    telemetry::log(telemetry::level::warn, "a view is being rebuilt, because a shard has lost events that the view had already applied",
                    {{"name", view_.resource.collection}, {"shard", std::to_string(lost)}});
     must_start_over_ = true;
     drop_rows();
     work();
   }
 
-  // A source without news is polled: the view's position must also pass records without events, and a notice can be lost.
+  // A source that has announced no events is still polled, for two reasons: the view's position must also advance past records without
+  // events, and a notice can be lost.
   void fetch_as_needed() {
     const auto& merge = rows_->sources();
     for (shard_id from = 0; from < sources_.size(); ++from) {
       if (merge.is_ignored(from) || merge.buffered(from) >= buffered_records_min) continue;
       auto& s = sources_[from];
-      const bool is_silent = merge.is_silent(from);
+      const bool is_silent = merge.is_unresponsive(from);
       const bool is_urgent = !is_silent && (s.has_more || merge.awaits(from));
       if (requests_.is_open(from) && !(is_silent ? s.is_needed != is_needed(from) : is_urgent && requests_.is_poll(from))) continue;
       s.has_more = false;
       s.is_needed = is_needed(from);
       s.round = merge.round();
       const journal_request request{reader_of_view(view_.resource.id.id), merge.fetched(from)};
-      const auto purpose = s.is_needed ? std::string_view(duty_) : std::string_view();
+      const auto purpose = s.is_needed ? std::string_view(job_name_) : std::string_view();
       is_urgent ? requests_.send(from, request, purpose) : requests_.poll(from, request, purpose);
     }
   }
 
-  void mark_silent_sources() {
+  void mark_unresponsive_sources() {
     for (shard_id from = 0; from < sources_.size(); ++from)
-      if (requests_.waited(from) >= source_silent_after) rows_->sources().mark_silent(from);
+      if (requests_.waited(from) >= source_timeout) rows_->sources().mark_unresponsive(from);
   }
 
-  // No response may come that would cause the next look.
+  // Schedules a check for sources that time out. A timer is needed, because no response may ever arrive to trigger that check.
   void watch_awaited_sources() {
     const auto& merge = rows_->sources();
-    for (shard_id from = 0; from < sources_.size() && !will_look_; ++from) {
-      will_look_ = merge.awaits(from) && !merge.is_silent(from);
-      if (will_look_) send_after(this, source_silent_after - requests_.waited(from), look_for_silence{});
+    for (shard_id from = 0; from < sources_.size() && !is_check_scheduled_; ++from) {
+      is_check_scheduled_ = merge.awaits(from) && !merge.is_unresponsive(from);
+      if (is_check_scheduled_) send_after(this, source_timeout - requests_.waited(from), check_source_timeouts{});
     }
   }
 
   void work() try {
     if (is_busy_) return;
-    if (is_stalled()) return pause(look_at_obstacle_every);
+    if (is_stalled()) return pause(obstacle_poll_interval);
     if (const auto early_ms = writes_at_ms_ - shared_.time.steady_ms(); early_ms > 0) return pause(milliseconds(early_ms));
     const auto state = state_to_work_in();
     if (!state) return;
@@ -164,9 +178,9 @@ class global_projector : public base_actor {
       for (shard_id from = 0; from < shards; ++from)
         if (!storage::reads_shard(shared_.system, view_, {from, shards})) rows_->sources().ignore(from);
     }
-    mark_silent_sources();
+    mark_unresponsive_sources();
     publish_status();
-    if (shared_.admission.refusal(change_source::other_shard)) return pause(ask_admission_again_after);
+    if (shared_.admission.rejection_for(change_source::other_shard)) return pause(admission_retry_interval);
     const auto released = rows_->sources().take(merged_records_per_write);
     for (const auto& r : released) apply(r);
     fetch_as_needed();
@@ -175,10 +189,10 @@ class global_projector : public base_actor {
     released.empty() ? publish_status() : pause(milliseconds(0));
   } catch (const storage::projection::finder_unfinished&) {
     drop_rows();
-    pause(look_at_obstacle_every);
+    pause(obstacle_poll_interval);
   } catch (const storage::view_failure& e) { fail(e); } catch (const std::exception& e) {
     report(e);
-    quit(caf::sec::runtime_error);  // the supervisor starts a new one from the last commit
+    quit(caf::sec::runtime_error);  // the supervisor starts a new projector, which continues from the last commit
   }
 
   void apply(const storage::record_ptr& r) {
@@ -200,7 +214,7 @@ class global_projector : public base_actor {
     return (stalled_by_ = hit ? hit->fault : 0) != 0;
   }
 
-  // Nothing while the builder clears the view.
+  // Returns the view's build state, or nullopt while the builder is clearing the view. Starts the clearing if a rebuild is needed.
   std::optional<storage::build_state> state_to_work_in() {
     const auto now = shared_.store.read();
     auto state = storage::read_build_state(*now, {view_.resource.id}).value();
@@ -210,7 +224,7 @@ class global_projector : public base_actor {
       return state;
     drop_rows();
     if (is_clearing) {
-      pause(look_whether_cleared_every);
+      pause(clearing_poll_interval);
       return std::nullopt;
     }
     append_request request{.on_durable = {[&builder = shared_.directory.builder] { send_to(builder.get(), build_added{}); }}};
@@ -218,7 +232,7 @@ class global_projector : public base_actor {
     return std::nullopt;
   }
 
-  // Returns whether there was anything to write.
+  // Commits the changed rows and the view's positions. Returns false if there was nothing to write.
   bool write(storage::build_state state) {
     const auto& merge = rows_->sources();
     const bool is_filling = state.phase == storage::build_phase::filling;
@@ -232,7 +246,7 @@ class global_projector : public base_actor {
     }
     auto changes = rows_->take(is_filled);
     if (!changes) return false;
-    if (is_filling && !state.failed) shared_.duties.succeed(duty_names::view(state.name), shared_.time.steady_ms());
+    if (is_filling && !state.failed) shared_.jobs.succeed(job_names::view(state.name), shared_.time.steady_ms());
     const bool catches_up = is_filling || state.total - state.done > buffered_records_min;
     writes_at_ms_ = catches_up || view_.microservice.count == 1 ? 0 : shared_.time.steady_ms() + write_interval_min.count();
     append_request request{.derived = std::move(*changes), .deferrable = true};
@@ -252,10 +266,12 @@ class global_projector : public base_actor {
   }
 
   void fail(const storage::view_failure& failure) {
-    shared_.duties.fail(duty_, failure.what());
+    shared_.jobs.fail(job_name_, failure.what());
     if (std::exchange(last_error_, failure.what()) != failure.what())
-      telemetry::log(telemetry::level::error, "a view is incomplete, and cannot be read until it has applied an event",
-                     {{"name", view_.resource.collection}, {"error", failure.what()}});
+      telemetry::log(
+          telemetry::level::error,
+          "a view is incomplete, because it could not apply an event; reads of the view are rejected until it has applied that event",
+          {{"name", view_.resource.collection}, {"error", failure.what()}});
     drop_rows();
     const auto state = storage::state_after(failure, *shared_.store.read());
     append_request request{.guard = guard_};
@@ -272,12 +288,13 @@ class global_projector : public base_actor {
   }
 
   void report(const std::exception& e) {
-    shared_.duties.fail(duty_, e.what());
+    shared_.jobs.fail(job_name_, e.what());
     if (std::exchange(last_error_, e.what()) != e.what())
       telemetry::log(telemetry::level::error, "a view could not be updated", {{"name", view_.resource.collection}, {"error", e.what()}});
   }
 
-  // The other shards are read only for the order of causes.
+  // Whether the shard can record events that the view projects. A shard that cannot is read only so that the view applies causes before
+  // their effects.
   bool may_record_events(shard_id shard) const {
     return std::ranges::any_of(view_.projections, [&](const auto& projection) {
       const auto* const recorder = shared_.system.recorder_of(*projection.event);
@@ -285,7 +302,7 @@ class global_projector : public base_actor {
     });
   }
 
-  // Whether the view is behind while this source is silent.
+  // Whether the view falls behind if this source does not respond.
   bool is_needed(shard_id shard) const { return rows_->sources().deferred() > 0 || may_record_events(shard); }
 
   void publish_status() {
@@ -295,35 +312,36 @@ class global_projector : public base_actor {
     for (shard_id from = 0; from < sources_.size(); ++from) {
       status.positions.push_back(merge.is_ignored(from) ? std::numeric_limits<std::uint64_t>::max() : merge.position(from));
       status.behind += storage::journal_follower::lag(status.positions.back(), sources_[from].end);
-      lacks_source = lacks_source || (merge.is_silent(from) && is_needed(from));
+      lacks_source = lacks_source || (merge.is_unresponsive(from) && is_needed(from));
     }
     if (!lacks_source) note_progress(status.positions);
     shared_.status.set(std::move(status));
   }
 
-  // Under load the view is never at the end of all journals. It has succeeded up to a moment once it has passed their ends of that moment.
+  // Reports the view's progress to its background job. Under load, the view is never at the end of all journals at once. So it remembers
+  // where the journals ended at one moment (`goal_`), and reports success up to that moment once it has passed those positions.
   void note_progress(const std::vector<std::uint64_t>& positions) {
     if (!goal_.empty() && !std::ranges::equal(positions, goal_, std::greater_equal())) return;
-    if (!goal_.empty()) shared_.duties.succeed(duty_, goal_ms_);
+    if (!goal_.empty()) shared_.jobs.succeed(job_name_, goal_ms_);
     goal_.clear();
     for (shard_id from = 0; from < sources_.size(); ++from) goal_.push_back(may_record_events(from) ? sources_[from].end : 0);
     goal_ms_ = shared_.time.steady_ms();
   }
 
   const global_projector_dependencies shared_;
-  std::vector<std::uint64_t> goal_;  // by shard
+  std::vector<std::uint64_t> goal_;  // where each shard's journal ended at `goal_ms_`
   std::int64_t goal_ms_ = 0;
   const view_declaration& view_;
   const fence guard_;
   const std::string reader_ = "The view /" + view_.resource.collection;
-  const std::string duty_ = duty_names::view(view_.resource.collection);
+  const std::string job_name_ = job_names::view(view_.resource.collection);
   std::unique_ptr<storage::global_view> rows_;
-  std::vector<source> sources_;  // by shard; empty without `rows_`
+  std::vector<source> sources_;  // by shard; empty while `rows_` is null
   shard_requests<journal_request> requests_{&shared_.network, address()};
-  bool is_busy_ = true;            // a commit or a pause is under way
-  std::uint64_t stalled_by_ = 0;   // an injected fault
-  std::int64_t writes_at_ms_ = 0;  // not earlier
-  bool must_start_over_ = false, will_look_ = false;
+  bool is_busy_ = true;            // a commit or a pause is in progress
+  std::uint64_t stalled_by_ = 0;   // the id of the injected fault that stalls this projector, or 0
+  std::int64_t writes_at_ms_ = 0;  // the earliest time of the next write, on the steady clock
+  bool must_start_over_ = false, is_check_scheduled_ = false;
   std::string last_error_;
 };
 

@@ -1,5 +1,8 @@
-// Keeps one view without a placement current, in the first of several shards (storage/tables/global_view.hpp). It fetches the journals of
-// all shards from their leaders, and commits the changed rows with its position in each. It also fills the view when that is being built.
+// The global projector is the actor that updates one global view (storage/tables/global_view.hpp). A global view needs the events of all
+// shards, because it declares no placement that would split it by shard. Its rows are stored in the first shard.
+//
+// The projector fetches the journal of each shard (a "source") from that shard's leader. It commits the changed rows together with its
+// position in each journal. It also fills the view while the view is being built.
 #pragma once
 
 #include <cstdint>
@@ -15,14 +18,17 @@
 #include "actors/network/requests/request_endpoint.hpp"
 #include "actors/network/unreadable_input.hpp"
 #include "core/base/process/synchronized.hpp"
-#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/background_job.hpp"
 
 namespace crema::actors {
 
-/// How far the committed rows have come.
+/// The progress of a global view's committed rows.
 struct global_view_status {
-  std::vector<std::uint64_t> positions;  ///< by shard; the highest number if it is not read. Empty: its projector has not begun
-  std::uint64_t behind = 0;              ///< offsets of all shards, as far as these have told, and deferred records
+  /// The view's position in each shard's journal, or the maximum value for a shard that the view does not read. Empty until the view's
+  /// projector has started.
+  std::vector<std::uint64_t> positions;
+  /// The view's lag: how far the shards' journals are ahead of the view, plus the number of records that were read but not yet projected.
+  std::uint64_t behind = 0;
 };
 
 struct global_projector_dependencies : shard_dependencies {
@@ -34,11 +40,11 @@ struct global_projector_dependencies : shard_dependencies {
   synchronized<global_view_status>& status;
   const type_catalog& types_to_follow;
   unreadable_input& unreadable;
-  telemetry::duty_progress& duties;
+  telemetry::job_progress& jobs;
   const admission_policy& admission;
 };
 
-/// `parent` monitors it.
+/// Spawns the projector of `view`. `parent` monitors the new actor.
 caf::actor spawn_global_projector(base_actor& parent, const global_projector_dependencies& shared, const view_declaration& view,
                                   fence guard);
 

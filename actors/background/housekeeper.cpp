@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "actors/background/duty_names.hpp"
+#include "actors/background/job_names.hpp"
 #include "actors/execution/actor_scheduler.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/telemetry/log.hpp"
@@ -15,22 +15,24 @@
 namespace crema::actors {
 
 namespace {
-constexpr milliseconds look_every{5000};
-// Bounds the extra work in one commit.
-constexpr std::size_t keys_per_look = 1000;
-// If at least one key in this many has expired, the next batch is scanned immediately. Removal then keeps up with any insert rate, and the
-// table stays close to its live size.
+constexpr milliseconds maintenance_interval{5000};
+// How many idempotency keys are scanned at a time. This limits the work that their removal adds to one commit.
+constexpr std::size_t keys_per_batch = 1000;
+// If the share of expired idempotency keys in a batch is at least 1 / expired_one_in, the next batch is scanned immediately. Removal then
+// keeps up with any insert rate.
 constexpr std::size_t expired_one_in = 4;
-constexpr std::uint64_t scrubbed_at_once = 128U << 10U;  // bytes; a fraction of a millisecond, excluding disk time
-constexpr std::uint64_t damage_lines_max = 100;          // log lines per scrub round
-struct look_after {};
-struct scrub_on {};
+// How many bytes the scrub (the background check for corruption) reads per step. A step takes a fraction of a millisecond, excluding disk
+// time.
+constexpr std::uint64_t scrubbed_at_once = 128U << 10U;
+constexpr std::uint64_t damage_lines_max = 100;  // the most log lines about damage in one scrub
+struct run_maintenance {};
+struct continue_scrub {};
 struct scrub_more_states {};
-struct erase_on {
-  std::uint64_t timer = 0;  // 0: the eraser has asked for it
+struct continue_erasure {
+  std::uint64_t timer = 0;  // the number of the timer that sent this message; 0 if the eraser itself requested the step
 };
-struct keys_forgotten {
-  bool go_on;
+struct keys_removed {
+  bool has_more;
 };
 
 class housekeeper : public base_actor {
@@ -38,37 +40,38 @@ class housekeeper : public base_actor {
   housekeeper(caf::actor_config& cfg, const housekeeper_dependencies& shared)
       : base_actor(cfg),
         shared_(shared),
-        forgotten_up_to_(storage::read_number(*shared.store.read(), storage::table::meta, storage::forgotten_key()).value_or(0)) {}
+        forgotten_up_to_(storage::read_number(*shared.store.read(), storage::table::meta, storage::idempotency_horizon_key()).value_or(0)) {
+  }
 
   caf::behavior make_behavior() override {
-    send_after(this, look_every, look_after{});
+    send_after(this, maintenance_interval, run_maintenance{});
     if (shared_.settings.scrub_bytes_per_s > 0) {
-      send_to(this, scrub_on{});
+      send_to(this, continue_scrub{});
       send_to(this, scrub_more_states{});
     }
     eraser_.emplace(shared_.for_eraser, address(),
-                    [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), erase_on{}); });
+                    [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), continue_erasure{}); });
     return handle(
-        [this](look_after) {
-          if (!forgetting_) forget_keys();
+        [this](run_maintenance) {
+          if (!is_removing_keys_) remove_expired_keys();
           poll_free_space();
           trim_when_idle();
-          send_after(this, look_every, look_after{});
+          send_after(this, maintenance_interval, run_maintenance{});
         },
-        [this](keys_forgotten some) {
-          forgetting_ = false;
-          if (some.go_on) forget_keys();
+        [this](keys_removed some) {
+          is_removing_keys_ = false;
+          if (some.has_more) remove_expired_keys();
         },
         [this](erasure_update& update) { pass_to_eraser(update); }, [this](incoming<erasure_copy>& copy) { pass_to_eraser(copy); },
         [this](response_to<erasure_copy>& copy) { pass_to_eraser(copy); },
-        [this](erase_on m) {
+        [this](continue_erasure m) {
           if (m.timer == 0 || m.timer == erase_timers_) step_eraser();
         },
-        [this](scrub_on) { send_after(this, scrub(), scrub_on{}); },
+        [this](continue_scrub) { send_after(this, scrub(), continue_scrub{}); },
         [this](scrub_more_states) { send_after(this, scrub_states(), scrub_more_states{}); });
   }
 
-  // It waits for the disk, so it leaves the workers at once.
+  // The housekeeper waits for the disk, which must not block a worker thread. So if a worker runs it, it moves to its own thread at once.
   resume_result resume(caf::execution_unit* host, std::size_t messages_max) override {
     auto* const threads = actor_scheduler::threads_of(home_system());
     if (threads == nullptr || threads->housekeeper.is_on_own_thread()) return base_actor::resume(host, messages_max);
@@ -89,36 +92,37 @@ class housekeeper : public base_actor {
 
   void step_eraser() try {
     const process::critical_section with_snapshot;
-    if (const auto pause = eraser_->step()) send_after(this, *pause, erase_on{++erase_timers_});
+    if (const auto pause = eraser_->step()) send_after(this, *pause, continue_erasure{++erase_timers_});
   } catch (const std::exception& e) { report_unreadable_erasures(e); }
 
   void report_unreadable_erasures(const std::exception& e) {
     telemetry::log(telemetry::level::error, "cannot read the stored erasures", {{"error", e.what()}});
-    send_after(this, look_every, erase_on{++erase_timers_});
+    send_after(this, maintenance_interval, continue_erasure{++erase_timers_});
   }
 
-  // Scans all keys in batches. Key order is unrelated to age, but it keeps the deletions of one batch adjacent.
-  void forget_keys() {
+  // Scans the next batch of idempotency keys, and removes the expired keys. The scan is in key order. That order is unrelated to age, but
+  // it keeps the deletions of one batch next to each other in the store.
+  void remove_expired_keys() {
     append_request request{.deferrable = true};
     if (auto ages = shared_.ages.note(shared_.journal.durable()))
       request.derived.meta.emplace_back(storage::record_ages_key(), std::move(*ages));
     auto& forgotten = request.derived.idempotency_erase;
-    std::size_t looked_at = 0;
+    std::size_t scanned = 0;
     {
       const auto now = shared_.store.read();
       const auto at = now->open(storage::table::idempotency);
-      bool there = at->seek(looked_up_to_);
-      for (; there && looked_at < keys_per_look; ++looked_at, there = at->next()) {
-        looked_up_to_ = std::string(at->key()) + '\0';
+      bool there = at->seek(next_key_);
+      for (; there && scanned < keys_per_batch; ++scanned, there = at->next()) {
+        next_key_ = std::string(at->key()) + '\0';
         if (const auto over = expired_sequence(*at)) forgotten.emplace_back(at->key(), *over);
       }
-      if (!there) looked_up_to_.clear();
+      if (!there) next_key_.clear();
     }
     if (forgotten.empty() && request.derived.meta.empty()) return;
-    const keys_forgotten some{!forgotten.empty() && forgotten.size() * expired_one_in >= looked_at};
+    const keys_removed some{!forgotten.empty() && forgotten.size() * expired_one_in >= scanned};
     for (const auto& [key, sequence] : forgotten) forgotten_up_to_ = std::max(forgotten_up_to_, sequence);
-    if (!forgotten.empty()) request.derived.meta.emplace_back(storage::forgotten_key(), storage::number_key(forgotten_up_to_));
-    forgetting_ = shared_.journal.append_and_notify(std::move(request), this, some) != nullptr;
+    if (!forgotten.empty()) request.derived.meta.emplace_back(storage::idempotency_horizon_key(), storage::number_key(forgotten_up_to_));
+    is_removing_keys_ = shared_.journal.append_and_notify(std::move(request), this, some) != nullptr;
   }
 
   // Returns the sequence of the entry's record if the key has expired. An unreadable entry is kept and skipped.
@@ -168,19 +172,19 @@ class housekeeper : public base_actor {
     seen.damaged = std::max(seen.damaged.load(), damaged_);
     if (!piece.damaged.empty()) damage_ = piece.damaged.front();
     if (piece.ended && damaged_ == 0) damage_.clear();
-    damage_.empty() ? shared_.duties.succeed(duty_names::scrub, shared_.time.steady_ms())
-                    : shared_.duties.give_up(duty_names::scrub, damage_);
+    damage_.empty() ? shared_.jobs.succeed(job_names::scrub, shared_.time.steady_ms()) : shared_.jobs.give_up(job_names::scrub, damage_);
     if (!piece.ended) return milliseconds(1000 * piece.bytes / shared_.settings.scrub_bytes_per_s);
     seen.damaged = std::exchange(damaged_, 0);
     ++seen.rounds;
     return between_scrubs;
   } catch (const storage::storage_error& e) {
-    shared_.duties.fail(duty_names::scrub, e.what());
+    shared_.jobs.fail(job_names::scrub, e.what());
     telemetry::log(telemetry::level::warn, "cannot scrub the store; retrying in an hour", {{"error", e.what()}});
     return between_scrubs;
   }
 
-  // Likewise. Its rounds take longer, so they do not hold up those of the checksums.
+  // Compares some stored states with their events, and returns the pause that maintains the configured rate. This check is slower than the
+  // scrub of the checksums, so it runs separately and does not delay that scrub.
   milliseconds scrub_states() {
     if (!states_ || states_->finished()) states_.emplace(shared_.system, shared_.types, shared_.store, shared_.scrub.states);
     const auto bytes = states_->step();
@@ -190,16 +194,16 @@ class housekeeper : public base_actor {
   const housekeeper_dependencies shared_;
   std::optional<state_scrubber> states_;
   std::optional<eraser> eraser_;
-  std::uint64_t erase_timers_ = 0;  // only the last one counts
-  std::string looked_up_to_;        // key of the last entry looked at
-  std::uint64_t seen_ = 0;          // the end of the log at the last check
-  std::uint64_t forgotten_up_to_;   // the newest record whose key was forgotten
-  bool forgetting_ = false;         // a commit that removes keys is in progress
+  std::uint64_t erase_timers_ = 0;  // the number of the latest timer; earlier timers are ignored
+  std::string next_key_;            // the idempotency key at which the scan continues
+  std::uint64_t seen_ = 0;          // the end of the journal at the last check
+  std::uint64_t forgotten_up_to_;   // the sequence of the newest record whose idempotency key was removed
+  bool is_removing_keys_ = false;   // a commit that removes keys is in progress
   bool trimmed_ = false;
   storage::shortage current_shortage_ = storage::shortage::none;
   storage::scrub_position scrubbed_to_;
-  std::uint64_t damaged_ = 0;  // found by the present round of the scrub
-  std::string damage_;         // an example, until a round finds none
+  std::uint64_t damaged_ = 0;  // the number of damaged values that the current scrub has found
+  std::string damage_;         // an example of the damage; cleared when a whole scrub finds none
 };
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "actors/background/builder.hpp"
-#include "actors/background/duty_names.hpp"
+#include "actors/background/job_names.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -20,15 +20,18 @@ namespace {
 
 constexpr std::size_t records_per_write = 2000;
 constexpr milliseconds stall_check_interval{50};
-constexpr milliseconds look_for_built_views_every{20};
-constexpr int rounds_between_writes = 16;            // of a busy journal
-constexpr std::uint64_t events_worth_a_write = 256;  // more would leave the processor's cache while they wait
+constexpr milliseconds built_view_poll_interval{20};
+// On a busy journal, the projector waits for at most this many commits between two of its writes.
+constexpr int rounds_between_writes = 16;
+// The projector writes its views without waiting for further commits once this many events are pending. More events would not stay in the
+// CPU cache.
+constexpr std::uint64_t events_worth_a_write = 256;
 
 struct written {};
 struct round_passed {};
 struct resume_reading {};
 struct check_stall {};
-struct look_for_built_views {};
+struct check_built_views {};
 
 class projector : public base_actor {
  public:
@@ -43,22 +46,22 @@ class projector : public base_actor {
     // A weak handle: the listener must not keep a stopped projector alive.
     const auto self = caf::actor_cast<caf::actor_addr>(this);
     listener_ = shared_.journal.add_listener([self](const committed_batch_ptr& b) { send_to(caf::actor_cast<caf::actor>(self), b); });
-    // The checkpoint is valid only after this barrier, when the predecessor's last appends are durable.
+    // Read the stored checkpoint only after the last appends of the previous projector are durable.
     shared_.journal.after_durable(this, resume_reading{}, guard_);
     return handle([this](committed_batch_ptr& b) { receive(std::move(b)); },
                   [this](written) {
                     if (views_) publish_committed_position();
                     rounds_left_ = behind_ ? 0 : rounds_between_writes;
-                    rest();
+                    wait_for_more_events();
                   },
-                  [this](round_passed) { rest(); }, [this](resume_reading) { work(); },
+                  [this](round_passed) { wait_for_more_events(); }, [this](resume_reading) { work(); },
                   [this](const suspension_changed& m) {
                     is_suspended_ = m.now != nullptr;
                     views_.reset();
                     m.confirm();
                     if (!is_suspended_) shared_.journal.after_durable(this, resume_reading{}, guard_);
                   },
-                  [this](look_for_built_views) {
+                  [this](check_built_views) {
                     is_check_scheduled_ = false;
                     work();
                   },
@@ -73,21 +76,23 @@ class projector : public base_actor {
   void on_exit() override {
     shared_.journal.remove_listener(listener_);
     log_.seek(0);
-    views_.reset();  // releases its snapshot; references to this actor may live long
+    // Release the views' snapshot now, because references to this actor may keep the object alive for a long time.
+    views_.reset();
   }
 
   const char* name() const override { return "crema.projector"; }
 
  private:
   using view_list = std::vector<const view_declaration*>;
-  static constexpr auto no_views = std::numeric_limits<std::uint64_t>::max();  // the position while the builder has them all
+  // The projector's position while it has no view to update, because all of its views are still being built.
+  static constexpr auto no_views = std::numeric_limits<std::uint64_t>::max();
 
   void load() {
     views_ = std::make_unique<storage::projection>(view_list(), shared_.store);
     awaited_ = storage::views_of(shared_.system, context_.index, shared_.settings.place);
     followed_.clear();
     log_.seek(views_->position());
-    views_->on_visible([this](const storage::journal_record& r) {
+    views_->on_applied([this](const storage::journal_record& r) {
       if (!reading_ && r.trace.sampled) record_shown(r, false);  // no spans for old records while catching up
     });
   }
@@ -106,13 +111,13 @@ class projector : public base_actor {
       awaited_.erase(built, awaited_.end());
       log_.seek(views_->position());
     }
-    if (!awaited_.empty() && !std::exchange(is_check_scheduled_, true))
-      send_after(this, look_for_built_views_every, look_for_built_views{});
+    if (!awaited_.empty() && !std::exchange(is_check_scheduled_, true)) send_after(this, built_view_poll_interval, check_built_views{});
   }
 
   void receive(committed_batch_ptr batch) {
     log_.offer(std::move(batch));
-    if (views_ && !behind_) work();  // otherwise the next turn is already due, and the mailbox must empty before it
+    // If the projector is behind, its next step is already scheduled, and the mailbox must be emptied before that step.
+    if (views_ && !behind_) work();
   }
 
   void work() {
@@ -123,26 +128,29 @@ class projector : public base_actor {
       (reading_ = log_.is_behind()) ? apply_from_journal() : apply_live();
       behind_ = log_.is_behind() || log_.offered() > 0;
       if (!behind_ && !std::exchange(has_caught_up_, true))
-        shared_.duties.succeed(duty_names::projector(context_.name), shared_.time.steady_ms());
+        shared_.jobs.succeed(job_names::projector(context_.name), shared_.time.steady_ms());
       write();
       if (behind_ && !writing_) send_to(this, resume_reading{});
     } catch (const storage::projection::finder_unfinished& e) {
       waiting_for_finders_.push_back(e.view);
-      views_.reset();  // the others go on from their checkpoints
+      views_.reset();  // the other views continue from their checkpoints
       send_to(this, resume_reading{});
     } catch (const storage::view_failure& e) { hand_to_builder(e); } catch (const std::exception& e) {
-      shared_.duties.fail(duty_names::projector(context_.name), e.what());
-      // The supervisor starts a new one from the last checkpoint.
+      shared_.jobs.fail(job_names::projector(context_.name), e.what());
+      // The supervisor starts a new projector, which continues from the last checkpoint.
       telemetry::log(telemetry::level::warn, "the views could not be updated", {{"context", context_.name}, {"error", e.what()}});
       quit(caf::sec::runtime_error);
     }
   }
 
-  // Once that is durable, the other views go on from their checkpoints.
+  // Marks the failed view as an unfinished build, so that the builder takes it over. Once that mark is durable, the other views continue
+  // from their checkpoints.
   void hand_to_builder(const storage::view_failure& failure) {
-    telemetry::log(telemetry::level::error, "a view is incomplete, and cannot be read until it has applied an event",
-                   {{"name", failure.view->resource.collection}, {"error", failure.what()}});
-    shared_.duties.fail(duty_names::view(failure.view->resource.collection), failure.what());
+    telemetry::log(
+        telemetry::level::error,
+        "a view is incomplete, because it could not apply an event; reads of the view are rejected until it has applied that event",
+        {{"name", failure.view->resource.collection}, {"error", failure.what()}});
+    shared_.jobs.fail(job_names::view(failure.view->resource.collection), failure.what());
     views_.reset();
     writing_ = true;
     const auto state = storage::state_after(failure, *shared_.store.read());
@@ -195,7 +203,8 @@ class projector : public base_actor {
     shared_.spans.record_after(r, "view", context_.index, began_us_ != 0 ? began_us_ : shared_.time.steady_us(), failed);
   }
 
-  // The checkpoint also advances without changed rows, or each start would read the journal from the view's last event.
+  // Commits the changed rows. The checkpoint is also advanced from time to time if no row has changed. Otherwise each start would read the
+  // whole journal since the view's last event.
   void write() {
     assert_that(!writing_, "a projector has one write in progress at a time");
     auto item = unwritten_records_ < records_per_write ? views_->take() : views_->take_with_checkpoint();
@@ -205,16 +214,18 @@ class projector : public base_actor {
     if (!shared_.journal.append_and_notify({.guard = guard_, .derived = std::move(*item), .deferrable = true}, this, written{})) quit();
   }
 
-  // No record is applied while a write is in progress, so the position is that of the last write, or no row has changed since.
+  // Publishes the position up to which the views are committed. No record is applied while a write is in progress. So the current position
+  // is either the position of the last write, or no row has changed since that write.
   void publish_committed_position() {
     for (const auto* const view : followed_) shared_.status.committed_view_positions[view->index] = log_.position();
   }
 
-  // Under load one write covers the events of several commits: rows that change together are written together. There is no delay if the
-  // journal is idle or the projector is behind.
-  void rest() {
+  // Under load, waits for several journal commits before the next write, so that one write covers all of their events and a row that
+  // changes repeatedly is written once. There is no delay if the journal is idle, or if the projector is behind.
+  void wait_for_more_events() {
     const bool has_enough = log_.offered() >= events_worth_a_write;
-    if (rounds_left_ > 0 && !has_enough && shared_.journal.linger().value_or(journal::bookkeeping_linger) < journal::bookkeeping_linger) {
+    if (rounds_left_ > 0 && !has_enough &&
+        shared_.journal.linger().value_or(journal::control_record_linger) < journal::control_record_linger) {
       --rounds_left_;
       if (!shared_.journal.append_and_notify({.deferrable = true}, this, round_passed{})) quit();
       return;
@@ -224,22 +235,24 @@ class projector : public base_actor {
   }
 
   const projector_dependencies shared_;
-  bool has_caught_up_ = false;  // since its start, which clears the error of its predecessor
+  // True once this projector has reached the end of the journal. At that moment, any error that the previous projector reported is cleared.
+  bool has_caught_up_ = false;
   const context_declaration& context_;
   const fence guard_;
   std::unique_ptr<storage::projection> views_;
-  view_list followed_, awaited_;     // the context's views that are in views_, and the others
-  view_list waiting_for_finders_;    // their projections search an index that is being built
+  // The context's views that are in `views_` (followed), and the views that are still being built (awaited).
+  view_list followed_, awaited_;
+  view_list waiting_for_finders_;    // views whose projections search an index that is being built
   bool is_check_scheduled_ = false;  // a check for completed builds is scheduled
   storage::journal_follower log_{shared_.types};
-  bool reading_ = true;  // the stored journal
+  bool reading_ = true;  // records are read from the stored journal, not from live commits
   bool writing_ = false, is_suspended_ = false;
-  bool behind_ = false;        // more is waiting than one write takes
-  int rounds_left_ = 0;        // journal rounds to wait before the next write
-  std::int64_t began_us_ = 0;  // of the record that is being applied
+  bool behind_ = false;        // more records are pending than one write takes
+  int rounds_left_ = 0;        // how many journal commits to wait for before the next write
+  std::int64_t began_us_ = 0;  // when the projector began to apply the current record; 0 if it is not traced
   std::size_t unwritten_records_ = 0;
   int listener_ = 0;
-  std::uint64_t stalled_by_ = 0;  // an injected fault
+  std::uint64_t stalled_by_ = 0;  // the id of the injected fault that stalls this projector, or 0
 };
 
 }  // namespace

@@ -1,6 +1,8 @@
-// Keeps the views of one context current. It receives committed records in batches, and commits the changed rows with the new checkpoint.
-// At startup, or when it falls behind, it reads the journal instead. A view that is being built, or could not apply an event, belongs
-// to the builder until it is complete.
+// The projector is the actor that updates the views of one context. It receives committed records from the journal in batches, and commits
+// the changed rows together with the views' new checkpoint. At startup, or when it has fallen behind, it reads the stored journal instead.
+//
+// The projector does not update a view that is being built, or that could not apply an event. The builder is responsible for such a view
+// until the view is complete.
 #pragma once
 
 #include <crema/record.hpp>
@@ -10,7 +12,7 @@
 #include "actors/execution/base_actor.hpp"
 #include "actors/faults/faults.hpp"
 #include "actors/journal/shard_dependencies.hpp"
-#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/background_job.hpp"
 
 namespace crema::actors {
 
@@ -19,10 +21,10 @@ struct projector_dependencies : shard_dependencies {
   span_recorder& spans;
   actors::directory& directory;
   context_status& status;
-  telemetry::duty_progress& duties;
+  telemetry::job_progress& jobs;
 };
 
-/// `parent` monitors it.
+/// Spawns the projector of `context`. `parent` monitors the new actor.
 caf::actor spawn_projector(base_actor& parent, const projector_dependencies& shared, const context_declaration& context, fence guard);
 
 }  // namespace crema::actors

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include <crema/calendar.hpp>
-#include "actors/background/duty_names.hpp"
+#include "actors/background/job_names.hpp"
 #include "core/base/calendar/cron_calendar.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/telemetry/log.hpp"
@@ -23,11 +23,13 @@ namespace crema::actors {
 namespace {
 
 constexpr std::int64_t missed_after_ms = 60'000;
-constexpr std::int64_t look_at_clock_every_ms = 10'000;  // so that a jump of the clock is noticed before a due time counts as missed
+// How often the scheduler reads the wall clock. The interval is short enough that a jump of the clock is noticed before a due time counts
+// as missed.
+constexpr std::int64_t clock_poll_interval_ms = 10'000;
 constexpr std::int64_t mark_ahead_max_ms = 24L * 3600 * 1000;
 
 struct marks_on_disk {};
-struct look_at_clock {};
+struct check_clock {};
 
 std::string schedule_setting(const system_declaration& system, const runtime_settings& settings, const std::string& name) {
   if (const auto set = settings.system.find(name); set != settings.system.end()) return std::get<std::string>(set->second);
@@ -49,21 +51,22 @@ struct timetable {
   std::optional<cron_calendar> calendar;
 };
 
-// Waiting for such a mark could silence the schedule for years.
-bool is_of_a_wrong_clock(timestamp mark, timestamp now) { return mark.ms - now.ms > mark_ahead_max_ms; }
+// Whether `mark`, the last due time that a schedule has processed, is so far in the future that a wrong clock must have written it. Waiting
+// for that time could stop the schedule for years.
+bool is_too_far_ahead(timestamp mark, timestamp now) { return mark.ms - now.ms > mark_ahead_max_ms; }
 
 class schedule_service : public base_actor {
  public:
   schedule_service(caf::actor_config& cfg, const scheduler_dependencies& shared) : base_actor(cfg), shared_(shared) {}
 
   caf::behavior make_behavior() override {
-    shared_.journal.after_durable(this, marks_on_disk{});  // also waits for a predecessor's marks
+    shared_.journal.after_durable(this, marks_on_disk{});  // the wait also covers the last writes of the previous scheduler
     return handle(
         [this](marks_on_disk) {
           load();
           fire_due();
         },
-        [this](look_at_clock) { fire_due(); });
+        [this](check_clock) { fire_due(); });
   }
 
   const char* name() const override { return "crema.schedules"; }
@@ -72,7 +75,7 @@ class schedule_service : public base_actor {
   struct running {
     timetable times;
     timestamp mark;
-    timestamp looked_at;  // no due time up to here fires, unless the clock goes back
+    timestamp checked_until;  // due times up to this time do not fire, unless the clock goes back
   };
 
   void load() {
@@ -91,34 +94,35 @@ class schedule_service : public base_actor {
   void fire_due() {
     const auto now = shared_.time.wall();
     fire_after_restore(now);
-    auto wait_ms = after_restore_.empty() ? look_at_clock_every_ms : std::min(look_at_clock_every_ms, restored_.at.ms - now.ms);
+    auto wait_ms = after_restore_.empty() ? clock_poll_interval_ms : std::min(clock_poll_interval_ms, restored_.at.ms - now.ms);
     for (auto& s : all_) {
-      s.looked_at = std::min(s.looked_at, now);
-      const auto from = is_of_a_wrong_clock(s.mark, now) ? s.looked_at : std::max(s.mark, s.looked_at);
+      s.checked_until = std::min(s.checked_until, now);
+      const auto from = is_too_far_ahead(s.mark, now) ? s.checked_until : std::max(s.mark, s.checked_until);
       for (const auto at : due_between(s.times, from, now)) {
         send(s.times, {at, {}, s.mark < at ? s.mark : from});
         s.mark = at;
       }
-      s.looked_at = now;
+      s.checked_until = now;
       if (const auto next = s.times.calendar->next_after(now.ms)) wait_ms = std::min(wait_ms, *next - now.ms);
     }
-    shared_.duties.succeed(duty_names::scheduler, shared_.time.steady_ms());
-    if (!all_.empty() || !after_restore_.empty()) send_after(this, milliseconds(wait_ms), look_at_clock{});
+    shared_.jobs.succeed(job_names::scheduler, shared_.time.steady_ms());
+    if (!all_.empty() || !after_restore_.empty()) send_after(this, milliseconds(wait_ms), check_clock{});
   }
 
-  // A clock may be behind the restored data. A comparison that began then would not cover the restore, and calls would stay paused.
+  // Fires the schedules that run once after a restore, such as a reconciliation with an external service. They fire only when the clock has
+  // reached the time of the restore. A reconciliation that began earlier would not count, so the calls to the service would stay paused.
   void fire_after_restore(timestamp now) {
-    if (now < restored_.at && !is_of_a_wrong_clock(restored_.at, now)) return;
+    if (now < restored_.at && !is_too_far_ahead(restored_.at, now)) return;
     for (const auto& times : std::exchange(after_restore_, {})) send(times, {std::max(now, restored_.at), {}, restored_.reaches, true});
   }
 
-  // After `from`, oldest first, without those that are skipped.
+  // Returns the due times after `from` and up to `now`, oldest first. Missed due times beyond the schedule's catch-up limit are left out.
   static std::vector<timestamp> due_between(const timetable& times, timestamp from, timestamp now) {
     std::vector<timestamp> all;
     std::uint32_t missed = 0;
     for (auto at = times.calendar->last_until(now.ms); at && *at > from.ms; at = times.calendar->last_until(*at - 1)) {
       if (now.ms - *at > missed_after_ms && ++missed > times.declared->catches_up) {
-        telemetry::log(telemetry::level::warn, "a schedule skips due times that were missed",
+        telemetry::log(telemetry::level::warn, "a schedule missed more due times than it is declared to catch up on, and skips the oldest",
                        {{"schedule", times.declared->name}, {"after", to_iso_text(from)}, {"until", to_iso_text({*at})}});
         break;
       }
@@ -128,7 +132,7 @@ class schedule_service : public base_actor {
     return all;
   }
 
-  // A retry would throw again.
+  // Creates the command for one due time. If the schedule's function throws, the due time is skipped, because a retry would throw again.
   value command_for(const timetable& times, due_time due) const try {
     due.local = to_local(due.at, times.zone);
     due.settings = &shared_.settings.system;
@@ -139,10 +143,10 @@ class schedule_service : public base_actor {
                                     if (command) address_key(receiver, command);
                                     return command;
                                   });
-    shared_.duties.succeed(duty_names::schedule(declared.name), shared_.time.steady_ms());
+    shared_.jobs.succeed(job_names::schedule(declared.name), shared_.time.steady_ms());
     return made;
   } catch (const std::exception& e) {
-    shared_.duties.give_up(duty_names::schedule(times.declared->name), e.what());
+    shared_.jobs.give_up(job_names::schedule(times.declared->name), e.what());
     telemetry::log(telemetry::level::error, "a schedule could not create its command, and skips this due time",
                    {{"schedule", times.declared->name}, {"due", to_iso_text(due.at)}, {"error", e.what()}});
     return {};
@@ -160,7 +164,8 @@ class schedule_service : public base_actor {
       request.derived.meta.emplace_back(storage::schedule_key(declared.name), storage::schedule_mark{due.at}.encode());
     const auto written = shared_.journal.append(std::move(request));
     if (!written || written->messages.empty()) return;
-    telemetry::log(telemetry::level::info, "a schedule fires", {{"schedule", declared.name}, {"due", to_iso_text(due.at)}});
+    telemetry::log(telemetry::level::info, "a schedule is due, and has sent its command",
+                   {{"schedule", declared.name}, {"due", to_iso_text(due.at)}});
     shared_.dispatcher.dispatch(written->messages.front());
   }
 
@@ -172,8 +177,8 @@ class schedule_service : public base_actor {
     m.to = {receiver.index, declared.to, receiver.key_of ? receiver.key_of(command) : std::string()};
     const bool is_new = declared.to == 0 && !receiver.key_of;
     if (is_new) m.to.id = shared_.contexts[receiver.index].allocate_id(receiver, shared_.settings);
-    m.ref.where = shared_.locations.lane_to(m.to, shared_.locations.shard_of(m.to, command, is_new));
-    m.correlation = r->correlation = m.to;  // so a new number counts as allocated
+    m.ref.where = shared_.locations.queue_to(m.to, shared_.locations.shard_of(m.to, command, is_new));
+    m.correlation = r->correlation = m.to;  // storing the id in the record keeps a newly allocated id from being allocated again
     const std::uint64_t trace_id[] = {shared_.random.next(), shared_.random.next()};
     std::memcpy(r->trace.trace_id.data(), trace_id, sizeof trace_id);
     r->trace.span_id = new_span_id(shared_.random);
@@ -186,7 +191,7 @@ class schedule_service : public base_actor {
   const scheduler_dependencies shared_;
   std::vector<running> all_;
   storage::restore_mark restored_;
-  std::vector<timetable> after_restore_;  // not yet fired
+  std::vector<timetable> after_restore_;  // schedules that are due after a restore, and have not fired yet
 };
 
 }  // namespace
@@ -213,7 +218,7 @@ nlohmann::json schedules_report(const system_declaration& system, const runtime_
     const auto mark = storage::read_schedule_mark(stored, declared.name).value_or(storage::schedule_mark{now});
     nlohmann::json j{{"name", declared.name}, {"cron", times.cron}, {"timeZone", times.zone}};
     if (mark.was_sent) j["lastDue"] = to_iso_text(mark.at);
-    const auto from = is_of_a_wrong_clock(mark.at, now) ? now : std::max(mark.at, now);
+    const auto from = is_too_far_ahead(mark.at, now) ? now : std::max(mark.at, now);
     if (const auto next = times.calendar ? times.calendar->next_after(from.ms) : std::nullopt) j["nextDue"] = to_iso_text({*next});
     all.push_back(std::move(j));
   }

@@ -1,5 +1,8 @@
-// Fires the schedules of a system. Each fires in one shard, so once in a cluster. A due time and its command are one record
-// (docs/adr/0101).
+// The scheduler is the actor that sends the commands of a system's schedules at their due times. Each schedule fires in only one shard, and
+// therefore once in a cluster. One record stores both the due time that has fired and its command, so a crash cannot repeat or lose the
+// command (docs/adr/0101).
+//
+// A schedule's "mark" is the last due time that it has processed.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -12,7 +15,7 @@
 #include "actors/execution/base_actor.hpp"
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
-#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/background_job.hpp"
 
 namespace crema::actors {
 
@@ -22,17 +25,18 @@ struct scheduler_dependencies : shard_dependencies {
   std::vector<context_status>& contexts;
   const locator& locations;
   message_dispatcher& dispatcher;
-  telemetry::duty_progress& duties;
+  telemetry::job_progress& jobs;
 };
 
-/// `parent` monitors it.
+/// Spawns the scheduler. `parent` monitors the new actor.
 caf::actor spawn_scheduler(base_actor& parent, const scheduler_dependencies& shared);
 
-/// Nullopt: the schedule has no calendar, or no further due time. Any thread.
+/// Returns the schedule's first due time after `after`, or nullopt if the schedule has no calendar or no further due time. Thread-safe.
 std::optional<timestamp> next_due_time(const schedule_declaration& schedule, const system_declaration& system,
                                        const runtime_settings& settings, timestamp after);
 
-/// Expression, time zone, last and next due time of each schedule that fires in this shard, and whose context is used. Any thread.
+/// Reports the cron expression, the time zone, and the last and next due time of each schedule that fires in this shard and whose context
+/// is in use. Thread-safe.
 nlohmann::json schedules_report(const system_declaration& system, const runtime_settings& settings, const storage::snapshot& stored,
                                 timestamp now);
 

@@ -25,7 +25,7 @@ std::uint64_t state_scrubber::step() {
 bool state_scrubber::step(const context_declaration& context, job& j, std::uint64_t& bytes) try {
   constexpr std::uint64_t records_per_step = 128;
   const auto now = store_.read();
-  if (storage::is_refolding(*now, context)) return false;
+  if (storage::is_rebuilding_states(*now, context)) return false;
   if (!j.check) j.check.emplace(*now, context, types_);
   bytes += j.check->step(*now, records_per_step, j.found);
   publish(context, j);

@@ -1,5 +1,5 @@
-// The part of the scrub that finds states which their events no longer produce: `evolve` has changed, and the context's version has not.
-// Runs on the housekeeper's thread.
+// The part of the scrub that compares each stored state with the state that its events produce now. The two differ if an author has changed
+// `evolve` without raising the context's version. Runs on the housekeeper's thread.
 #pragma once
 
 #include <cstdint>
@@ -11,17 +11,18 @@
 
 namespace crema::actors {
 
-/// By the index of each context that has such states.
+/// The stored states that differ from their events, by the index of their context. A context without differences has no entry.
 using differing_states = std::map<std::uint16_t, storage::row_differences>;
 
 class state_scrubber {
  public:
-  /// Begins a round. `published` gets the counts of a context when they grow, and when its check ends.
+  /// Begins one pass over all states. A context's entry in `published` is updated when more differences are found than it shows, and when
+  /// the check of that context ends.
   state_scrubber(const system_declaration& system, const type_catalog& types, const storage::store& store,
                  synchronized<differing_states>& published);
 
   bool finished() const noexcept { return jobs_.empty(); }
-  /// Checks a few states of each context, and returns the bytes that were read.
+  /// Checks a few states of each context, and returns the number of bytes that were read.
   std::uint64_t step();
 
  private:
@@ -36,7 +37,7 @@ class state_scrubber {
   const type_catalog& types_;
   const storage::store& store_;
   synchronized<differing_states>& published_;
-  std::map<std::uint16_t, job> jobs_;  // by context
+  std::map<std::uint16_t, job> jobs_;  // the unfinished checks, by context index
 };
 
 }  // namespace crema::actors

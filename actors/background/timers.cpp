@@ -18,9 +18,9 @@
 namespace crema::actors {
 
 namespace {
-constexpr std::int64_t look_again_ms = 1000;  // the longest time until a jump of the wall clock is noticed
+constexpr std::int64_t timer_clock_poll_ms = 1000;  // the longest time until a jump of the wall clock is noticed
 constexpr std::size_t timers_loaded_per_step = 4096;
-struct look {
+struct timer_wakeup {
   std::uint64_t number;
 };
 struct timers_on_disk {};
@@ -32,8 +32,8 @@ class timer_service : public base_actor {
   }
 
   caf::behavior make_behavior() override {
-    // Timers are read after a barrier, when the disk reflects all that a predecessor fired or that was set. Register before the barrier, so
-    // that later timers arrive as messages.
+    // Register in the actor directory first, so that new timers arrive as messages. Then wait until all earlier appends are durable before
+    // reading the stored timers. The store then shows exactly the timers that were set and have not fired.
     shared_.directory.timers.set(caf::actor_cast<caf::actor>(this));
     is_suspended_ = shared_.directory.suspension.get() != nullptr;
     jumped_ms_ = shared_.time.jumped_ms();
@@ -54,7 +54,7 @@ class timer_service : public base_actor {
         },
         [this](const timer_clearance& m) {
           auto& q = queues_[m.context];
-          q.asks_again_ms = 0;
+          q.next_request_ms = 0;
           if (m.jumped_ms == jumped_ms_) q.cleared_until_ms = m.due_by_ms;
           fire_due();
         },
@@ -63,8 +63,8 @@ class timer_service : public base_actor {
           m.confirm();
           if (!is_suspended_) await_commit();
         },
-        [this](look l) {
-          if (l.number != looks_) return;  // an earlier one has replaced it
+        [this](timer_wakeup l) {
+          if (l.number != last_wakeup_) return;  // this wakeup was replaced by a wakeup for an earlier time
           armed_for_ms_ = 0;
           fire_due();
         });
@@ -73,23 +73,26 @@ class timer_service : public base_actor {
   const char* name() const override { return "crema.timers"; }
 
  private:
-  // Keep it small: there is one for each timer. Its message stays on disk.
+  // Keep this struct small, because every pending timer has one in memory. The timer's message stays on disk.
   struct timer {
     std::int64_t stored_due_ms, due_ms;
-    std::int64_t set_at_ms = 0;        // 0: it is due at an instant
-    std::int64_t pending_jump_ms = 0;  // when it was set
+    std::int64_t set_at_ms = 0;        // when the timer was set; 0 if it is due at an absolute time
+    std::int64_t pending_jump_ms = 0;  // the size of a wall clock jump that the node had seen, but not yet applied, when the timer was set
   };
 
   // The timers of one context.
   struct queue {
     std::uint16_t context = 0;
-    bool has_senders = false;                                             // in other shards
-    std::map<std::pair<std::int64_t, storage::message_id>, timer> due{};  // by the current wall clock
-    std::int64_t cleared_until_ms = 0;                                    // what the senders had stored by then has arrived
-    std::int64_t asks_again_ms = 0;                                       // steady clock
+    bool has_senders = false;  // other shards can send messages to this context
+    // Ordered by due time, on the current wall clock.
+    std::map<std::pair<std::int64_t, storage::message_id>, timer> due{};
+    // All messages that other shards had stored by this wall clock time have arrived.
+    std::int64_t cleared_until_ms = 0;
+    // The earliest time at which to ask again whether the due timers may fire, on the steady clock.
+    std::int64_t next_request_ms = 0;
 
     std::int64_t next_ms() const { return due.empty() ? std::numeric_limits<std::int64_t>::max() : due.begin()->first.first; }
-    bool is_held(std::int64_t now_ms) const { return has_senders && next_ms() <= now_ms && next_ms() > cleared_until_ms; }
+    bool needs_clearance(std::int64_t now_ms) const { return has_senders && next_ms() <= now_ms && next_ms() > cleared_until_ms; }
   };
 
   static timer timer_of(const storage::stored_message& m, std::int64_t set_at_ms, std::int64_t pending_jump_ms = 0) {
@@ -128,12 +131,13 @@ class timer_service : public base_actor {
     await_commit();
   }
 
-  // After a jump, the due times are computed again from the original ones, so a jump and its correction cancel out.
+  // Returns the wall clock time, and adjusts the timers if the clock has jumped. The due times are computed again from the original due
+  // times, so a jump and its later correction cancel out.
   std::int64_t read_clock() {
     auto now_ms = shared_.time.wall().ms;
     if (const auto jumped_ms = shared_.time.jumped_ms(); jumped_ms != jumped_ms_) {
       const auto by_ms = jumped_ms - std::exchange(jumped_ms_, jumped_ms);
-      now_ms = shared_.time.wall().ms;  // the first reading may precede the jump
+      now_ms = shared_.time.wall().ms;  // read again, because the first reading may be from before the jump
       armed_for_ms_ = 0;
       for (auto& q : queues_) move_timers(q, by_ms, now_ms);
     }
@@ -150,15 +154,17 @@ class timer_service : public base_actor {
     }
   }
 
-  // The queue with the earliest timer, of those that are not held; null if there is none.
+  // Returns the queue with the earliest timer, or null if there is none. Skips a queue whose timers must first wait for messages from other
+  // shards.
   queue* first_queue(std::int64_t now_ms) {
     queue* first = nullptr;
     for (auto& q : queues_)
-      if (!q.due.empty() && !q.is_held(now_ms) && (first == nullptr || q.due.begin()->first < first->due.begin()->first)) first = &q;
+      if (!q.due.empty() && !q.needs_clearance(now_ms) && (first == nullptr || q.due.begin()->first < first->due.begin()->first))
+        first = &q;
     return first;
   }
 
-  // One batch for each commit, so that requests never queue behind many timers that are due together.
+  // Fires at most one batch of timers per commit, so that requests never queue behind many timers that are due at the same time.
   void fire_due() {
     if (barriers_ > 0 || is_suspended_) return;
     const auto now = read_clock();
@@ -169,18 +175,20 @@ class timer_service : public base_actor {
       const auto key = storage::timer_key(q->due.begin()->second.stored_due_ms, id);
       q->due.erase(q->due.begin());
       const auto stored = shared_.store.read();
-      if (const auto entry = stored->get(storage::table::timers, key)) fire(decode_waiting(*entry, shared_.types));  // else: cancelled
+      // A timer that is no longer stored has been cancelled.
+      if (const auto entry = stored->get(storage::table::timers, key)) fire(decode_waiting(*entry, shared_.types));
     }
     if (q != nullptr) arm(q->next_ms());
     for (auto& held : queues_)
-      if (held.is_held(now)) request_clearance(held, now);
+      if (held.needs_clearance(now)) request_clearance(held, now);
   }
 
-  // The request is lost if its receiver restarts.
+  // Asks whether all earlier messages from other shards have arrived, so that the context's due timers may fire. The request is repeated,
+  // because it is lost if the receiving actor restarts.
   void request_clearance(queue& q, std::int64_t now_ms) {
-    arm(now_ms + look_again_ms);
-    if (shared_.time.steady_ms() < q.asks_again_ms) return;
-    q.asks_again_ms = shared_.time.steady_ms() + look_again_ms;
+    arm(now_ms + timer_clock_poll_ms);
+    if (shared_.time.steady_ms() < q.next_request_ms) return;
+    q.next_request_ms = shared_.time.steady_ms() + timer_clock_poll_ms;
     send_to(shared_.directory.arrivals.get(), timer_clearance{q.context, now_ms, jumped_ms_});
   }
 
@@ -191,31 +199,32 @@ class timer_service : public base_actor {
     r->fired.emplace_back(m.due_ms, m.ref.id);
     r->messages.push_back(m);
     r->messages.back().due_ms = 0;
-    r->messages.back().trace = shared_.spans.begin_trace(m);  // the record keeps the previous trace, which links the two
+    // The message starts a new trace. The record keeps the previous trace, which links the two traces.
+    r->messages.back().trace = shared_.spans.begin_trace(m);
     r->messages.back().principal = r->principal = principal(principal_kind::timer, m.timer_name);
     const auto written =
         m.timer_name.empty() ? shared_.journal.append({.record = r}) : shared_.dispatcher.timer_names().fire(m, {.record = r});
-    if (!written) return;  // it was cancelled, or the node stops
+    if (!written) return;  // the timer was cancelled, or the node is stopping
     --shared_.contexts[m.to.context].timers;
     shared_.dispatcher.dispatch(written->messages.front());
   }
 
   void arm(std::int64_t next) {
     if (armed_for_ms_ != 0 && armed_for_ms_ <= next) return;
-    const auto wait = std::clamp<std::int64_t>(next - shared_.time.wall().ms, 1, look_again_ms);
+    const auto wait = std::clamp<std::int64_t>(next - shared_.time.wall().ms, 1, timer_clock_poll_ms);
     armed_for_ms_ = shared_.time.wall().ms + wait;
-    send_after(this, milliseconds(wait), look{++looks_});
+    send_after(this, milliseconds(wait), timer_wakeup{++last_wakeup_});
   }
 
   const timers_dependencies shared_;
   std::vector<queue> queues_;   // by context
-  std::int64_t jumped_ms_ = 0;  // the clock jumps already applied to them
+  std::int64_t jumped_ms_ = 0;  // the sum of the clock jumps that have been applied to the queues
   bool is_suspended_ = false;
-  std::optional<std::string> unread_{std::in_place};  // the key at which loading continues; nullopt: it has ended
+  std::optional<std::string> unread_{std::in_place};  // the key at which loading continues; nullopt once all are loaded
   std::optional<std::uint64_t> read_up_to_;           // timers up to this sequence are read from disk
-  std::int64_t armed_for_ms_ = 0;                     // wall clock; 0: not armed
-  std::uint64_t looks_ = 0;
-  std::uint32_t barriers_ = 0;  // that it waits for
+  std::int64_t armed_for_ms_ = 0;                     // the wall clock time of the next wakeup; 0 if none is scheduled
+  std::uint64_t last_wakeup_ = 0;
+  std::uint32_t barriers_ = 0;  // how many times this actor is currently waiting for earlier appends to become durable
 };
 
 }  // namespace

@@ -1,8 +1,13 @@
-// Durable timers: when one is due, its message moves from the timers to its receiver's lane, in one record, and is dispatched.
+// The actor that fires durable timers. When a timer is due, one record moves its message from the table of timers to the receiver's outbox
+// queue. The message is then dispatched like any durable message.
 //
-// A timer is due at its stored wall clock time, so a step forward fires the timers that it passes. If the clock is far behind the time at
-// which a timer was set, the timer's delay starts again. One that is set between a step and its adoption keeps its delay. A timer at an
-// instant never moves. A timer that is due first waits for earlier messages from other shards (actors/messaging/timer_gate.hpp).
+// A timer is due at its stored wall clock time. If the wall clock jumps:
+// - A jump forward fires all timers that it skips over.
+// - If the clock is far behind the time at which a timer was set, the timer's delay starts again from now.
+// - A timer that was set after the machine's clock jumped, but before the node accepted the jump, keeps its delay.
+// - A timer that was set for an absolute time, and not for a delay, never moves.
+//
+// Before a due timer fires, it waits for earlier messages from other shards (actors/messaging/timer_gate.hpp).
 #pragma once
 
 #include <vector>
@@ -27,7 +32,7 @@ struct timers_dependencies : shard_dependencies {
   const locator& locations;
 };
 
-/// `parent` monitors it.
+/// Spawns the timer actor. `parent` monitors the new actor.
 caf::actor spawn_timers(base_actor& parent, const timers_dependencies& shared);
 
 }  // namespace crema::actors

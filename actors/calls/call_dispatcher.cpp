@@ -20,7 +20,7 @@
 #include "core/base/text/program_name.hpp"
 #include "core/base/text/text.hpp"
 #include "core/messages/admission_control.hpp"
-#include "recovery/tables/history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/erasure/personal_data.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
@@ -30,14 +30,17 @@ namespace crema::actors {
 
 namespace {
 
-using verdict_kind = call_verdict::kind;
+using result_kind = call_result::kind;
 
 constexpr std::size_t calls_chunk = 1000;
-constexpr std::size_t waiting_max = 10000;         // beyond it, calls are dropped from memory and read from disk later
-constexpr std::uint32_t tries_before_unknown = 5;  // so that one failed attempt does not end a call that was only queued for long
+// If more calls than this are waiting, they are dropped from memory and read from the outbox later.
+constexpr std::size_t waiting_max = 10000;
+// The dispatcher gives up on a call, with the result "unknown", only after this many attempts. Otherwise a single failure could end a call
+// that had used up its time in the queue.
+constexpr std::uint32_t tries_before_unknown = 5;
 constexpr milliseconds setting_check_interval{1000};
 
-struct lane_open {};
+struct queue_open {};
 template <class Report>
 struct request_ended {
   storage::outbox_ref ref;
@@ -55,7 +58,8 @@ struct result_on_disk {
 };
 struct on_disk_now {};
 
-// An attempt may complete after the actor system is gone. Its result is then dropped.
+// Sends the results of attempts back to the dispatcher. An attempt may complete after the actor system is destroyed; its result is then
+// dropped.
 class return_address {
  public:
   explicit return_address(caf::actor to) : to_(std::move(to)) {}
@@ -64,7 +68,7 @@ class return_address {
     to_ = nullptr;
   }
   template <class Message>
-  void tell(Message m) {
+  void deliver_result(Message m) {
     const lock_guard lock(mutex_);
     if (to_) send_to(to_, std::move(m));
   }
@@ -78,12 +82,13 @@ class return_address {
 struct call_attempt {
   pending_call* state;
   stored_message_ptr message;
-  bool is_retry = false;                    // it has failed before
-  std::optional<http_request> lookup = {};  // set: the next request is this one, and belongs to the call's lookup
-  std::uint32_t lookup_requests = 0;        // in this attempt
-  bool is_repeatable = true;                // at the start of this attempt
-  trace_context span = {};                  // of the current request
-  std::int64_t began_us = 0;                // when the current request began
+  bool is_retry = false;  // an earlier attempt of the call has failed
+  // If set, the next request is this query for the outcome of an earlier attempt, not the call itself.
+  std::optional<http_request> lookup = {};
+  std::uint32_t lookup_requests = 0;  // how many lookup requests this attempt has made
+  bool is_repeatable = true;          // whether the call could still be repeated when this attempt began
+  trace_context span = {};            // the span of the current request
+  std::int64_t began_us = 0;          // when the current request began
 
   bool is_notification() const { return message->payload.as<notification>() != nullptr; }
 };
@@ -96,13 +101,14 @@ class call_dispatcher : public base_actor {
   }
 
   caf::behavior make_behavior() override {
-    // Register before the barrier, so that later messages have a receiver.
+    // Register in the actor directory first, so that new calls can reach this actor. Older calls are read from the outbox once they are
+    // durable.
     shared_.directory.calls(context_.index).set(caf::actor_cast<caf::actor>(this));
     reply_to_ = std::make_shared<return_address>(caf::actor_cast<caf::actor>(this));
     inbox_.open();
     pass_barrier();
     return handle([this](const stored_message_ptr& m) { receive(m); },
-                  [this](lane_open) {
+                  [this](queue_open) {
                     inbox_.barrier_passed(shared_.journal.durable() - 1);
                     dispatch();
                   },
@@ -148,25 +154,25 @@ class call_dispatcher : public base_actor {
     in_flight_.clear();
     ready_.clear();
     calls_ = {};
-    status_.service.refusal.set({});
+    status_.service.rejection_reason.set({});
     publish_status();
   }
 
   const char* name() const override { return "crema.calls"; }
 
  private:
-  void pass_barrier() { shared_.journal.after_durable(this, lane_open{}, guard_); }
+  void pass_barrier() { shared_.journal.after_durable(this, queue_open{}, guard_); }
 
   void receive(const stored_message_ptr& m) {
-    if (inbox_.state() == inbox::phase::live && waiting_.size() >= waiting_max) {  // too far behind: back to reading from disk
+    if (inbox_.state() == inbox::phase::live && waiting_.size() >= waiting_max) {  // too far behind: read from the outbox again
       waiting_.clear();
       inbox_.open_again();
       pass_barrier();
     }
     switch (inbox_.classify(m->ref)) {
-      case inbox::verdict::now: waiting_.push_back(m); break;
-      case inbox::verdict::never: return;
-      case inbox::verdict::later:
+      case inbox::timing::now: waiting_.push_back(m); break;
+      case inbox::timing::never: return;
+      case inbox::timing::later:
         stash_.push_back(m);
         if (stash_.size() > waiting_max) {
           inbox_.overflow();
@@ -177,7 +183,7 @@ class call_dispatcher : public base_actor {
     send_ready();
   }
 
-  // Each call that is sent or backs off makes room to read another.
+  // Sends as many calls as possible. Each call that is sent, or that begins a backoff, makes room to read another call from the outbox.
   void dispatch() {
     resume_reading();
     send_ready();
@@ -212,11 +218,13 @@ class call_dispatcher : public base_actor {
       ready_.pop_front();
     }
     const auto due = calls_.next_retry_ms();
-    if (due && *due > shared_.time.steady_ms()) wake_at(*due);  // otherwise it waits for a slot, and freeing one triggers another check
+    // A retry that is already due is waiting for a slot. It needs no timer, because freeing a slot runs this function again.
+    if (due && *due > shared_.time.steady_ms()) wake_at(*due);
     publish_status();
   }
 
-  // Oldest first, except that only a first attempt can probe a circuit that is not closed.
+  // Takes the next call to send, oldest first. If the circuit is not closed, first attempts come before retries, because only a first
+  // attempt can serve as a probe.
   bool take_one() {
     if (breaker_.state() != circuit_state::closed && (take_released() || take_next())) return true;
     return take_retry() || take_released() || take_next();
@@ -228,7 +236,7 @@ class call_dispatcher : public base_actor {
     return take(calls_.take_retry(shared_.time.steady_ms()), true);
   }
 
-  // Starts a call that waited for its group, or for the end of a pause.
+  // Starts a call that was held back, either behind an earlier call of its ordered group or while the service's calls were paused.
   bool take_released() { return take(calls_.take_released(), false); }
 
   bool take(pending_call* next, bool is_retry) {
@@ -259,7 +267,7 @@ class call_dispatcher : public base_actor {
     ready_.push_back(std::move(c));
   }
 
-  // The call has left the outbox while it waited, because an operator has resolved it.
+  // Removes a call that left the outbox while it was waiting, because an operator resolved it.
   void drop_consumed(pending_call& c) {
     c.move_to(call_phase::ending);
     calls_.release_successor(c);
@@ -271,7 +279,8 @@ class call_dispatcher : public base_actor {
     shared_.failed.forget(ref);
   }
 
-  // Only durable calls are sent. A customer may be waiting for a call, but not for a notification.
+  // Waits until the call with this sequence is durable, because only durable calls are sent. For a call to an external service, the commit
+  // is marked as urgent, since a customer may be waiting. For a notification, the commit may be deferred.
   void wait_for_disk(std::uint64_t sequence) {
     if (std::exchange(waits_for_disk_, true)) return;
     if (context_.service) return shared_.journal.after_durable(this, on_disk_now{}, guard_);
@@ -293,7 +302,7 @@ class call_dispatcher : public base_actor {
     return std::make_shared<storage::stored_message>(std::move(m));
   }
 
-  // The reference is valid until the next request starts or finishes.
+  // Marks the call as in flight. The returned reference is valid until the next request starts or finishes.
   const call_attempt& start_request(call_attempt c) {
     const auto ref = c.state->ref;
     assert_that(ref.id.sequence < shared_.journal.durable(), "only a durable call is sent");
@@ -309,7 +318,7 @@ class call_dispatcher : public base_actor {
 
   template <class Report>
   std::function<void(Report)> completion_of(const call_attempt& sent) const {
-    return [to = reply_to_, ref = sent.state->ref](Report r) { to->tell(request_ended<Report>{ref, std::move(r)}); };
+    return [to = reply_to_, ref = sent.state->ref](Report r) { to->deliver_result(request_ended<Report>{ref, std::move(r)}); };
   }
 
   template <class Report>
@@ -330,14 +339,15 @@ class call_dispatcher : public base_actor {
     shared_.spans.record({kind, m.payload.type().name, m.to.context, m.to.id, c.span, m.trace.span_id, c.began_us, 0, failed, note, http});
   }
 
-  // The age of the call's record, regardless of restarts. It does not decrease when the wall clock is set back.
+  // Returns the age of the call's record, including the time before any restart. The age does not decrease if the wall clock is set back.
   milliseconds age_of(call_attempt& c) const {
     const auto now_ms = shared_.time.steady_ms(), wall_ms = shared_.time.wall().ms;
     const auto& call = c.message->call;
     if (!c.state->recorded_ms) {
       const auto record = call ? nullptr : storage::read_record(*shared_.store.read(), c.state->ref.id.sequence, shared_.types);
       auto age = call ? wall_ms - call->recorded_at.ms : record ? wall_ms - record->at.ms : 0;
-      // Recorded in the future: one of the two clocks is wrong, so the service may have forgotten the key already.
+      // If the call was recorded in the future, either the old or the current clock is wrong. The service may then already have forgotten
+      // the call's idempotency key, so treat the call as too old to repeat.
       if (call && -age > shared_.settings.clock_jump_min.count() && !is_untried(c)) age = declared(c).repeatable_for.count();
       c.state->recorded_ms = now_ms - std::max<std::int64_t>(0, age);
     }
@@ -351,13 +361,13 @@ class call_dispatcher : public base_actor {
     std::string external_id;
     text_appender name(external_id);
     name.append(shared_.system.name).append("-");
-    name.append(m.first_history != 0 ? to_hex(storage::number_key(m.first_history)) : histories_.of(id.sequence)).append("-");
+    name.append(m.first_timeline != 0 ? to_hex(storage::number_key(m.first_timeline)) : timelines_.of(id.sequence)).append("-");
     name.append_number(id.sequence).append("-").append_number(id.index).flush();
     shared_.sink->deliver({*m.payload.as<notification>(), std::move(external_id), sent.span}, completion_of<delivery_report>(sent));
   }
 
   void on_report(call_attempt& c, const delivery_report& report) {
-    record_span(c, "notify", report.is != verdict_kind::succeeded, report.reason, report.http);
+    record_span(c, "notify", report.is != result_kind::succeeded, report.reason, report.http);
     conclude(c, {report.is, {}, report.reason}, report.retry_after);
   }
 
@@ -369,7 +379,8 @@ class call_dispatcher : public base_actor {
             c.is_repeatable,      !is_untried(c) || c.state->may_have_executed};
   }
 
-  // Whether the call was never attempted: not by an earlier run, leader or actor, nor under an earlier record.
+  // Whether this dispatcher is certain to have made all attempts of the call. That is false if an earlier process, leader or dispatcher may
+  // have attempted it, or if the call is a replay of an earlier record.
   bool is_untried(const call_attempt& c) const { return c.state->ref.id.sequence >= untried_from_ && c.message->first_id.sequence == 0; }
 
   milliseconds repeatable_for(const call_attempt& c) const {
@@ -377,14 +388,14 @@ class call_dispatcher : public base_actor {
     return limit.count() > 0 ? std::min(limit, declared(c).repeatable_for) : declared(c).repeatable_for;
   }
 
-  // The remaining time in which the request may be in flight. If not positive, it is never sent again.
+  // Returns how much longer the call's request may be in flight. If the result is zero or negative, the request is never sent again.
   milliseconds time_to_send(call_attempt& c) const {
     const auto& call = declared(c);
     if (call.only_reads) return milliseconds::max();
     const auto left = repeatable_for(c) - age_of(c);
     if (left.count() > 0) return left;
-    // A call that was never sent can still be sent once, unless a decider relies on a lookup, which assumes that the last attempt is long
-    // past.
+    // A call that was never sent can be sent once, however old it is, unless it declares a lookup (a query for the call's outcome).
+    // Business rules rely on the lookup's answer, and that answer is final only if no attempt is made after the time limit.
     const bool is_current_notification = c.is_notification() && age_of(c) < shared_.settings.notify_age_max;
     const bool may_send_once = call.repeatable_for.count() == 0 || !call.make_lookup || is_current_notification;
     return may_send_once && is_untried(c) && !c.state->may_have_executed ? milliseconds::max() : left;
@@ -395,7 +406,7 @@ class call_dispatcher : public base_actor {
   // Returns false, leaving `c` unchanged, if the circuit or the rate limit blocks the call.
   bool try_call(call_attempt& c) {
     if (storage::has_forgotten_recipient(*c.message)) {
-      end(c, {verdict_kind::succeeded, {}, {}});  // there is nobody to notify
+      end(c, {result_kind::succeeded, {}, {}});  // the recipient was erased, so nothing is sent
       return true;
     }
     if (!c.message->call) {
@@ -403,11 +414,11 @@ class call_dispatcher : public base_actor {
       return true;
     }
     if (context_.service->call_of(c.message->payload.type()) == nullptr) {
-      end(c, call_verdict::unknown("'" + context_.name + "' no longer declares this call"));
+      end(c, call_result::unknown("'" + context_.name + "' no longer declares this call"));
       return true;
     }
     if (c.message->call->request.method.empty()) {
-      end(c, call_verdict::unknown("its request named a person who was forgotten"));
+      end(c, call_result::unknown("the call cannot be sent, because its request named a person whose data has been erased"));
       return true;
     }
     const bool is_new_notification = c.is_notification() && c.message->call->recorded_at > status_.service.restored_at;
@@ -433,34 +444,37 @@ class call_dispatcher : public base_actor {
     return true;
   }
 
-  // Looks up a call that may no longer be sent. Returns false if the call has ended or must wait.
+  // Starts a lookup, which asks the service whether it has executed the call. This is used when it is no longer safe to send the call
+  // again. Returns false if the call has ended or must wait.
   bool begin_lookup(call_attempt& c) {
     const auto earlier_try_ends = milliseconds(started_ms_ - shared_.time.steady_ms()) + timeout_of(c);
     if (!declared(c).make_lookup)
-      end(c, call_verdict::unknown("its request may not be sent again, and it has no lookup"));
+      end(c, call_result::unknown("it is no longer safe to send the call's request again, and the call declares no lookup to find out "
+                                  "whether it was executed"));
     else if (!is_untried(c) && earlier_try_ends.count() > 0)
       postpone(c, "an attempt from before the restart may still be in progress", earlier_try_ends);
-    else if (auto first = first_lookup(c); first.is == verdict_kind::follow)
+    else if (auto first = first_lookup(c); first.is == result_kind::follow)
       c.lookup = std::move(first.next);
     else
-      end(c, call_verdict::unknown(first.reason));
+      end(c, call_result::unknown(first.reason));
     return c.lookup.has_value();
   }
 
-  // Runs one of the call's own functions, with the call and its context. An unreadable response proves nothing, so the call is retried. A
-  // response with another status is another input, which may be readable.
+  // Runs `read`, an application function that interprets the service's response. If `read` throws, the outcome is still unknown, so the
+  // call is retried. `status` is part of the key by which a crashing or hanging function is remembered, so a response with another HTTP
+  // status is still passed to `read`.
   template <class Read>
-  call_verdict verdict_or_retry(const call_attempt& c, unsigned status, const Read& read) const try {
-    const auto m = c.message;  // `c` may be in a queue, which on_exit() clears
+  call_result result_or_retry(const call_attempt& c, unsigned status, const Read& read) const try {
+    const auto m = c.message;  // a copy, because `c` may be in a queue that on_exit() clears
     const auto given = context_of(c);
     const auto identity = process::mix(std::hash<std::string>()(m->call->key), 2 * status + (c.lookup ? 1 : 0));
     return process::run_step({m->payload.type().name, shared_.system.contexts[m->from.context].name, m->from.id, identity},
                              [&] { return read(m->payload.data(), given); });
-  } catch (const std::exception& e) { return call_verdict::retry(std::string("the response cannot be read: ") + e.what()); }
+  } catch (const std::exception& e) { return call_result::retry(std::string("the response cannot be read: ") + e.what()); }
 
-  call_verdict first_lookup(const call_attempt& c) const {
+  call_result first_lookup(const call_attempt& c) const {
     const auto& make = declared(c).make_lookup;
-    return verdict_or_retry(c, 0, [&](const void* call, const call_context& given) { return call_verdict::follow(make(call, given)); });
+    return result_or_retry(c, 0, [&](const void* call, const call_context& given) { return call_result::follow(make(call, given)); });
   }
 
   bool admit() {
@@ -476,71 +490,76 @@ class call_dispatcher : public base_actor {
     return true;
   }
 
-  call_verdict verdict_of(const call_attempt& c, const exchange_report& report) const {
+  call_result interpret_response(const call_attempt& c, const exchange_report& report) const {
     if (!report.response)
-      return report.is_misconfigured ? call_verdict::unauthorized(report.failure_reason) : call_verdict::retry(report.failure_reason);
+      return report.is_misconfigured ? call_result::unauthorized(report.failure_reason) : call_result::retry(report.failure_reason);
     const auto& read = c.lookup ? declared(c).read_lookup : declared(c).read_response;
-    return verdict_or_retry(c, static_cast<unsigned>(report.response->status),
-                            [&](const void* call, const call_context& given) { return read(call, *report.response, given); });
+    return result_or_retry(c, static_cast<unsigned>(report.response->status),
+                           [&](const void* call, const call_context& given) { return read(call, *report.response, given); });
   }
 
-  // A call that has failed before may fail for its own reasons, so it never counts against the service.
-  void report_health(const call_attempt& c, const exchange_report& report, const call_verdict& v) {
-    const bool failed = !report.response || report.response->status >= 500 || (v.is == verdict_kind::retry && !c.lookup);
+  // Reports the outcome of a request to the circuit breaker. Only a call's first failure counts against the service, because repeated
+  // failures may be caused by the call itself.
+  void report_health(const call_attempt& c, const exchange_report& report, const call_result& v) {
+    const bool failed = !report.response || report.response->status >= 500 || (v.is == result_kind::retry && !c.lookup);
     auto health = failed ? call_health::failure : call_health::success;
-    if (v.is == verdict_kind::unauthorized || (failed && (c.state->tries > 0 || c.lookup))) health = call_health::neutral;
+    if (v.is == result_kind::unauthorized || (failed && (c.state->tries > 0 || c.lookup))) health = call_health::neutral;
     if (failed) ++(report.http && report.http->error == "timeout" ? status_.bulkhead.timed_out : status_.bulkhead.failed);
     if (health == call_health::failure) last_error_ = v.reason;
     const auto now_us = shared_.time.steady_us();
     const bool may_be_slow = declared(c).takes_up_to.count() > 0;
     breaker_.report(now_us / 1000, health, may_be_slow ? 0 : now_us / 1000 - c.began_us / 1000);
     if (!failed && !may_be_slow) admission_.on_finished(now_us, now_us - c.began_us);
-    const bool refused = v.is == verdict_kind::unauthorized;
-    if (!report.response || (!refused && !is_unauthorized_)) return;
-    status_.service.unauthorized.set(refused ? v.reason : std::string());
-    if (!std::exchange(is_unauthorized_, refused))
-      telemetry::log(telemetry::level::error, "an external service refuses its credentials; its calls wait",
-                     {{"service", context_.name}, {"reason", v.reason}});
+    const bool rejected = v.is == result_kind::unauthorized;
+    if (!report.response || (!rejected && !is_unauthorized_)) return;
+    status_.service.unauthorized.set(rejected ? v.reason : std::string());
+    if (!std::exchange(is_unauthorized_, rejected))
+      telemetry::log(
+          telemetry::level::error,
+          "an external service rejected the configured credentials; calls to the service are delayed until the credentials are corrected",
+          {{"service", context_.name}, {"reason", v.reason}});
   }
 
-  // Calls of other types prove nothing: a service that refuses every new order may still answer queries.
-  void count_refusals(const record_type& call, const call_verdict& v) {
-    if (v.is_refusal) {
-      telemetry::log(telemetry::level::warn, "an external service refused a call",
+  // Counts consecutive rejections for each type of call. A success resets only the count of its own type, because a service that rejects
+  // every new order may still answer queries.
+  void count_rejections(const record_type& call, const call_result& v) {
+    if (v.is_rejection) {
+      telemetry::log(telemetry::level::warn, "an external service rejected a call",
                      {{"service", context_.name}, {"call", std::string(call.name)}, {"reason", v.reason}});
-      if (++refusals_[&call] >= settings_.refusal_threshold) status_.service.refusal.set(std::string(call.name) + ": " + v.reason);
-    } else if (v.is == verdict_kind::succeeded && refusals_.erase(&call) > 0) {
-      const auto is_repeated = [this](const auto& of_call) { return of_call.second >= settings_.refusal_threshold; };
-      if (std::ranges::none_of(refusals_, is_repeated)) status_.service.refusal.set({});
+      if (++rejections_[&call] >= settings_.rejection_threshold)
+        status_.service.rejection_reason.set(std::string(call.name) + ": " + v.reason);
+    } else if (v.is == result_kind::succeeded && rejections_.erase(&call) > 0) {
+      const auto is_repeated = [this](const auto& of_call) { return of_call.second >= settings_.rejection_threshold; };
+      if (std::ranges::none_of(rejections_, is_repeated)) status_.service.rejection_reason.set({});
     }
   }
 
   void on_report(call_attempt& c, const exchange_report& report) {
-    auto v = verdict_of(c, report);
+    auto v = interpret_response(c, report);
     const auto& call = declared(c);
-    const bool has_answered = v.is == verdict_kind::succeeded || v.is == verdict_kind::failed || v.is == verdict_kind::follow;
+    const bool has_answered = v.is == result_kind::succeeded || v.is == result_kind::failed || v.is == result_kind::follow;
     record_span(c, c.lookup ? "lookup" : "call", !has_answered, v.reason, report.http);
     report_health(c, report, v);
-    count_refusals(*call.type, v);
-    if (!c.lookup && report.may_have_been_sent && v.is != verdict_kind::unauthorized) c.state->may_have_executed = true;
-    if (v.is == verdict_kind::look_up && !c.lookup && call.make_lookup) v = first_lookup(c);
-    if (v.is == verdict_kind::follow && call.read_lookup && ++c.lookup_requests <= settings_.lookup_requests_max) {
+    count_rejections(*call.type, v);
+    if (!c.lookup && report.may_have_been_sent && v.is != result_kind::unauthorized) c.state->may_have_executed = true;
+    if (v.is == result_kind::look_up && !c.lookup && call.make_lookup) v = first_lookup(c);
+    if (v.is == result_kind::follow && call.read_lookup && ++c.lookup_requests <= settings_.lookup_requests_max) {
       c.lookup = std::move(v.next);
       c.state->move_to(call_phase::ready);
       return ready_.push_front(std::move(c));
     }
-    if (v.is == verdict_kind::follow)
-      v = call_verdict::unknown("its lookup needs more requests than " + context_.name + ".lookupRequestsMax");
+    if (v.is == result_kind::follow)
+      v = call_result::unknown("the lookup of the call needs more requests than are allowed by " + context_.name + ".lookupRequestsMax");
     conclude(c, std::move(v), report.retry_after);
   }
 
-  // After every attempt, by whichever transport: ends the call, or retries it.
-  void conclude(call_attempt& c, call_verdict v, std::optional<milliseconds> requested_delay) {
+  // Ends the call or schedules a retry. This runs after every attempt, of both calls and notifications.
+  void conclude(call_attempt& c, call_result v, std::optional<milliseconds> requested_delay) {
     ++c.state->tries;
-    if (v.is == verdict_kind::succeeded || v.is == verdict_kind::failed || v.is == verdict_kind::unknown) return end(c, std::move(v));
+    if (v.is == result_kind::succeeded || v.is == result_kind::failed || v.is == result_kind::unknown) return end(c, std::move(v));
     retried_counter_.add();
-    if (const auto limit = v.is == verdict_kind::unauthorized ? std::nullopt : reached_limit(c))
-      return end(c, call_verdict::unknown(*limit + "; last error: " + v.reason));
+    if (const auto limit = v.is == result_kind::unauthorized ? std::nullopt : reached_limit(c))
+      return end(c, call_result::unknown(*limit + "; last error: " + v.reason));
     const auto pause_max = c.message->call ? settings_.unknown_after : shared_.settings.notify_age_max - age_of(c);
     const auto pause = process::backoff(c.state->tries, settings_.retry_min, settings_.retry_max, shared_.random.next());
     postpone(c, v.reason, std::min(std::max(pause, requested_delay.value_or(pause)), pause_max));
@@ -550,7 +569,7 @@ class call_dispatcher : public base_actor {
     const auto tries = c.state->tries;
     if (c.message->call) {
       if (tries < tries_before_unknown || age_of(c) < repeatable_for(c) + settings_.unknown_after) return std::nullopt;
-      return "not settled within " + context_.name + ".unknownAfterMs";
+      return "the call had no result within the time set by " + context_.name + ".unknownAfterMs";
     }
     if (tries >= shared_.settings.notify_tries_max) return "tried " + std::to_string(tries) + " times (notify.attemptsMax)";
     if (age_of(c) >= shared_.settings.notify_age_max) return "older than notify.ageMaxMs";
@@ -563,43 +582,45 @@ class call_dispatcher : public base_actor {
     calls_.back_off(*c.state, until_ms);
   }
 
-  // The group's next call is sent only once this result is durable. Otherwise a crash could resend this call after the next one.
-  void end(const call_attempt& c, call_verdict v) {
+  // Ends the call with this result. The group's next call is sent only once the result is durable. Otherwise, after a crash, this call
+  // could be sent again after the next call.
+  void end(const call_attempt& c, call_result v) {
     c.state->move_to(call_phase::ending);
-    if (!c.message->call && v.is == verdict_kind::succeeded) return acknowledge(c);
-    record_result(c, std::move(v), [to = reply_to_, m = result_on_disk{c.state->ref}] { to->tell(m); });
+    if (!c.message->call && v.is == result_kind::succeeded) return acknowledge(c);
+    record_result(c, std::move(v), [to = reply_to_, m = result_on_disk{c.state->ref}] { to->deliver_result(m); });
   }
 
-  // As end(), for a result that resolve() has already appended.
+  // Ends a call whose result an operator has supplied. resolve() has already appended that result, so this only waits until it is durable.
   void end_resolved(const call_attempt& c) {
     c.state->move_to(call_phase::ending);
     shared_.journal.after_durable(this, result_on_disk{c.state->ref}, guard_);
   }
 
-  // One record removes the call from the outbox, and carries its result: a command to its sender, or else a dead letter.
-  void record_result(const call_attempt& c, call_verdict v, std::function<void()> when_durable) {
+  // Appends one record that removes the call from the outbox and stores its result. The result is a command to the aggregate that sent the
+  // call. If there is no such command and the call did not succeed, the call becomes a dead letter.
+  void record_result(const call_attempt& c, call_result v, std::function<void()> when_durable) {
     const auto& m = *c.message;
     const auto* call = m.call ? context_.service->call_of(m.payload.type()) : nullptr;
-    (v.is == verdict_kind::succeeded ? succeeded_counter_ : v.is == verdict_kind::failed ? failed_counter_ : unknown_counter_).add();
-    if (v.is == verdict_kind::unknown && call != nullptr && call->make_unknown) {
+    (v.is == result_kind::succeeded ? succeeded_counter_ : v.is == result_kind::failed ? failed_counter_ : unknown_counter_).add();
+    if (v.is == result_kind::unknown && call != nullptr && call->make_unknown) {
       telemetry::log(
           telemetry::level::error, "the result of a call is unknown",
           {{"service", context_.name}, {"call", std::string(m.payload.type().name)}, {"key", m.call->key}, {"reason", v.reason}});
       if (!v.result)
-        v.result = verdict_or_retry(c, 1, [&](const void* sent, const call_context&) {
-                     return call_verdict{v.is, call->make_unknown(sent)};
+        v.result = result_or_retry(c, 1, [&](const void* sent, const call_context&) {
+                     return call_result{v.is, call->make_unknown(sent)};
                    }).result;
     }
     const auto& sender = shared_.system.contexts[m.from.context];
     if (v.result && sender.handler_of(v.result.type()) == nullptr)
-      v = call_verdict::unknown("its result is '" + std::string(v.result.type().name) + "', which '" + sender.name + "' does not handle");
+      v = call_result::unknown("its result is '" + std::string(v.result.type().name) + "', which '" + sender.name + "' does not handle");
     const auto r = shared_.records.new_record({context_.index, 0, {}});
     copy_origin(*r, m);
     if (c.state->is_resolved) r->principal = principal(principal_kind::node_operator);
     r->consumed = {c.state->ref};
     if (v.result) {
       auto& result = r->messages.emplace_back();
-      result.ref.where = shared_.locations.lane_of(m.from);
+      result.ref.where = shared_.locations.queue_of(m.from);
       result.to = m.from;
       result.from = m.to;
       result.correlation = m.correlation;
@@ -607,7 +628,7 @@ class call_dispatcher : public base_actor {
       result.principal = r->principal;
       result.is_external_fact = true;
       result.payload = std::move(v.result);
-    } else if (v.is != verdict_kind::succeeded) {
+    } else if (v.is != result_kind::succeeded) {
       r->dead_lettered = storage::dead_letter{m, v.reason, std::max(1U, c.state->tries), r->at};
     }
     const auto written =
@@ -623,7 +644,7 @@ class call_dispatcher : public base_actor {
         {{"context", context_.name}, {"reason", v.reason}, {"id", entry_id_of(shared_.settings.place, written->sequence).text()}});
   }
 
-  std::optional<rejection> why_operator_cannot_end(const storage::outbox_ref& ref) {
+  std::optional<rejection> rejection_to_end(const storage::outbox_ref& ref) {
     if (!read_again(ref) || calls_[ref].phase() == call_phase::ending || calls_[ref].is_resolved)
       return rejection::not_found("There is no such call; it may have ended.");
     if (inbox_.state() == inbox::phase::needs_barrier || calls_[ref].phase() == call_phase::in_flight)
@@ -635,7 +656,7 @@ class call_dispatcher : public base_actor {
     for (const auto& [ref, e] : change.entries) {
       if (change.action == backlog_action::retry)
         e.done(calls_.is_backing_off(ref) ? std::nullopt : std::optional(not_backing_off()));
-      else if (auto why = why_operator_cannot_end(ref))
+      else if (auto why = rejection_to_end(ref))
         e.done(std::move(why));
       else
         calls_[ref].is_resolved = shared_.dispatcher.drop(e, shared_.records.now(), guard_);
@@ -644,15 +665,15 @@ class call_dispatcher : public base_actor {
     calls_.release_paused();
   }
 
-  // The call stays in its queue, and is skipped when it reaches the front.
+  // Records the result that an operator has supplied. The call stays in its queue, and is skipped when it reaches the front.
   std::optional<rejection> resolve(const resolve_call& wanted) {
     const storage::outbox_ref ref{guard_.where, wanted.id};
-    if (auto why = why_operator_cannot_end(ref)) return why;
+    if (auto why = rejection_to_end(ref)) return why;
     const call_attempt c{&calls_[ref], read_again(ref)};
-    auto v = call_verdict::unknown("an operator has resolved it");
+    auto v = call_result::unknown("an operator ended the call without a response from the service");
     if (wanted.response && context_.service->call_of(c.message->payload.type()) != nullptr) {
-      v = verdict_of(c, {wanted.response});
-      if (v.is != verdict_kind::succeeded && v.is != verdict_kind::failed)
+      v = interpret_response(c, {wanted.response});
+      if (v.is != result_kind::succeeded && v.is != result_kind::failed)
         return rejection::invalid("response", "Field 'response' does not settle the call: " + v.reason);
     }
     c.state->is_resolved = true;
@@ -665,7 +686,8 @@ class call_dispatcher : public base_actor {
     return std::nullopt;
   }
 
-  // Nobody needs the result of a notification, and its receiver recognizes a repetition by the id. So it needs no record of its own.
+  // Completes a notification (a message to a person) that has been delivered. No journal record is written for it alone, because no
+  // aggregate waits for its result. If a crash causes a second delivery, the receiver recognizes the duplicate by its id.
   void acknowledge(const call_attempt& c) {
     succeeded_counter_.add();
     delivered_.push_back(c.state->ref);
@@ -673,7 +695,7 @@ class call_dispatcher : public base_actor {
     consume_delivered();
   }
 
-  // One record consumes all notifications that were delivered since the last.
+  // Appends one record that removes from the outbox all notifications that were delivered since the previous such record.
   void consume_delivered() {
     if (consuming_ || delivered_.empty()) return;
     const auto r = shared_.records.new_record({context_.index, 0, {}});
@@ -709,17 +731,18 @@ class call_dispatcher : public base_actor {
   // Whether a new call would wait, for a slot or for the rate limit.
   bool is_saturated() const { return in_flight_.size() >= slots_ || !ready_.empty(); }
 
-  // A recorded call is never dropped. So the limit applies earlier, to the request that would record a fails_fast() call.
+  // Computes how many calls to the service may be pending. A call that is in the journal is never dropped, so the limit is enforced
+  // earlier: a client request is rejected if it would add a call that is declared with fails_fast().
   void limit_queue() {
     const auto now_us = shared_.time.steady_us();
-    if (const auto refused = status_.bulkhead.refused.load(); std::exchange(refused_before_, refused) != refused && is_saturated())
-      admission_.on_refused(now_us, status_.bulkhead.queued);
+    if (const auto rejected = status_.bulkhead.rejected.load(); std::exchange(rejected_before_, rejected) != rejected && is_saturated())
+      admission_.on_rejected(now_us, status_.bulkhead.queued);
     const auto room = std::min(admission_.room_for_new_work(now_us, queue_wait_max_us_, slots_), rate_.requests_within(queue_wait_max_us_));
     status_.service.calls_max = static_cast<std::int64_t>((is_saturated() ? in_flight_.size() : slots_) + room);
   }
 
   const call_dispatcher_dependencies shared_;
-  const storage::history_list histories_{shared_.store};
+  const storage::timeline_list timelines_{shared_.store};
   const context_declaration& context_;
   const fence guard_;
   context_status& status_ = shared_.contexts[context_.index];
@@ -729,25 +752,27 @@ class call_dispatcher : public base_actor {
                                          : service_settings{0, shared_.settings.notify_retry_min, shared_.settings.notify_retry_max};
   const std::uint32_t slots_ = context_.service ? limits_.concurrent_max : shared_.settings.notify_concurrent_max;
   const std::int64_t started_ms_ = shared_.time.steady_ms();
-  const std::uint64_t untried_from_ = std::max(shared_.first_sequence, status_.service.untried_from.load());  // a sequence
+  // Calls with this sequence or a higher sequence have not been attempted by any earlier dispatcher.
+  const std::uint64_t untried_from_ = std::max(shared_.first_sequence, status_.service.untried_from.load());
   circuit_breaker breaker_{limits_};
   rate_limiter rate_{settings_.rate_per_second, shared_.settings.place.shards};
   const std::int64_t queue_wait_max_us_ = settings_.queue_wait_max.count() * 1000;
   admission_control admission_{queue_wait_max_us_, limits_.queued_max};
-  std::uint64_t refused_before_ = status_.bulkhead.refused;
-  std::string last_error_;  // of an attempt that counted against the service
+  std::uint64_t rejected_before_ = status_.bulkhead.rejected;
+  std::string last_error_;  // the error of the last attempt that counted against the service
   bool is_unauthorized_ = !status_.service.unauthorized.get().empty();
-  boost::unordered_flat_map<const record_type*, std::uint64_t> refusals_;  // since the last success, by the type of call
-  std::shared_ptr<return_address> reply_to_;                               // receives the results of attempts
+  // Rejections since the last success, by type of call.
+  boost::unordered_flat_map<const record_type*, std::uint64_t> rejections_;
+  std::shared_ptr<return_address> reply_to_;  // receives the results of attempts
   inbox inbox_;
 
   call_queue calls_;
-  // The messages and attempts that calls need in some of their phases.
-  std::deque<stored_message_ptr> stash_;    // received, until the reading from disk is done
-  std::deque<stored_message_ptr> waiting_;  // received
+  // The messages and attempts of the calls, grouped by the call's phase.
+  std::deque<stored_message_ptr> stash_;    // received, and set aside until the outbox has been read
+  std::deque<stored_message_ptr> waiting_;  // received, and next in line
   std::deque<call_attempt> ready_;
   boost::unordered_flat_map<storage::outbox_ref, call_attempt> in_flight_;
-  std::vector<storage::outbox_ref> delivered_;  // ending: notifications that no record has consumed yet
+  std::vector<storage::outbox_ref> delivered_;  // delivered notifications that no record has removed from the outbox yet
 
   std::size_t retries_in_flight_ = 0;
   std::optional<std::int64_t> wakes_at_ms_;

@@ -1,9 +1,10 @@
-// Sends the calls of one context: those to an external service, or its notifications. It is the service's bulkhead: it limits concurrency,
-// time and rate, and has its circuit breaker.
+// The call dispatcher is the actor that sends the outgoing calls of one context. These are either calls to an external service, or
+// notifications (messages to people, such as customers). For an external service, the dispatcher also acts as the bulkhead: it limits the
+// concurrency, duration and rate of calls, and owns the service's circuit breaker.
 //
-// A call is attempted only once its record is durable. The record with its result removes it from the outbox. The calls of one group keep
-// their order. Failed attempts are retried after a backoff. A call in backoff holds no slot, and retries use at most half of
-// the slots, so a call that always fails blocks only its own group.
+// A call is attempted only after its record is durable. It stays in the outbox until another record stores its result. The calls of one
+// group (message_groups.hpp) are sent in order. A failed attempt is retried after a backoff. A call occupies no slot during its backoff,
+// and retries use at most half of the slots. So a call that always fails blocks only its own group.
 #pragma once
 
 #include <cstdint>
@@ -44,18 +45,20 @@ struct call_dispatcher_dependencies : shard_dependencies {
   const std::shared_ptr<service_transport>& transport;
 };
 
-// Messages to the dispatcher. `done` is called at most once, on any thread; it is dropped if the actor ends first.
+// Messages to the call dispatcher. A `done` callback is called at most once, on any thread. It is never called if the actor terminates
+// first.
 
-/// service_status::paused has become false.
+/// Tells the dispatcher that the service's calls are no longer paused (service_status::paused has become false).
 struct calls_resumed {};
-/// Ends a call that waits: as if the service had sent `response`, or else as unknown. Answered once that is durable.
+/// Ends a pending call without a further attempt. If `response` is set, the call ends as if the service had sent that response. Otherwise
+/// its result is unknown. `done` is called once the result is durable, or with the reason why the call cannot be resolved.
 struct resolve_call {
   storage::message_id id;
   std::optional<http_response> response;
   std::function<void(std::optional<rejection>)> done;
 };
 
-/// `parent` monitors it.
+/// Spawns the call dispatcher of `context`. `parent` monitors the new actor.
 caf::actor spawn_call_dispatcher(base_actor& parent, const call_dispatcher_dependencies& shared, const context_declaration& context,
                                  fence guard);
 

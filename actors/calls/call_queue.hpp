@@ -1,7 +1,8 @@
-// Holds the state of each pending call, and decides whose turn it is. Pure: time is passed in.
+// Stores the state of each pending call, and decides which call is sent next. The call dispatcher owns it. It does no I/O, and the caller
+// passes in the time.
 //
-// A call has one pending_call, whose address is stable until erase(). Its phase tells which list refers to it. Only the first call of a
-// group is attempted (message_groups.hpp). After a failure it backs off alone, so it delays nothing but its own group.
+// Each call has one pending_call, whose address is stable until erase(). The call's phase determines which list refers to it. Only the
+// first call of a group is attempted (message_groups.hpp). After a failure, only that call backs off, so it delays no other group.
 #pragma once
 
 #include <boost/unordered/unordered_map.hpp>
@@ -19,7 +20,7 @@ namespace crema::actors {
 
 class call_queue {
  public:
-  /// Adds the call if it is new.
+  /// Returns the state of the call, and creates that state if the call is new.
   pending_call& operator[](const storage::outbox_ref& ref) { return calls_.try_emplace(ref, ref).first->second; }
   /// Whether the call has been taken from the inbox.
   bool has_entered(const storage::outbox_ref& ref) const {
@@ -27,7 +28,8 @@ class call_queue {
     return at != calls_.end() && at->second.phase() != call_phase::received;
   }
 
-  /// Takes a call from the inbox. Returns true if it is eligible, and false if it was queued behind its group.
+  /// Takes a call from the inbox. Returns true if the call may be sent next, and false if it must wait behind an earlier call of its
+  /// ordered group.
   bool enter(pending_call& c, message_groups::name group) {
     c.group = group;
     c.move_to(groups_.enter(group, c.ref) ? call_phase::eligible : call_phase::blocked);
@@ -55,7 +57,7 @@ class call_queue {
     groups_.mark_failed(c.group);
     backing_off_.emplace(until_ms, c.ref);
   }
-  /// Ends the backoff of the calls whose outbox_ref is chosen.
+  /// Ends the backoff of each call whose outbox_ref satisfies `is_chosen`, so that the call can be retried now.
   template <class IsChosen>
   void end_backoff(const IsChosen& is_chosen, std::int64_t now_ms) {
     for (const auto& [until_ms, ref] : std::exchange(backing_off_, {})) backing_off_.emplace(is_chosen(ref) ? now_ms : until_ms, ref);
@@ -73,12 +75,12 @@ class call_queue {
     for (auto* const c : std::exchange(paused_, {})) release(*c);
   }
 
-  /// Releases the next call of the group.
+  /// Makes the next call in the group of `ended` eligible, if there is such a call.
   void release_successor(const pending_call& ended) {
     assert_that(ended.phase() == call_phase::ending, "a group advances only when its first call has a result");
     if (const auto next = groups_.advance(ended.group)) release(calls_.at(*next));
   }
-  /// Call once the result is durable.
+  /// Removes a call. Call this once the call's result is durable.
   void erase(const storage::outbox_ref& ref) {
     const auto at = calls_.find(ref);
     assert_that(at != calls_.end() && at->second.phase() == call_phase::ending, "a call leaves the outbox once, and with a result");
@@ -92,7 +94,7 @@ class call_queue {
   }
   std::size_t released() const noexcept { return released_.size(); }
   std::size_t failing_groups() const noexcept { return groups_.failed(); }
-  /// The calls in backoff, and those that are blocked by one of them.
+  /// The number of calls that are in backoff, plus the calls that are queued behind them in their groups.
   std::size_t waiting_for_retries() const noexcept { return backing_off_.size() + groups_.behind_failed(); }
 
  private:
@@ -102,9 +104,9 @@ class call_queue {
   }
 
   boost::unordered_map<storage::outbox_ref, pending_call> calls_;
-  message_groups groups_;                                               // blocked
-  std::deque<pending_call*> released_;                                  // eligible
-  std::set<std::pair<std::int64_t, storage::outbox_ref>> backing_off_;  // by the end of the backoff
+  message_groups groups_;                                               // the blocked calls
+  std::deque<pending_call*> released_;                                  // the eligible calls
+  std::set<std::pair<std::int64_t, storage::outbox_ref>> backing_off_;  // ordered by the end of the backoff
   std::vector<pending_call*> paused_;
 };
 

@@ -1,4 +1,5 @@
-// After a restore, the calls of a service are paused in each shard (recovery/tables/restore_marks.hpp). This ends the pause.
+// After a restore, the calls to an external service are paused in each shard (recovery/tables/restore_marks.hpp). resume_with() ends that
+// pause.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -11,13 +12,15 @@
 
 namespace crema::actors {
 
-/// The calls resume once `request` is durable. `by` is for the log.
+/// Adds a change to `request` that resumes the calls to `service`, which a restore has paused. The calls resume once `request` is durable.
+/// `by` names the cause, for the log.
 inline void resume_with(append_request& request, const context_declaration& service, context_status& status, directory& actors,
                         const char* by) {
   request.derived.meta.emplace_back(storage::paused_key(service), "");
   request.on_durable.push_back([&service, &status, &actors, by] {
     if (!status.service.paused.exchange(false)) return;
-    telemetry::log(telemetry::level::info, "calls are resumed", {{"service", service.name}, {"by", by}});
+    telemetry::log(telemetry::level::info, "the calls to an external service, which were paused after a restore, are resumed",
+                   {{"service", service.name}, {"by", by}});
     send_to(actors.calls(service.index).get(), calls_resumed{});
   });
 }

@@ -1,4 +1,5 @@
-// The state of a call that has not left the outbox yet. It is small, because the call itself is read from the outbox for each attempt.
+// The in-memory state of a call that is still in the outbox. The state is small, because the call itself is read from the outbox for each
+// attempt.
 #pragma once
 
 #include <cstddef>
@@ -11,14 +12,14 @@
 namespace crema::actors {
 
 enum class call_phase : std::uint8_t {
-  received,     ///< in the inbox
+  received,     ///< the call is in the dispatcher's inbox
   blocked,      ///< an earlier call of its group has not ended
-  eligible,     ///< the first of its group; waits for a slot
-  backing_off,  ///< its last attempt has failed
-  ready,        ///< has a slot; waits for the circuit and the rate limit
-  paused,       ///< its service is paused after a restore
-  in_flight,    ///< a request is open
-  ending,       ///< has a result, which is not durable yet
+  eligible,     ///< the call is first in its group, and waits for a slot
+  backing_off,  ///< the last attempt has failed, and the call waits for its retry
+  ready,        ///< the call has a slot, and waits for the circuit breaker and the rate limit
+  paused,       ///< the service's calls are paused after a restore
+  in_flight,    ///< a request has been sent, and has not finished
+  ending,       ///< the call has a result, which is not durable yet
 };
 
 constexpr bool is_valid_transition(call_phase from, call_phase to) noexcept {
@@ -47,11 +48,11 @@ class pending_call {
   }
 
   const storage::outbox_ref ref;
-  std::size_t group = 0;                    ///< message_groups::name
-  std::optional<std::int64_t> recorded_ms;  ///< steady clock; nullopt until computed
+  std::size_t group = 0;                    ///< the call's group, as a message_groups::name
+  std::optional<std::int64_t> recorded_ms;  ///< when the call was recorded, on the steady clock; nullopt until computed
   std::uint32_t tries = 0;
-  bool may_have_executed = false;  ///< an attempt by this actor may have been executed
-  bool is_resolved = false;        ///< an operator has recorded its result, so it ends without an attempt when its turn comes
+  bool may_have_executed = false;  ///< the service may have executed an attempt that this dispatcher made
+  bool is_resolved = false;        ///< an operator has recorded a result, so the call ends without a further attempt
 
  private:
   call_phase phase_ = call_phase::received;

@@ -1,8 +1,10 @@
-// The asks of one round to one context in the asker's own shard (docs/adr/0168). They travel as one delivery, and take one slot of the
-// bulkhead. One entity decides them in order, so no actor is started for their aggregates.
+// A batch of asks: all asks that a rule makes in one round to one context in its own shard (docs/adr/0168). The batch travels as one
+// delivery, and takes one slot of the bulkhead. A single entity decides the asks in order, so no actor has to be started for their
+// aggregates.
 //
-// A batch may return with any of its entries undecided. The asker then sends each of those as an ordinary ask. So whatever needs the
-// aggregate's own actor happens there: a wait for a lock, further asks, a failure of the rule, an injected fault.
+// A batch may return with some or all of its entries undecided. The asking entity then sends each undecided entry as an ordinary ask. In
+// this way, everything that needs the aggregate's own actor happens in that actor: waiting for a lock, making further asks, handling a
+// failure of the rule, and applying an injected fault.
 #pragma once
 
 #include <array>
@@ -15,22 +17,25 @@
 
 namespace crema::actors {
 
-/// Belongs to the actor that has its delivery or its reply.
+/// A batch has no lock. Only the actor that currently has the batch's delivery, or the reply to it, may access the batch.
 struct ask_batch {
-  /// A batch keeps its thread from other actors. Entries beyond this number stay undecided.
+  /// The maximum number of entries that are decided in one batch; further entries stay undecided. The limit exists because no other actor
+  /// can use the thread while a batch is being decided.
   static constexpr std::size_t decided_max = 1024;
 
   struct entry {
-    std::uint64_t ask = 0;  ///< the asker's number
+    std::uint64_t ask = 0;  ///< the number by which the asking entity identifies this ask
     storage::address to;
     value command;
-    std::optional<ask_reply> reply = {};  ///< empty: undecided
+    std::optional<ask_reply> reply = {};  ///< the result of the ask; empty while the ask is undecided
     std::array<std::uint8_t, 8> span_id{};
   };
 
   std::vector<entry> entries;
-  bool continues_work = false;      ///< see delivery::ask
-  bool has_reached_entity = false;  ///< false: the batch was turned back, or its entity had terminated
+  /// True if the transaction has already done earlier work, so that its asks are served before new work.
+  bool continues_work = false;
+  /// False if the bulkhead returned the batch without starting it, or if the entity that was to decide it had terminated.
+  bool has_reached_entity = false;
 };
 
 }  // namespace crema::actors

@@ -14,16 +14,20 @@ namespace crema::actors {
 
 struct ask_batch;
 
-/// The result of an ask, for the actor in its `reply_to`.
+/// The result of an ask: an answer or a rejection. It is sent to the actor that the ask names in `reply_to`.
 struct ask_reply {
   std::uint64_t ask = 0;
-  std::optional<rejection> refused = {};
+  std::optional<rejection> rejected = {};
   value answer = {};
-  std::uint64_t depends_on = 0;                  ///< see delivery::depends_on
-  bool marked = false;                           ///< see delivery::marked
-  std::vector<storage::record_ref> causes = {};  ///< see delivery::causes
-  bool uses_stored_data = false;                 ///< see delivery::uses_stored_data
-  std::shared_ptr<ask_batch> batch = {};         ///< set: the ask was this batch, and the results are in its entries
+  /// The response to the client must wait until the record with this sequence is durable.
+  std::uint64_t depends_on = 0;
+  /// True if the trace spans of this ask must be kept, whatever the sampling (see delivery::marked).
+  bool marked = false;
+  std::vector<storage::record_ref> causes = {};  ///< the journal records on which the answer depends
+  /// True if the answer may contain data that another client has stored (see delivery::uses_stored_data).
+  bool uses_stored_data = false;
+  /// Set if the ask was a batch of asks. The results are then in the entries of the batch.
+  std::shared_ptr<ask_batch> batch = {};
 };
 using ask_reply_ptr = std::shared_ptr<ask_reply>;
 inline void send_reply(const caf::actor& to, ask_reply&& reply) { send_to(to, std::make_shared<ask_reply>(std::move(reply))); }

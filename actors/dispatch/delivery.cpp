@@ -20,7 +20,8 @@ delivery::~delivery() {
   if (!acknowledged) dispatcher->redeliver(std::move(*this));
 }
 
-// A position in the journal is used again if its record was never committed, so the trace is part of a message's identity.
+// If a record is never committed, a later record gets the same position in the journal. The position alone therefore does not identify a
+// message, and the trace id is included.
 std::uint64_t delivery::identity() const noexcept {
   using process::mix;
   if (is<ask>()) return as<ask>().origin;
@@ -33,7 +34,8 @@ std::uint64_t identity_of_request(const std::optional<idempotency_key>& key, con
              : process::mix(folded_id(trace.trace_id), std::bit_cast<std::uint64_t>(trace.span_id));
 }
 
-storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::uint32_t attempts, storage::lane where, timestamp at) {
+storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::uint32_t attempts, storage::outbox_queue where,
+                                    timestamp at) {
   storage::dead_letter letter{{}, std::move(error), attempts, at};
   copy_message(letter.message, d);
   letter.message.is_external_fact = d.is_external_fact();
@@ -44,7 +46,9 @@ storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::u
     letter.was = storage::dead_letter_kind::request;
     letter.creates = request.creates;
     letter.expected_version = request.expected_version;
-    if (!d.is_import()) letter.idempotency = request.idempotency;  // without a key it cannot be replayed: the import sends it again
+    // The dead letter of an imported command gets no idempotency key, which prevents an operator from replaying it. The import itself sends
+    // the command again.
+    if (!d.is_import()) letter.idempotency = request.idempotency;
     letter.owners = request.owners;
   }
   return letter;

@@ -1,5 +1,5 @@
-// A command in transit to an aggregate. It is never lost: the destructor returns an unhandled delivery to the receiver's supervisor, or
-// rejects an unanswered ask. Any actor can therefore be killed at any time.
+// A delivery is a command on its way to an aggregate. A delivery is never lost: if it is destroyed before it was acknowledged, its
+// destructor sends it to the receiver's supervisor again, or rejects it. Any actor can therefore be killed at any time.
 #pragma once
 
 #include <array>
@@ -24,46 +24,58 @@ namespace crema::actors {
 
 class message_dispatcher;
 struct ask_batch;
-struct chain;
+struct transaction;
 struct decision_path;
 
-/// When a command first began its chain, or first waited. It stays when the chain runs again. In a conflict, the older one goes first.
-struct chain_age {
+/// The moment when a command first began a transaction, or first had to wait. In a conflict, the older command goes first. A transaction
+/// keeps its age when it runs again, so it cannot starve.
+struct transaction_age {
   std::int64_t began_ms = 0;  ///< wall clock
-  std::uint64_t number = 0;   ///< 0: it has none yet
+  std::uint64_t number = 0;   ///< a counter that breaks ties; 0 if no age has been assigned yet
   shard_id shard = 0;
-  friend auto operator<=>(const chain_age&, const chain_age&) = default;
+  friend auto operator<=>(const transaction_age&, const transaction_age&) = default;
 };
 
 struct delivery {
-  /// From the system facade.
+  /// A command from a client, which arrives through the system facade.
   struct request {
     bool creates = false;
     std::optional<std::uint64_t> expected_version = {};
-    as_read read_only = {};
+    echoed_fields read_only = {};
     std::optional<idempotency_key> idempotency = {};
     owner_claims owners = {};
-    std::uint64_t replays = 0;  ///< the dead letter that its record removes; 0: none
+    /// If an operator replays a dead letter with this request, the id of that dead letter. The request's record removes the dead letter.
+    /// The value is 0 for any other request.
+    std::uint64_t replays = 0;
     response_handler on_answer = {};
-    completion progress = completion::not_done;  ///< unknown once its step is appended: only the journal can tell more
+    /// Whether the request has taken effect. It becomes `unknown` when the request's step is appended to the journal, because the append
+    /// may or may not become durable.
+    completion progress = completion::not_done;
   };
-  /// From another aggregate's chain.
+  /// A command from another aggregate, as part of a transaction.
   struct ask {
     caf::actor reply_to = {};
-    std::uint64_t number = 0;  ///< identifies the reply at reply_to
-    std::shared_ptr<actors::chain> chain = {};
-    std::uint64_t asker_span = 0;  ///< see storage::journal_record::asker_span
-    bool continues_work = false;   ///< an earlier step has already been done for it, so it is served before new work
-    std::uint64_t origin = 0;      ///< the identity() of the request or message that began the chain
-    /// Shared with the bulkhead: since when the receiver itself has been at work on it, on the steady clock. 0 while it waits behind other
-    /// deliveries, or for the receiver's own partners.
+    std::uint64_t number = 0;  ///< the number by which the actor `reply_to` matches the reply to this ask
+    std::shared_ptr<actors::transaction> transaction = {};
+    std::uint64_t caller_span = 0;  ///< the id of the trace span in which the asking aggregate made this ask
+    /// True if the transaction has already done earlier work. Such an ask is served before new work, so that the earlier work is not
+    /// wasted.
+    bool continues_work = false;
+    std::uint64_t origin = 0;  ///< the identity() of the request or message that began the transaction
+    /// The time, on the steady clock, since which the receiver has been working on this ask. It is 0 while the ask waits in a mailbox, and
+    /// while the receiver waits for replies to its own asks. The bulkhead reads this time, so that its circuit breaker does not count
+    /// waiting as slowness of the receiver.
     std::shared_ptr<std::atomic<std::int64_t>> own_time_since_us = {};
-    std::shared_ptr<std::atomic<bool>> has_arrived = {};  ///< shared with the duplicate that a fault has made
+    /// If an injected fault has duplicated the ask, both copies share this flag, and the first copy to arrive sets it.
+    std::shared_ptr<std::atomic<bool>> has_arrived = {};
     std::shared_ptr<const decision_path> asker = {};
-    bool has_asked = false;                 ///< its receiver has asked others for it, so it must not be handled again in this attempt
-    std::shared_ptr<ask_batch> batch = {};  ///< set: the delivery stands for these asks, and `to` and `payload` are those of one of them
+    /// True once the receiver has made asks of its own for this ask. This ask must then not be handled again in the same attempt of the
+    /// transaction, because those participants would take their steps twice.
+    bool has_asked = false;
+    /// Set if the delivery carries a batch of asks. `to` and `payload` are then copied from one entry of the batch.
+    std::shared_ptr<ask_batch> batch = {};
   };
-  /// Durable: consumed by the receiver's record.
+  /// A durable message. It stays in the outbox until a record of the receiver consumes it.
   struct message {
     storage::outbox_ref ref;
     bool is_external_fact = false;
@@ -74,7 +86,8 @@ struct delivery {
   delivery(message_dispatcher& by, any_kind of) : dispatcher(&by), kind(std::move(of)) {}
   delivery(delivery&&) = default;
   delivery& operator=(delivery&&) = default;
-  ~delivery();  ///< unless acknowledged, goes back to the receiver's supervisor
+  /// Redelivers or rejects the delivery, unless it was acknowledged.
+  ~delivery();
 
   template <class Kind>
   bool is() const noexcept {
@@ -90,28 +103,30 @@ struct delivery {
     return const_cast<Kind&>(std::as_const(*this).as<Kind>());
   }
 
-  /// Whether it is redelivered until it is consumed. Any other delivery has a waiting caller.
+  /// Whether this is a durable message, which is redelivered until it is consumed. Requests and asks have a waiting caller instead.
   bool is_durable() const noexcept { return is<message>(); }
-  /// Its position in the outbox. Requires is_durable().
+  /// The message's position in the outbox. Requires is_durable().
   const storage::outbox_ref& ref() const noexcept { return as<message>().ref; }
   bool is_external_fact() const noexcept { return is<message>() && as<message>().is_external_fact; }
   bool is_named_timer() const noexcept { return is<message>() && as<message>().is_named_timer; }
-  /// Of an ask; else null.
-  const std::shared_ptr<actors::chain>& chain() const noexcept {
-    static const std::shared_ptr<actors::chain> none;
-    return is<ask>() ? as<ask>().chain : none;
+  /// The transaction to which this ask belongs. Null if the delivery is not an ask.
+  const std::shared_ptr<actors::transaction>& transaction() const noexcept {
+    static const std::shared_ptr<actors::transaction> none;
+    return is<ask>() ? as<ask>().transaction : none;
   }
   bool is_batch() const noexcept { return is<ask>() && as<ask>().batch; }
   bool is_replay() const noexcept { return is<request>() && as<request>().replays != 0; }
   bool is_import() const noexcept { return is<request>() && as<request>().idempotency && as<request>().idempotency->is_of_import; }
   std::optional<idempotency_key> idempotency() const { return is<request>() ? as<request>().idempotency : std::nullopt; }
-  /// Whether nobody waits for it any more. Ask only after it has waited in a queue: see caller::has_gone().
-  bool is_abandoned() const { return client && client->has_gone(); }
+  /// Whether the client has disconnected, and so no longer waits for the response. Call this only after the delivery has waited in a queue:
+  /// see caller::has_disconnected().
+  bool is_abandoned() const { return client && client->has_disconnected(); }
 
-  /// Recognizes it when it is delivered again, also by another node or after a client's retry with the same key. An operator's replay or
-  /// retry changes it.
+  /// A hash that stays the same when this command is delivered again, even by another node or after a client's retry with the same
+  /// idempotency key. A replay or retry by an operator gets a different hash.
   std::uint64_t identity() const noexcept;
-  /// See ask::own_time_since_us. These do nothing for other kinds. A time that is already running is not started again.
+  /// These two functions stop and start the measurement of how long the receiver works on an ask (ask::own_time_since_us). They do nothing
+  /// if the delivery is not an ask. start_own_time() does not restart a measurement that is running.
   void stop_own_time() const noexcept {
     if (auto* const since_us = own_time_since_us()) since_us->store(0, std::memory_order_relaxed);
   }
@@ -123,38 +138,52 @@ struct delivery {
 
   message_dispatcher* dispatcher;
   any_kind kind;
-  bool acknowledged = false;   ///< handled, refused or consumed
-  std::uint8_t retries = 0;    ///< by an operator
-  std::uint8_t returns = 0;    ///< how often it came back unhandled
-  std::uint32_t attempts = 0;  ///< how often its handler failed
-  std::uint64_t epoch = 0;     ///< the epoch in which its partition accepted it; 0: not yet
+  bool acknowledged = false;   ///< true once the delivery has been handled, rejected or consumed
+  std::uint8_t retries = 0;    ///< how often an operator has retried the message
+  std::uint8_t returns = 0;    ///< how often the delivery came back unhandled from a terminated actor
+  std::uint32_t attempts = 0;  ///< how often the handler has failed on this delivery
+  /// The epoch of the partition supervisor that accepted the delivery; each restart of a supervisor begins a new epoch. The value is 0
+  /// until a supervisor has accepted the delivery.
+  std::uint64_t epoch = 0;
   storage::address to, from;
   value payload;
   std::uint64_t causation = 0;
   storage::address correlation;
   trace_context trace;
   crema::principal principal;
-  process::sender_id sender;                ///< of a durable message, only if it is a customer who has signed in
-  bool uses_stored_data = false;            ///< in its command, its state or a reply, so no failure counts against `sender`
-  std::int64_t deadline_ms = 0;             ///< steady clock; 0: none
-  std::int64_t sent_us = 0;                 ///< steady clock
-  std::uint64_t depends_on = 0;             ///< the response waits until this record is durable
-  std::vector<storage::record_ref> causes;  ///< what its partners have told it, for its record
-  chain_age age;
-  bool locks_lookups = false;             ///< its rule, and those of its participants, lock the reference data that they look up
-  bool has_looked_up = false;             ///< its rule has used more than its state and command, so a second decision could differ
-  std::array<std::uint8_t, 8> span_id{};  ///< of its handling
-  std::int64_t began_us = 0;              ///< likewise; steady clock
-  bool may_be_duplicate = false;          ///< a fault may have duplicated it, so the receiver deduplicates
-  std::shared_ptr<const caller> client;   ///< of a request and its first asks, if known
-  bool marked = false;                    ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
+  /// The client that caused the command. For a durable message, this is set only if the client is a signed-in customer.
+  process::sender_id sender;
+  /// True if handling the command involves stored data, in the command itself, in the aggregate's state or in a reply. If the handler then
+  /// crashes, the client `sender` is not blamed, because another client may have stored the data that caused the crash.
+  bool uses_stored_data = false;
+  std::int64_t deadline_ms = 0;  ///< on the steady clock; 0 if there is no deadline
+  std::int64_t sent_us = 0;      ///< when the delivery was first sent, on the steady clock
+  /// The response must wait until the record with this sequence is durable.
+  std::uint64_t depends_on = 0;
+  /// The records that the participants' replies depend on. They are stored in this delivery's record as its causes.
+  std::vector<storage::record_ref> causes;
+  transaction_age age;
+  /// If true, the rule and the rules of its participants lock the reference data that they look up, instead of reading a snapshot.
+  bool locks_lookups = false;
+  /// True if the rule has looked up reference data. Running the rule again on the same state could then give a different result.
+  bool has_looked_up = false;
+  std::array<std::uint8_t, 8> span_id{};  ///< the id of the span in which the delivery is handled
+  std::int64_t began_us = 0;              ///< when the handling began, on the steady clock
+  /// True if an injected fault may have duplicated the delivery, so that the receiver must check for duplicates.
+  bool may_be_duplicate = false;
+  /// The waiting client, if it is known. It is set on a request and on the first round of the request's asks.
+  std::shared_ptr<const caller> client;
+  /// True if a delay or a failure of this delivery has been recorded as a trace span (a mark, see mark_kind). The delivery's other spans
+  /// are then kept too, even if the trace is not sampled.
+  bool marked = false;
 };
 using delivery_ptr = std::shared_ptr<delivery>;
-/// See delivery::identity().
+/// The value that delivery::identity() returns for a request with this idempotency key and trace.
 std::uint64_t identity_of_request(const std::optional<idempotency_key>& key, const trace_context& trace) noexcept;
 /// The command's name, for spans and logs.
 inline std::string_view command_name(const value& command) noexcept { return command ? command.type().name : std::string_view(); }
-/// Copies the members that identify the conversation, which deliveries, stored messages and records share.
+/// Copies the members that say where a command came from: causation, correlation, trace and principal. Deliveries, stored messages and
+/// records all have these members.
 template <class To, class From>
 void copy_origin(To& to, const From& from) {
   to.causation = from.causation;
@@ -170,15 +199,16 @@ void copy_message(To& copy, const From& original) {
   copy.payload = original.payload;
   copy_origin(copy, original);
 }
-/// `where`: the receiver's lane.
-storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::uint32_t attempts, storage::lane where, timestamp at);
-/// Distinguishes operational failures from business rejections.
+/// Builds the dead letter for a delivery. `where` is the receiver's outbox queue.
+storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::uint32_t attempts, storage::outbox_queue where,
+                                    timestamp at);
+/// Whether a rejection is an operational failure, such as a timeout or overload, rather than the decision of a business rule.
 constexpr bool is_operational_error(rejection_kind k) noexcept {
   return k == rejection_kind::failed || k == rejection_kind::timed_out || k == rejection_kind::stopped || k == rejection_kind::overloaded ||
          k == rejection_kind::fenced;
 }
 
-/// The key as stored in the table `idempotency`.
+/// The bytes under which an idempotency key is stored in the table `idempotency`.
 inline std::string_view stored_key(const idempotency_key& k) noexcept {
   return {reinterpret_cast<const char*>(k.key.data()), k.key.size()};
 }

@@ -13,14 +13,15 @@
 
 namespace crema::actors {
 
-/// The last failure of each unconsumed durable message. Used only for management reports.
-/// One per node; thread-safe.
+/// Remembers the last failure of each durable message that has not been consumed yet. Only the reports for operators use it. There is one
+/// instance per shard. Thread-safe.
 class failed_attempts {
  public:
   struct entry {
     std::uint32_t tries = 0;
     std::string last_error;
-    std::int64_t next_attempt_ms = 0;  ///< steady clock; 0: soon, or it is being tried
+    /// On the steady clock. It is 0 if the next attempt is imminent or under way.
+    std::int64_t next_attempt_ms = 0;
   };
 
   void add(const storage::outbox_ref& ref, const std::string& error, std::int64_t next_attempt_ms = 0) {
@@ -29,7 +30,8 @@ class failed_attempts {
     e = {e.tries + 1, error, next_attempt_ms};
     any_ = true;
   }
-  /// Call it when the message is consumed or starts over. Costs one atomic load if nothing is failing.
+  /// Call this when the message is consumed, or when its attempts are counted from zero again. While no message is failing, the call costs
+  /// only one atomic load.
   void forget(const storage::outbox_ref& ref) {
     if (!any_) return;
     const lock_guard lock(mutex_);
@@ -41,7 +43,7 @@ class failed_attempts {
     const auto at = entries_.find(ref);
     return at == entries_.end() ? std::nullopt : std::optional(at->second);
   }
-  /// Of at most `most` messages, in the order of their lanes.
+  /// The failures of the first `most` messages, in the order of the outbox.
   std::vector<std::pair<storage::outbox_ref, entry>> first(std::size_t most) const {
     const lock_guard lock(mutex_);
     return {entries_.begin(), std::next(entries_.begin(), static_cast<std::ptrdiff_t>(std::min(most, entries_.size())))};

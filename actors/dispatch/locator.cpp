@@ -16,7 +16,7 @@ std::vector<shard_id> locator::senders_to(const context_declaration& receiver) c
   for (const auto& p : system.policies) {
     const auto* const sender = p.receiver == receiver.index ? system.recorder_of(*p.event) : nullptr;
     if (sender != nullptr && (p.to || receiver.key_of)) add_all_of(*sender);
-    if (sender != nullptr) found.insert(sender->microservice.beside(here));
+    if (sender != nullptr) found.insert(sender->microservice.corresponding_shard(here));
   }
   for (const auto& handler : receiver.rejections) add_all_of(*system.receiver_of(*handler.type));
   for (const auto& schedule : system.schedules)

@@ -12,21 +12,22 @@ namespace crema::actors {
 
 namespace {
 
-// A delivery returns once for each receiver that died with it. More returns than this mean that no receiver lives long enough.
+// A delivery returns to the dispatcher each time its receiver terminates without handling it. After this many returns, a request or an ask
+// is rejected, and a durable message is set aside to be tried later.
 constexpr std::uint8_t returns_max = 8;
 
-// The contexts that the events of this one may send to, directly or through others.
-std::vector<std::uint16_t> receivers_behind(const system_declaration& system, std::uint16_t context,
-                                            const std::string& notification_service) {
-  std::vector<std::uint16_t> found, look_at{context};
-  const auto add = [&](std::uint16_t receiver, bool tells_others) {
+// The contexts to which the events of `context` may send messages, directly or through other contexts.
+std::vector<std::uint16_t> downstream_contexts(const system_declaration& system, std::uint16_t context,
+                                               const std::string& notification_service) {
+  std::vector<std::uint16_t> found, to_visit{context};
+  const auto add = [&](std::uint16_t receiver, bool is_aggregate) {
     if (std::find(found.begin(), found.end(), receiver) != found.end()) return;
     found.push_back(receiver);
-    if (tells_others) look_at.push_back(receiver);
+    if (is_aggregate) to_visit.push_back(receiver);
   };
-  while (!look_at.empty()) {
-    const auto& c = system.contexts[look_at.back()];
-    look_at.pop_back();
+  while (!to_visit.empty()) {
+    const auto& c = system.contexts[to_visit.back()];
+    to_visit.pop_back();
     for (const auto& p : system.policies)
       if (c.evolver_of(*p.event) != nullptr) add(p.receiver, true);
     for (const auto& n : system.notifications) {
@@ -49,10 +50,10 @@ rejection not_running(const context_declaration& context, const context_status& 
 
 message_dispatcher::message_dispatcher(const message_dispatcher_dependencies& shared) : shared_(shared) {
   for (const auto& c : shared.system.contexts)
-    fed_by_.push_back(receivers_behind(shared.system, c.index, shared.settings.notification_service));
+    downstream_contexts_.push_back(downstream_contexts(shared.system, c.index, shared.settings.notification_service));
 }
 
-// Durable messages in flight are on disk, so the next start delivers them.
+// While the shard stops, durable messages can be dropped from memory: they are on disk, so the next start delivers them.
 bool message_dispatcher::stopping() const noexcept { return shared_.closing || shared_.journal.failed(); }
 
 bool message_dispatcher::has_capacity(std::uint16_t context) const noexcept {
@@ -79,8 +80,9 @@ void message_dispatcher::count_stored() {
 const context_declaration* message_dispatcher::without_capacity(const storage::stored_message& m) const noexcept {
   const auto waiting = waiting_in(m.ref.where).load(std::memory_order_relaxed);
   if (waiting >= static_cast<std::int64_t>(shared_.settings.outbox_max)) return &shared_.system.contexts[m.to.context];
-  if (m.ref.where.partition >= storage::first_relay_partition) return nullptr;  // a call, or a message to another shard
-  for (const auto context : fed_by_[m.to.context])
+  // `m` is a call to an external service, or goes to another shard.
+  if (m.ref.where.partition >= storage::first_relay_partition) return nullptr;
+  for (const auto context : downstream_contexts_[m.to.context])
     if (!has_capacity(context)) return &shared_.system.contexts[context];
   return nullptr;
 }
@@ -91,7 +93,7 @@ std::optional<rejection> message_dispatcher::rejection_of_call(const storage::st
   auto& status = shared_.contexts[service.index];
   const auto& limits = status.settings.bulkhead;
   const auto unavailable = [&](const char* why, std::int64_t for_ms) {
-    ++status.bulkhead.refused;
+    ++status.bulkhead.rejected;
     return rejection::overloaded("'" + service.name + "' " + why + ". Nothing was done; try again later.", for_ms);
   };
   if (status.stopped) return unavailable("is stopped", 1000);
@@ -121,13 +123,14 @@ void message_dispatcher::deliver(delivery_ptr d) {
   hand_over(std::move(d));
 }
 
-// Returns true if a fault rejected or detoured the delivery. Requests travel on no route between contexts.
+// Returns true if an injected fault has rejected the delivery, or if the delivery was sent to the fault injector. Faults of routes do not
+// apply to requests, because a request does not travel between contexts.
 bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
-  if (d->epoch != 0) return false;  // a redelivery: it had already arrived
+  if (d->epoch != 0) return false;  // the delivery is being sent again, and faults apply only to the first sending
   if (!d->is_durable()) {
     if (const auto hit = shared_.faults.at_mailbox(d->to.context, d->to.id, shared_.time.steady_ms())) {
       shared_.spans.mark(mark_kind::fault, *d, note_of(*hit));
-      refuse(*d,
+      reject(*d,
              rejection::overloaded("Too many requests wait for " + shared_.system.contexts[d->to.context].name + " (runtime.mailboxMax)."));
       return true;
     }
@@ -140,9 +143,10 @@ bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
 }
 
 void message_dispatcher::hand_over(delivery_ptr d) {
-  if (const auto handle = shared_.directory.partition(shared_.locations.lane_of(d->to)).get()) return send_to(handle, std::move(d));
-  if (d->is<delivery::message>()) return acknowledge(*d);  // on disk: the lane reads it when it starts
-  refuse(*d, not_running(shared_.system.contexts[d->to.context], shared_.contexts[d->to.context]));
+  if (const auto handle = shared_.directory.partition(shared_.locations.queue_of(d->to)).get()) return send_to(handle, std::move(d));
+  // The message is on disk, so the partition reads it from the outbox when it starts.
+  if (d->is<delivery::message>()) return acknowledge(*d);
+  reject(*d, not_running(shared_.system.contexts[d->to.context], shared_.contexts[d->to.context]));
 }
 
 delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
@@ -156,7 +160,7 @@ delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
 void message_dispatcher::dispatch(const storage::stored_message& m) {
   ++(m.due_ms > 0 ? shared_.contexts[m.to.context].timers : waiting_in(m.ref.where));
   if (storage::destination_shard(m.ref.where)) return send_to(shared_.directory.relay(m.ref.where).get(), relay_wakeup{m.ref.id.sequence});
-  if (m.sweep_cursor) return send_to(shared_.directory.sweeper(m.to.context).get(), sweeper_wakeup{});
+  if (m.fan_out_cursor) return send_to(shared_.directory.fan_out_sender(m.to.context).get(), fan_out_sender_wakeup{});
   if (m.due_ms <= 0 && !m.ref.is_call()) return deliver(delivery_of(m));
   const auto& receiver = m.due_ms > 0 ? shared_.directory.timers : shared_.directory.calls(m.to.context);
   send_to(receiver.get(), stored_message_ptr(std::make_shared<storage::stored_message>(m)));
@@ -179,7 +183,7 @@ bool message_dispatcher::drop(const waiting_change::entry& e, timestamp at, std:
   const auto& m = *e.message;
   const bool is_call = m.ref.is_call();
   if (!m.timer_name.empty() && timer_names_.is_cancelled(m.ref)) {
-    e.done(rejection::conflict("Its aggregate has replaced or cancelled this timer."));
+    e.done(rejection::conflict("This timer cannot be dropped, because its aggregate has already replaced or cancelled it."));
     return false;
   }
   const auto r = std::make_shared<storage::journal_record>();
@@ -204,17 +208,18 @@ bool message_dispatcher::drop(const waiting_change::entry& e, timestamp at, std:
   return true;
 }
 
-void message_dispatcher::refuse(delivery& d, rejection why) {
-  assert_that(!d.is_durable(), "a durable delivery is never refused");
+void message_dispatcher::reject(delivery& d, rejection why) {
+  assert_that(!d.is_durable(), "a durable delivery is never rejected");
   if (d.acknowledged) return;
   acknowledge(d);
-  if (d.is<delivery::ask>()) {  // its asker marks the refusal, because it also learns of the timeouts
+  // The trace span for the rejection of an ask is recorded by the asking entity, not here, because only that entity also sees the timeouts.
+  if (d.is<delivery::ask>()) {
     const auto& ask = d.as<delivery::ask>();
-    return send_reply(ask.reply_to, {.ask = ask.number, .refused = std::move(why), .depends_on = d.depends_on});
+    return send_reply(ask.reply_to, {.ask = ask.number, .rejected = std::move(why), .depends_on = d.depends_on});
   }
   const auto& request = d.as<delivery::request>();
   if (d.payload && request.progress == completion::not_done && is_operational_error(why.kind))
-    shared_.spans.mark(mark_kind::refusal, d, why.detail);
+    shared_.spans.mark(mark_kind::rejection, d, why.detail);
   if (request.on_answer) reject_when_durable(d, std::move(why));
 }
 
@@ -224,9 +229,12 @@ void message_dispatcher::reject_when_durable(delivery& d, rejection why) {
   if (request.progress != completion::not_done)
     why = rejection::outcome_unknown("The node could not confirm its commit");
   else if (ends && confirms)
-    why = node_is_stopping();  // the rejection may be stale: another node may have newer state
+    // Report the shutdown instead of the original rejection, which may be based on an outdated state: another node may already be the
+    // leader.
+    why = node_is_stopping();
   if (d.depends_on < shared_.journal.durable() && (ends || !confirms)) return request.on_answer({std::move(why), {}, false});
-  // A placeholder for the delivery. If the journal drops it, its destructor reports to the caller that the node is stopping.
+  // This placeholder holds the client's callback until the journal is durable. If the journal drops the placeholder, its destructor tells
+  // the client that the node is stopping.
   auto waiting = std::make_shared<delivery>(*this, delivery::request{.on_answer = std::move(request.on_answer)});
   waiting->to = d.to;
   append_request barrier;
@@ -250,20 +258,23 @@ void message_dispatcher::redeliver(delivery&& d) {
   auto again = std::make_shared<delivery>(std::move(d));
   again->acknowledged = false;
   if (stopping()) {
-    again->depends_on = 0;  // the shutdown error depends on no record
-    if (shared_.closing) again->is_durable() ? acknowledge(*again) : refuse(*again, node_is_stopping());
+    again->depends_on = 0;  // the rejection for a shutdown need not wait for any record
+    if (shared_.closing) again->is_durable() ? acknowledge(*again) : reject(*again, node_is_stopping());
     again->acknowledged = true;
     return;
   }
   if (again->is_batch()) return reply(*again, {});
   if (++again->returns <= returns_max) return deliver(std::move(again));
-  if (!again->is_durable()) return refuse(*again, rejection::failed("The request could not be handled."));
+  if (!again->is_durable())
+    return reject(*again, rejection::failed("The request could not be handled, because the actor of its aggregate kept terminating. Look "
+                                            "for the cause in the node's log."));
   again->returns = 0;
   const lock_guard lock(parked_mutex_);
-  parked_[shared_.locations.lane_of(again->to)].push_back(std::move(again));  // its lane retries it shortly
+  // The partition supervisor fetches the delivery with unpark(), and tries again shortly.
+  parked_[shared_.locations.queue_of(again->to)].push_back(std::move(again));
 }
 
-std::vector<delivery_ptr> message_dispatcher::unpark(storage::lane where) {
+std::vector<delivery_ptr> message_dispatcher::unpark(storage::outbox_queue where) {
   const lock_guard lock(parked_mutex_);
   const auto found = parked_.extract(where);
   return found ? std::move(found.mapped()) : std::vector<delivery_ptr>();

@@ -1,4 +1,5 @@
-// Routes messages between the actors of a node. One per node; thread-safe.
+// Routes requests, asks and durable messages to the actors of a shard, and sends the responses. There is one instance per shard.
+// Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -27,27 +28,28 @@
 
 namespace crema::actors {
 
-/// To the `reply_to` of an ask: it waits for another chain, so its receiver is not at work on it.
+/// Sent to the `reply_to` actor of an ask when the ask begins to wait for another transaction. The bulkhead then frees the ask's slot.
 struct ask_waits {
   std::uint64_t ask = 0;
 };
 
-/// The rejection by a context that is stopped or starting.
+/// The rejection for a command to a context that is stopped or still starting.
 rejection not_running(const context_declaration& context, const context_status& status);
 
-/// To the relay of a lane that leaves for another shard: a message was recorded.
+/// Tells a relay (the actor that sends messages to another shard) that its outbox queue has a new message.
 struct relay_wakeup {
   std::uint64_t sequence = 0;
 };
-/// To the sweeper of a context: a sweep was recorded.
-struct sweeper_wakeup {};
+/// Tells a context's fan-out sender that a new fan-out (a command for all aggregates that match a query) has been recorded.
+struct fan_out_sender_wakeup {};
 
-/// For the fault keeper: a delivery on a route that has a fault. While `watch` lives, others take the detour as well.
+/// Carries a delivery to the fault injector while a fault is injected into the messages between two contexts. As long as `watch` exists,
+/// later deliveries also go through the fault injector, so they cannot overtake this delivery.
 struct intercepted_delivery {
   delivery_ptr what;
   std::shared_ptr<void> watch;
 };
-/// To the fault keeper: a fault was added or removed.
+/// Tells the fault injector and the supervisors that a fault was added or removed.
 struct faults_changed {};
 
 struct message_dispatcher_dependencies : shard_dependencies {
@@ -60,22 +62,24 @@ struct message_dispatcher_dependencies : shard_dependencies {
   actors::directory& directory;
 };
 
-/// Called by every actor and by the node. A delivery ends in exactly one way: refused, replied to or acknowledged. No answer leaves the
-/// node before the records that it depends on are durable: a request's answer waits here for them, a reply carries their log position.
+/// Every actor and the shard itself call the dispatcher. Each delivery ends in exactly one of three ways: it is rejected, replied to or
+/// acknowledged. No response leaves the node before the records that it depends on are durable. The response to a request waits for those
+/// records, and the reply to an ask carries their position in the journal.
 class message_dispatcher {
  public:
   explicit message_dispatcher(const message_dispatcher_dependencies& shared);
 
-  /// Delivers to the receiver's partition, or rejects if it is not running. Takes the detour if a route has a fault.
+  /// Sends a delivery to the receiver's partition, or rejects it if the partition is not running. While a route has an injected fault, the
+  /// delivery goes through the fault injector first.
   void deliver(delivery_ptr d);
   /// Like deliver(), bypassing fault injection.
   void hand_over(delivery_ptr d);
   /// Delivers a batch of asks to the entity that is to decide it.
   void deliver_batch(const caf::actor& entity, delivery_ptr d);
-  /// Sends a durable message, whose record was appended, to the actor that handles it.
+  /// Sends a durable message to the actor that handles it. The record that contains the message must have been appended.
   void dispatch(const storage::stored_message& m);
-  /// The same for all messages of a record. Calls go first: the other messages may cause calls to the same receiver, which
-  /// must reach the call dispatcher later.
+  /// Dispatches all messages of a record. Calls to external services go first. Otherwise another message of the record could cause a later
+  /// call to the same service, and that later call could overtake the record's own call.
   void dispatch_all(const storage::journal_record& r) {
     for (const bool calls : {true, false})
       for (const auto& m : r.messages)
@@ -83,27 +87,30 @@ class message_dispatcher {
   }
   delivery_ptr delivery_of(const storage::stored_message& m);
 
-  void refuse(delivery& d, rejection why);
+  void reject(delivery& d, rejection why);
   void reply(delivery& d, value answer);
   void acknowledge(delivery& d) noexcept;
-  /// Turns a waiting message into a dead letter, and answers the operator. The caller guarantees that nothing else consumes the message.
-  /// Returns false if it was not dropped.
+  /// Turns a waiting message into a dead letter at an operator's request, and responds to the operator. The caller must ensure that nothing
+  /// else consumes the message. Returns false if the message was not dropped.
   bool drop(const waiting_change::entry& e, timestamp at, std::optional<fence> guard);
-  /// Redelivers or rejects an unhandled delivery. Called by its destructor.
+  /// Redelivers or rejects a delivery that was not handled. The delivery's destructor calls this.
   void redeliver(delivery&& d);
 
-  /// Returns the deliveries parked because the lane's receivers kept dying. Lanes call it at startup and periodically.
-  std::vector<delivery_ptr> unpark(storage::lane where);
+  /// Returns the deliveries of this outbox queue that were parked (set aside) because their receivers kept terminating. The actor that
+  /// reads the queue calls this when it starts, and periodically afterwards.
+  std::vector<delivery_ptr> unpark(storage::outbox_queue where);
   named_timers& timer_names() noexcept { return timer_names_; }
 
-  /// The first context with a full outbox (runtime.outboxMax) that `m` or its consequences would add to.
+  /// Returns the first context with a full outbox (runtime.outboxMax) that would receive `m`, or a message that `m` may cause. Returns null
+  /// if all of these outboxes have room.
   const context_declaration* without_capacity(const storage::stored_message& m) const noexcept;
-  /// Why a request may not make this call now, if the call fails fast.
+  /// Returns a rejection if `m` is a call that is declared with fails_fast(), and its external service cannot accept calls now. The request
+  /// that would make the call gets this rejection.
   std::optional<rejection> rejection_of_call(const storage::stored_message& m) const;
   bool has_capacity(std::uint16_t context) const noexcept;
-  /// Once, at the start: counts what an earlier run has left in the outbox and the timers.
+  /// Counts the messages and timers that are already stored. Call this once, when the shard starts.
   void count_stored();
-  /// Called by the journal after a commit. Subtracts the messages that the batch consumed.
+  /// Called by the journal after a commit. Subtracts the messages that the commit has consumed from the counts of waiting messages.
   void count_consumed(const committed_batch& done) noexcept;
   bool is_closing() const noexcept { return shared_.closing; }
 
@@ -111,14 +118,17 @@ class message_dispatcher {
   void note_sent(delivery& d);
   bool intercept_in_transit(delivery_ptr& d);
   void reject_when_durable(delivery& d, rejection why);
-  std::atomic<std::int64_t>& waiting_in(storage::lane where) const noexcept { return shared_.contexts[where.context].waiting_in(where); }
+  std::atomic<std::int64_t>& waiting_in(storage::outbox_queue where) const noexcept {
+    return shared_.contexts[where.context].waiting_in(where);
+  }
   bool stopping() const noexcept;
 
   const message_dispatcher_dependencies shared_;
-  std::vector<std::vector<std::uint16_t>> fed_by_;  // by context: the outboxes that its events may add to, transitively
+  // For each context, the contexts to which its events may send messages, directly or through other contexts.
+  std::vector<std::vector<std::uint16_t>> downstream_contexts_;
   named_timers timer_names_{shared_.journal, shared_.contexts, shared_.directory};
   mutex parked_mutex_;
-  std::map<storage::lane, std::vector<delivery_ptr>> parked_ GUARDED_BY(parked_mutex_);
+  std::map<storage::outbox_queue, std::vector<delivery_ptr>> parked_ GUARDED_BY(parked_mutex_);
 };
 
 }  // namespace crema::actors

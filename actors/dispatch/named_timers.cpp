@@ -13,7 +13,7 @@ bool has_timer_name(const storage::stored_message& m) noexcept { return !m.timer
 
 }  // namespace
 
-// An aggregate that is found by a key keeps its number only once it has an event.
+// An aggregate with a key is identified here by its key, because its id can still change until it has recorded its first event.
 named_timers::name named_timers::name_of(const storage::stored_message& m) {
   return {m.to.context, m.to.key.empty() ? m.to.id : 0, m.to.key, m.timer_name};
 }

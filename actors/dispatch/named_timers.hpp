@@ -1,7 +1,9 @@
-// Maps names to timers (docs/adr/0101). One per node; thread-safe. It is built from the tables at the start.
+// Finds an aggregate's timers by their names (docs/adr/0101). The map is built from the stored timers and the outbox when the shard starts.
+// There is one instance per shard. Thread-safe.
 //
-// A timer may fire while its aggregate replaces or cancels it. Every record that affects a named timer is therefore appended here, under
-// one lock. That record removes the old timer from whichever table holds it, and an aggregate checks here before it handles a timer.
+// A timer may fire at the same moment at which its aggregate replaces or cancels it. To resolve that race, every record that affects a
+// named timer is appended through this class, under one lock. The record removes the old timer from the timers table or, if the timer has
+// already fired, from the outbox. An aggregate also calls is_cancelled() before it handles a named timer.
 #pragma once
 
 #include <array>
@@ -23,7 +25,7 @@
 
 namespace crema::actors {
 
-/// To the timer service: it need not keep this timer.
+/// Tells the timer service that a timer was cancelled, so that the service can drop it from memory.
 struct timer_cancelled {
   std::int64_t due_ms = 0;
   storage::message_id id;
@@ -34,22 +36,25 @@ class named_timers {
   named_timers(actors::journal& log, std::vector<context_status>& contexts, actors::directory& directory)
       : journal_(log), contexts_(contexts), directory_(directory) {}
 
-  /// At the start: a named timer that waits in the timers or, having fired, in the outbox.
+  /// Registers a stored named timer when the shard starts. The timer is in the timers table or, if it has already fired, in the outbox.
   void add_stored(const storage::stored_message& m);
 
-  /// As journal::append_all, for records that may set, cancel or consume a named timer. They lose their cancellations and the timers that
-  /// later ones replace, and get `cancelled`.
+  /// Like journal::append_all(), for records that may set, cancel or consume a named timer. Before the records are appended, this removes
+  /// the cancellation requests from their messages, and also each timer that a later message replaces. It lists the stored timers that a
+  /// record replaces or cancels in the record's `cancelled`.
   bool append_all(std::span<append_request* const> requests);
-  /// The same for one record, which it returns. Null if the journal refuses.
+  /// Like append_all(), for one record. Returns the record, or null if the journal rejects it.
   storage::record_ptr append(append_request request) { return append_all(std::array{&request}) ? request.record : nullptr; }
-  /// Appends the record that turns `timer` into a message. Null also if the timer was cancelled.
+  /// Appends the record that turns `timer` into a message, and returns it. Returns null if the timer was cancelled, or if the journal
+  /// rejects the record.
   std::shared_ptr<const storage::journal_record> fire(const storage::stored_message& timer, append_request request);
 
-  /// Whether a timer that has fired was cancelled since, and has left the outbox.
+  /// Whether a timer was cancelled after it had fired. Its message is then no longer in the outbox, and must not be handled.
   bool is_cancelled(const storage::outbox_ref& fired);
 
  private:
-  using name = std::tuple<std::uint16_t, std::uint64_t, std::string, std::string>;  // the aggregate, by number or key, and the timer
+  // The context, the aggregate's id or key, and the name of the timer.
+  using name = std::tuple<std::uint16_t, std::uint64_t, std::string, std::string>;
 
   static name name_of(const storage::stored_message& m);
   bool concerns(const storage::journal_record& r) const;
@@ -60,7 +65,8 @@ class named_timers {
   actors::directory& directory_;
   mutex mutex_;
   boost::unordered_flat_map<name, std::vector<storage::cancelled_timer>> timers_
-      GUARDED_BY(mutex_);  // one, unless a restore has merged two aggregates
+      // A name normally has one timer. It can have several if a restore has merged two aggregates.
+      GUARDED_BY(mutex_);
   std::map<storage::outbox_ref, name> fired_ GUARDED_BY(mutex_);
   std::atomic<bool> has_any_fired_{false};
 };

@@ -6,29 +6,30 @@
 
 namespace crema::actors {
 
-/// The requests through the system facade that have no response yet, and how many of them may run at once. Thread-safe.
+/// Counts the client requests that have no response yet, and limits how many of them may run at once. Thread-safe.
 ///
-/// Two-phase locking thrashes if too many transactions compete for the same aggregates (Thomasian, 1993): those that wait hold locks, for
-/// which others wait in turn. So the limit falls with each sign of that, and rises slowly with each response, as TCP's congestion window
-/// does. A mere queue at one popular aggregate is no such sign.
+/// Two-phase locking thrashes if too many transactions compete for the same aggregates (Thomasian, 1993): waiting transactions hold locks,
+/// for which further transactions wait in turn. The limit therefore falls with each deadlock and each wait for a waiting transaction, and
+/// rises slowly with each response, like TCP's congestion window. A simple queue at one popular aggregate does not lower the limit.
 class request_counts {
  public:
-  /// `running_max`: the limit while nothing thrashes.
+  /// `running_max` is the most requests that may ever run at once. The actual limit falls below it while transactions contend for locks.
   explicit request_counts(std::int64_t running_max) : credit_max_(running_max * responses_per_slot), credit_(credit_max_) {}
 
   std::atomic<std::int64_t> in_flight{0};
-  std::atomic<std::int64_t> queued{0};  ///< of those in flight, the ones that have not begun
+  std::atomic<std::int64_t> queued{0};  ///< how many of the requests in flight have not started yet
 
   std::int64_t running() const noexcept { return in_flight - queued; }
   std::int64_t running_max() const noexcept { return credit_.load(std::memory_order_relaxed) / responses_per_slot; }
 
-  // A race between these may lose one of their changes, which the next ones make up for.
+  // The following functions do not update the limit atomically. A race may lose one update, which is harmless, because later updates
+  // correct the limit.
   void note_response() noexcept {
     --in_flight;
     if (const auto credit = credit_.load(std::memory_order_relaxed); credit < credit_max_)
       credit_.store(credit + 1, std::memory_order_relaxed);
   }
-  /// A transaction has begun to wait for one that waits itself.
+  /// Call this when a transaction begins to wait for another transaction that is itself waiting.
   void note_indirect_wait() noexcept { lower_by_one_in(128); }
   void note_deadlock() noexcept { lower_by_one_in(8); }
 
@@ -42,7 +43,7 @@ class request_counts {
   static constexpr std::int64_t running_min = 8;
 
   const std::int64_t credit_max_;
-  std::atomic<std::int64_t> credit_;  // the limit, in responses
+  std::atomic<std::int64_t> credit_;  // the limit on running requests, multiplied by responses_per_slot
 };
 
 }  // namespace crema::actors

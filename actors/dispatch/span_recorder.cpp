@@ -40,8 +40,8 @@ void span_recorder::keep(const ended_span& ended, std::int64_t took_us) {
   traces_.record(std::move(s), ended.marked);
 }
 
-// The trace id depends neither on the time nor on a random span id. So a timer that fires again after a lost commit continues the same
-// trace, and so does one that a lost step sets again. A recovery recognizes a repeated message by that trace.
+// The new trace id is deterministic: it depends neither on the time nor on a random span id. If a loss of data makes the timer fire a
+// second time, the timer gets the same trace id, by which recovery recognizes the duplicate.
 trace_context span_recorder::begin_trace(const storage::stored_message& timer) {
   auto seed = storage::checksum(command_name(timer.payload), storage::checksum(timer.timer_name, 0));
   for (const auto part : {std::uint64_t{to_number(system_.contexts[timer.to.context].id)}, timer.to.id, std::uint64_t{timer.ref.id.index}})
@@ -62,8 +62,8 @@ trace_context span_recorder::begin_trace(const storage::stored_message& timer) {
   return next;
 }
 
-void span_recorder::record_queue(delivery& d, std::int64_t began_us, std::int64_t ended_us, bool refused) {
-  d.marked = d.marked || traces_.wants(false, refused, ended_us - began_us);
+void span_recorder::record_queue(delivery& d, std::int64_t began_us, std::int64_t ended_us, bool rejected) {
+  d.marked = d.marked || traces_.wants(false, rejected, ended_us - began_us);
   auto own = d.trace;
   own.span_id = {};
   record({name_of(mark_kind::queue),
@@ -74,8 +74,8 @@ void span_recorder::record_queue(delivery& d, std::int64_t began_us, std::int64_
           d.trace.span_id,
           began_us,
           ended_us,
-          refused,
-          refused ? name_of(rejection_kind::overloaded) : std::string_view(),
+          rejected,
+          rejected ? name_of(rejection_kind::overloaded) : std::string_view(),
           {},
           d.marked});
 }
@@ -89,7 +89,7 @@ void span_recorder::mark(mark_kind kind, std::string_view what, const storage::a
                          std::string_view note) {
   auto own = sender;
   own.span_id = {};
-  const bool failed = kind == mark_kind::crash || kind == mark_kind::refusal;
+  const bool failed = kind == mark_kind::crash || kind == mark_kind::rejection;
   keep({name_of(kind), what, to.context, to.id, own, sender.span_id, time_.steady_us(), 0, failed, note, {}, true}, 0);
 }
 

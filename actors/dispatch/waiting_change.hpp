@@ -1,5 +1,6 @@
-// An operator's retry or drop of waiting messages. Only the actor that holds a message knows that it is not being handled, so that actor
-// makes the change: the partition or call dispatcher of its lane, or the supervisor of a stopped context.
+// An operator's request to retry or drop waiting messages. Only the actor that holds a message knows whether the message is being handled,
+// so that actor makes the change. It is the partition supervisor or the call dispatcher of the message's outbox queue, or the context
+// supervisor if the context is stopped.
 #pragma once
 
 #include <cstdint>
@@ -12,11 +13,13 @@
 
 namespace crema::actors {
 
-/// All entries of a lane arrive together. Otherwise, dropping one would release the next before it is dropped, too.
+/// All selected messages of one outbox queue are sent in one waiting_change. If they were sent one by one, dropping a message would let the
+/// next message be delivered before it could be dropped too.
 struct waiting_change {
   struct entry {
     stored_message_ptr message;
-    std::function<void(std::optional<rejection>)> done;  ///< called at most once, on any thread; if never, the outcome is unknown
+    /// Receives the outcome for this message. It is called at most once, on any thread. If it is never called, the outcome is unknown.
+    std::function<void(std::optional<rejection>)> done;
   };
   std::uint16_t context = 0;
   backlog_action action = backlog_action::retry;
@@ -27,8 +30,12 @@ struct waiting_change {
   }
 };
 
-inline rejection no_longer_waiting() { return rejection::not_found("It is no longer waiting."); }
-inline rejection not_backing_off() { return rejection::conflict("It is not waiting for a retry."); }
-inline rejection context_in_transition() { return rejection::conflict("Its context is starting or stopping; try again."); }
+inline rejection no_longer_waiting() {
+  return rejection::not_found("This message is no longer waiting: it has already been handled or dropped.");
+}
+inline rejection not_backing_off() { return rejection::conflict("This message is not waiting for a retry, so there is nothing to retry."); }
+inline rejection context_in_transition() {
+  return rejection::conflict("The context of this message is starting or stopping. Try again in a moment.");
+}
 
 }  // namespace crema::actors

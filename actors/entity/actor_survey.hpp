@@ -1,5 +1,5 @@
-// What the partitions of a node report about their active aggregates. Each adds its part on its own thread, and the last one to drop the
-// survey completes it.
+// Collects what the partitions of a shard report about their active aggregates, for `crema actors`. Each partition supervisor adds its part
+// on its own thread. The survey is complete, and calls its callback, when the last reference to it is dropped.
 #pragma once
 
 #include <algorithm>
@@ -18,18 +18,20 @@ namespace crema::actors {
 
 class actor_survey {
  public:
-  static constexpr std::size_t listed_max = 100;  ///< actors, and the messages of one
+  /// The maximum number of actors that are listed, and of messages that are listed for one actor.
+  static constexpr std::size_t listed_max = 100;
 
   struct actor {
-    storage::lane where;
+    storage::outbox_queue where;
     std::uint64_t id = 0;
     std::string_view state;
     std::uint64_t unfinished = 0;
     std::uint32_t restarts = 0;
-    std::int64_t step_began_us = 0;        ///< 0: no step is under way
-    std::vector<mailbox::entry> messages;  ///< oldest first; only that one, unless the survey is of this aggregate
+    std::int64_t step_began_us = 0;  ///< when the current step began; 0 if no step is running
+    /// The unfinished messages, oldest first. Only the oldest message is listed, unless the survey is about this one aggregate.
+    std::vector<mailbox::entry> messages;
 
-    /// The oldest message comes first, then the most restarts.
+    /// The order of the report: the actor with the oldest message comes first, and among equals the actor with the most restarts.
     bool is_worse_than(const actor& other) const noexcept {
       const auto rank = [](const actor& a) {
         return std::tuple(a.messages.empty() ? INT64_MAX : a.messages.front().sent_us, -std::int64_t{a.restarts}, a.where.context, a.id);
@@ -37,15 +39,16 @@ class actor_survey {
       return rank(*this) < rank(other);
     }
   };
-  /// Of one partition.
+  /// The report of one partition.
   struct part {
     std::uint16_t context = 0;
     std::vector<actor> worst = {};
     std::size_t active = 0;
-    std::int64_t oldest_sent_us = INT64_MAX;  ///< also of messages that have no actor yet
+    /// When the oldest unfinished message was sent. This includes messages that have not been passed to an actor yet.
+    std::int64_t oldest_sent_us = INT64_MAX;
   };
 
-  /// `only`: the number of one aggregate; 0: all.
+  /// `only` is the id of the one aggregate to report on, or 0 to report on all aggregates.
   actor_survey(std::uint64_t only, std::function<void(std::vector<part>)> done) : only_(only), done_(std::move(done)) {}
   ~actor_survey() { done_(std::move(parts_)); }
   actor_survey(const actor_survey&) = delete;

@@ -1,13 +1,13 @@
-// How the actor takes its deliveries one at a time, and loads its aggregate.
+// The entity's message loop: it handles deliveries one at a time, and loads the aggregate's state.
 #include "actors/entity/entity.hpp"
 
 #include "core/base/process/assertion.hpp"
 
 namespace crema::actors {
 
-entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, identity who, caf::actor supervisor)
-    : base_actor(cfg), shared_(shared), who_(std::move(who)), supervisor_(std::move(supervisor)) {
-  run_in_context(who_.guard.where.context);
+entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, identity initial, caf::actor supervisor)
+    : base_actor(cfg), shared_(shared), identity_(std::move(initial)), supervisor_(std::move(supervisor)) {
+  run_in_context(identity_.guard.where.context);
 }
 
 entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, std::uint16_t context)
@@ -16,35 +16,35 @@ entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, std::u
 caf::behavior entity::make_behavior() {
   return handle(
       [this](become_aggregate& m) {
-        who_.id = m.id;
-        who_.key = std::move(m.key);
+        identity_.id = m.id;
+        identity_.key = std::move(m.key);
         receive(std::move(m.first));
       },
       [this](delivery_ptr& d) { d->is_batch() ? decide_batch(std::move(d)) : receive(std::move(d)); },
       [this](const ask_reply_ptr& r) {
         on_reply(*r);
         if (blocked_ && !open_) blocked_->must_serve = true;
-        go_on();
+        run_ready_work();
       },
       [this](locks_changed) {
         reconsider_waiting();
-        go_on();
+        run_ready_work();
       },
-      [this](look_at_deadlines) {
-        will_look_at_deadlines_ = false;
+      [this](check_deadlines) {
+        is_deadline_check_scheduled_ = false;
         reconsider_waiting();
-        go_on();
+        run_ready_work();
       },
       [this](load_more) {
         busy_ = false;
-        load_and_decide(std::exchange(blocked_->slowed, nullptr));
-        go_on();
+        load_and_decide(std::exchange(blocked_->delayed, nullptr));
+        run_ready_work();
       },
       [this](delay_ended) { resume_delayed(); },
       [this](resume r) {
         on_resume(r);
         reconsider_waiting();
-        go_on();
+        run_ready_work();
       },
       [this](retire) {
         ending_ = true;
@@ -52,10 +52,10 @@ caf::behavior entity::make_behavior() {
       });
 }
 
-// The deliveries go back to the supervisor, and an interrupted chain runs again.
+// Destroying the unfinished deliveries returns them to the supervisor, so an interrupted transaction runs again.
 void entity::on_exit() {
-  for (auto* const d : {open_ ? open_->cause.get() : nullptr, blocked_ ? blocked_->slowed.get() : nullptr})
-    if (d != nullptr) shared_.spans.mark(mark_kind::crash, *d, "its actor was terminated");
+  for (auto* const d : {open_ ? open_->cause.get() : nullptr, blocked_ ? blocked_->delayed.get() : nullptr})
+    if (d != nullptr) shared_.spans.mark(mark_kind::crash, *d, "the aggregate's actor was terminated before it finished this message");
   if (open_) {
     enter(*open_->cause);
     record_handled(*open_->cause, true, "restarted");
@@ -65,10 +65,11 @@ void entity::on_exit() {
   open_.reset();
   blocked_.reset();
   release_latch();
-  if (!ending_) send_to(supervisor_, entity_ended{who_.id, who_.incarnation});
+  if (!ending_) send_to(supervisor_, entity_ended{identity_.id, identity_.incarnation});
 }
 
-// The delivery and the decision stay on the lost thread's stack, where the step may still read the command and the replies.
+// Called when the watchdog has given up on a step that does not return. The step may still be running on its thread, so the command and the
+// replies that it reads must not be freed.
 void entity::on_abandoned(const std::string& report) {
   auto d = std::make_shared<delivery>(std::move(*current_));
   current_->payload = d->payload;
@@ -80,35 +81,36 @@ void entity::on_abandoned(const std::string& report) {
 }
 
 void entity::receive(delivery_ptr d) {
-  if (ending_) return;  // goes back to the supervisor
+  if (ending_) return;  // the delivery's destructor returns it to the supervisor
   ++taken_;
   if (busy_) return make_blocked_state().backlog.push_back(std::move(d));
   begin(std::move(d));
-  go_on();
+  run_ready_work();
 }
 
-// Ends every message: handles what need no longer wait.
-void entity::go_on() {
+// Called at the end of each message. Handles the waiting and queued deliveries that are now able to run.
+void entity::run_ready_work() {
   if (blocked_) {
     serve_waiting();
     while (!busy_ && !ending_ && !blocked_->backlog.empty()) {
-      show_progress();
+      publish_progress();
       auto next = std::move(blocked_->backlog.front());
       blocked_->backlog.pop_front();
       if (next->is_abandoned())
-        shared_.dispatcher.refuse(*next, caller_has_gone());
+        shared_.dispatcher.reject(*next, caller_disconnected());
       else
         begin(std::move(next));
       serve_waiting();
     }
     if (!busy_ && !ending_ && !has_waiting()) blocked_.reset();
   }
-  show_progress();
+  publish_progress();
 }
 
-// An idle entity must not touch its aggregate, which its supervisor may then take away.
-void entity::show_progress() {
-  auto& gauge = *who_.gauge;
+// Once the entity has published that it is idle, it must not access its aggregate, because the supervisor may passivate the aggregate at
+// any time.
+void entity::publish_progress() {
+  auto& gauge = *identity_.gauge;
   if (ending_ || busy_) return;
   if (!open_ && !blocked_) release_latch();
   const auto waiting = blocked_ ? blocked_->backlog.size() + blocked_->waiting.size() : 0;
@@ -121,56 +123,64 @@ void entity::show_progress() {
 
 void entity::begin(delivery_ptr d) {
   assert_that(!busy_, "an aggregate delays one delivery at a time");
-  assert_that(d->to.id == who_.id && d->epoch == who_.guard.epoch, "a delivery reaches its own aggregate, through its partition");
-  if (shared_.dispatcher.is_closing()) {  // its step could not be recorded, and may be slow
+  assert_that(d->to.id == identity_.id && d->epoch == identity_.guard.epoch, "a delivery reaches its own aggregate, through its partition");
+  // The shard is stopping, so the step could not be recorded, and running it might delay the stop.
+  if (shared_.dispatcher.is_closing()) {
     ending_ = true;
     return quit();
   }
-  if (d->is<delivery::ask>() && d->as<delivery::ask>().has_asked) {  // its partners would take their steps twice
-    d->chain()->must_repeat = true;
-    return refuse(d, chain_has_ended());
+  // The ask was redelivered after it had made asks of its own. Handling it again would make those participants take their steps twice, so
+  // the whole transaction runs again.
+  if (d->is<delivery::ask>() && d->as<delivery::ask>().has_asked) {
+    d->transaction()->must_repeat = true;
+    return reject(d, transaction_has_ended());
   }
   d->span_id = new_span_id(random_);
   d->began_us = shared_.time.steady_us();
   enter(*d);
-  who_.gauge->step_began_us.store(began_us_, std::memory_order_relaxed);
+  identity_.gauge->step_began_us.store(began_us_, std::memory_order_relaxed);
   was_late_ = d->deadline_ms != 0 && began_us_ / 1000 >= d->deadline_ms;
   if (!was_late_) d->start_own_time(began_us_);
-  d->causes.clear();  // of an earlier attempt
-  // A copy of reference data may lack the change that has caused this message.
+  d->causes.clear();  // drops the causes of an earlier attempt
+  // This shard's copy of the reference data may not yet contain the change that caused this message. The lookups therefore lock and read
+  // the current rows.
   if (d->is_durable() && shared_.references->may_be_changed_from(d->correlation.context)) d->locks_lookups = true;
   record_wait(*d);
   load_and_decide(std::move(d));
 }
 
-// Makes it the current delivery.
+// Makes `d` the current delivery, to which spans and failures are attributed.
 void entity::enter(delivery& d) {
   current_ = &d;
   deciding_ = nullptr;
   own_span_ = d.trace;
   own_span_.span_id = d.span_id;
   began_us_ = d.began_us;
-  step_ = {command_name(d.payload), declaration().name, who_.id, d.identity(), d.sender};
+  step_ = {command_name(d.payload), declaration().name, identity_.id, d.identity(), d.sender};
   if (d.uses_stored_data || state_.version > 0) note_stored_data(d);
 }
 
-// From now on, no failure counts against the sender: neither here, nor in the asks and messages that follow.
+// Notes that the step depends on stored data, which another client may have written. The client that sent the command is then not blamed
+// for a crash in this step, or in the asks and messages that the step causes.
 void entity::note_stored_data(delivery& d) {
   d.uses_stored_data = true;
   step_.sender = {};
 }
 
-// Returns false while an outdated state is being folded again. Each call takes one step of that.
+// Loads the aggregate's state. Returns false while an outdated state is still being rebuilt from its events; each call does one step of the
+// rebuild.
 bool entity::load() {
   auto outdated = blocked_ ? std::move(blocked_->outdated) : nullptr;
   auto& transactions = shared_.transactions;
   if (!lock_ && transactions.is_asked(declaration().index))
-    lock_ = transactions.make_lock(self(), {}, who_.guard);  // null only if this entity has been replaced, and can record nothing
-  else if (!lock_ && shared_.contexts[declaration().index].recorded.may_contain(who_.id))
+    // make_lock() returns null only if this entity has been replaced by a successor. The entity then cannot record anything, so it needs no
+    // lock.
+    lock_ = transactions.make_lock(self(), {}, identity_.guard);
+  else if (!lock_ && shared_.contexts[declaration().index].recorded.may_contain(identity_.id))
     lock_ = transactions.find_lock(self());
   if (!lock_ || !lock_->is_loaded) {
-    state_loader first(shared_, declaration(), who_.id);
-    auto state = (outdated ? *outdated : first).advance(who_.guard);
+    state_loader first(shared_, declaration(), identity_.id);
+    auto state = (outdated ? *outdated : first).advance(identity_.guard);
     if (!state) {
       make_blocked_state().outdated = outdated ? std::move(outdated) : std::make_unique<state_loader>(std::move(first));
       return false;
@@ -178,8 +188,8 @@ bool entity::load() {
     state_ = std::move(*state);
     if (lock_) transactions.set_loaded_state(*lock_, state_);
   }
-  if (lock_) transactions.look(*lock_, nullptr, state_);
-  who_.gauge->aggregate.was_reactivated = state_.version > 0;
+  if (lock_) transactions.snapshot(*lock_, nullptr, state_);
+  identity_.gauge->aggregate.was_reactivated = state_.version > 0;
   return true;
 }
 
@@ -188,11 +198,12 @@ void entity::load_and_decide(delivery_ptr d) {
     try {
       if (!load()) {
         stash_delivery(std::move(d));
-        return send_after(this, milliseconds(1), load_more{});  // a plain message would keep this thread from other actors
+        // The short delay lets other actors use this thread between two steps of the rebuild.
+        return send_after(this, milliseconds(1), load_more{});
       }
     } catch (const std::exception& e) {
       record_handled(*d, true, "its state cannot be read");
-      return report_failure(std::move(d), std::string("its state cannot be read: ") + e.what());
+      return report_failure(std::move(d), std::string("the aggregate's stored state cannot be read: ") + e.what());
     }
   }
   if (was_late_) return decide(std::move(d));
@@ -206,7 +217,7 @@ void entity::load_and_decide(delivery_ptr d) {
 void entity::stash_delivery(delivery_ptr d) {
   assert_that(!busy_, "an aggregate delays one delivery at a time");
   busy_ = true;
-  make_blocked_state().slowed = std::move(d);
+  make_blocked_state().delayed = std::move(d);
 }
 
 }  // namespace crema::actors

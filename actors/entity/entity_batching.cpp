@@ -1,5 +1,6 @@
-// How an entity decides a batch of asks on behalf of idle aggregates (dispatch/ask_batch.hpp). For each entry, it takes the latch of the
-// aggregate's lock, becomes that aggregate, and makes one attempt. It never waits.
+// How an entity decides a batch of asks on behalf of idle aggregates (dispatch/ask_batch.hpp). For each entry, the entity takes the latch
+// of the aggregate's lock, assumes the aggregate's identity, and makes one attempt to decide the ask. It never waits: an entry that would
+// have to wait stays undecided.
 #include <boost/unordered/unordered_flat_set.hpp>
 
 #include "actors/entity/entity.hpp"
@@ -12,17 +13,22 @@ void entity::decide_batch(delivery_ptr d) {
   auto& batch = *d->as<delivery::ask>().batch;
   batch.has_reached_entity = true;
   const auto context = d->to.context;
-  const auto evictions = shared_.transactions.evictions();  // before the suspension is read: an eviction follows a suspension
+  // An erasure first suspends its aggregates, and then evicts them from the cache. The count of evictions is read before the check for a
+  // suspension, so an erasure that begins after the check is detected by a changed count.
+  const auto evictions = shared_.transactions.evictions();
   if (!shared_.dispatcher.is_closing() && !shared_.directory.suspension.get() && thread_share_.acquire(d->sender, context)) {
-    boost::unordered_flat_set<std::uint64_t> passed_over;  // the asks to one aggregate keep their order
+    // The aggregates with an undecided entry. Their later entries are skipped too, so that the asks to one aggregate keep their order.
+    boost::unordered_flat_set<std::uint64_t> skipped;
     for (auto& e : std::span(batch.entries).first(std::min(batch.entries.size(), ask_batch::decided_max))) {
       d->began_us = shared_.time.steady_us();
-      // Once the context's rules have been slow, each ask gets an actor, so that several threads can work on them.
+      // The batch stops if the context's rules have been slow. Each remaining ask then gets its own actor, so that several threads can work
+      // on the asks.
       if (d->began_us / 1000 >= d->deadline_ms || !process::worker_pool::may_continue(actor_scheduler::group_of(context))) break;
       const auto aggregate = [&e] { return storage::checksum(e.to.key, e.to.id); };
-      if (passed_over.empty() || !passed_over.contains(aggregate())) decide_entry(d, e, evictions);
-      if (!e.reply) passed_over.insert(aggregate());
-      if (e.reply ? e.reply->refused.has_value() : !d->chain()->is_open()) break;  // the asker needs no later reply
+      if (skipped.empty() || !skipped.contains(aggregate())) decide_entry(d, e, evictions);
+      if (!e.reply) skipped.insert(aggregate());
+      // After a rejection, or once the transaction has ended, the asking entity needs no further replies.
+      if (e.reply ? e.reply->rejected.has_value() : !d->transaction()->is_open()) break;
     }
     thread_share_.release();
   }
@@ -44,9 +50,9 @@ void entity::decide_entry(delivery_ptr& d, ask_batch::entry& e, std::uint64_t ev
       d->causes.clear();
       d->has_looked_up = false;
       d->own_time_since_us()->store(d->began_us, std::memory_order_relaxed);
-      who_.id = d->to.id;
-      who_.key = d->to.key;
-      who_.guard.where = shared_.locations.lane_of(d->to);
+      identity_.id = d->to.id;
+      identity_.key = d->to.key;
+      identity_.guard.where = shared_.locations.queue_of(d->to);
       enter(*d);
       decision_ptr none;
       blocked_attempt unused;
@@ -54,13 +60,14 @@ void entity::decide_entry(delivery_ptr& d, ask_batch::entry& e, std::uint64_t ev
       if (e.reply) record_wait(*d);
       if (state_.version > 0) shared_.transactions.keep(lock_);
     }
-  } catch (const std::exception&) {}  // the aggregate's own actor meets the same failure, and its supervisor handles that
+  } catch (const std::exception&) {}  // the entry stays undecided; the aggregate's own actor then gets the same failure, and reports it
   release_latch();
   entry_ = nullptr;
-  who_.gauge->aggregate = {};
+  identity_.gauge->aggregate = {};
 }
 
-// Null for a new key and for an outdated state. Only the aggregate's supervisor allocates a number, and only its actor folds a state again.
+// Returns the aggregate's lock with the state loaded. Returns null for a new key, because only the partition supervisor may allocate an id.
+// Also returns null for an outdated state, because only the aggregate's own actor may rebuild a state.
 lock_ptr entity::loaded_lock_of(const storage::address& a, std::uint64_t evictions) const {
   auto& transactions = shared_.transactions;
   auto lock = transactions.find_lock(a);

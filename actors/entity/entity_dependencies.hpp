@@ -8,7 +8,7 @@
 
 namespace crema::actors {
 
-/// One per node. It outlives all entities.
+/// There is one instance per shard, which outlives all entities of that shard.
 struct entity_dependencies : step_dependencies {
   fault_registry& faults;
   random_source& random;

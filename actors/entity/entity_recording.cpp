@@ -1,4 +1,4 @@
-// How a decision becomes a record or an intent, and when it is answered.
+// How an entity turns a decision into a record or an intent, and when it responds to the caller.
 #include <algorithm>
 
 #include "actors/entity/entity.hpp"
@@ -9,7 +9,7 @@ namespace crema::actors {
 std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, timestamp at) const {
   auto record = std::make_shared<storage::journal_record>();
   auto& r = *record;
-  r.partition = who_.guard.where.partition;
+  r.partition = identity_.guard.where.partition;
   r.at = at;
   r.subject = self();
   r.version = state_.version;
@@ -18,7 +18,7 @@ std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, 
   r.principal = d.principal;
   r.trace = own_span_;
   if (d.is<delivery::ask>())
-    r.asker_span = d.as<delivery::ask>().asker_span;
+    r.caller_span = d.as<delivery::ask>().caller_span;
   else if (!d.causes.empty())
     r.causes = d.causes;
   if (d.is_durable()) r.consumed.push_back(d.ref());
@@ -26,20 +26,25 @@ std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, 
   return record;
 }
 
-// Without events, a message is still consumed, an idempotency key is stored with the response, and the partners' steps are recorded.
-entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outcome& o, value next, const lock_view& seen, timestamp at) {
+// A decision without events may still need a record: to consume a durable message, to store an idempotency key with its response, or to
+// commit the steps of the participants.
+entity::progress entity::record(const delivery_ptr& d, const transaction_ptr& of, outcome& o, value next, const lock_view& seen,
+                                timestamp at) {
   const bool is_asked = d->is<delivery::ask>(), is_step = !o.events.empty() || o.has_effects();
   if (is_asked && !is_step) {
-    if (const auto in = shared_.settings.place; in.shards > 1 && state_.last_sequence != 0)  // one journal orders itself
+    // With several shards, store the aggregate's last record as a cause, so that this read is ordered after that record. With one shard,
+    // the order of the journal already shows this.
+    if (const auto in = shared_.settings.place; in.shards > 1 && state_.last_sequence != 0)
       d->causes.push_back({in.shard, state_.last_sequence});
     return reply(*d, std::move(o.answer));
   }
-  // A write that changes nothing still stores its key: otherwise a late copy of it could undo a later change. With an answer, it is a read.
+  // A write request that happens to change nothing still stores its idempotency key. Otherwise a late copy of the request could undo a
+  // later change. If the rule returns an answer and changes nothing, the request counts as a read, and its key is not stored.
   const auto key = d->idempotency();
   const bool has_effect = is_step || d->is_durable() || d->is_replay() || d->is_import() || (of && of->has_steps);
   if (!has_effect && (!key || o.answer || !state_.exists())) {
-    append_request barrier{.guard = who_.guard};
-    release_answer(barrier, d, state_, std::move(o.answer));
+    append_request barrier{.guard = identity_.guard};
+    respond_when_durable(barrier, d, state_, std::move(o.answer));
     const auto written = shared_.journal.append(std::move(barrier));
     note_appended(*d, written, written ? written->sequence : 0);
     record_handled(*d, false);
@@ -52,31 +57,33 @@ entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outc
   if (key && !key->is_of_import) head->answer = encode_answer(o.answer);
   auto effects = steps().effects_of(*head, o);
   auto step = steps().prepare(std::move(head), state_, std::move(o.events), std::move(next), std::move(effects));
-  // A transaction that began in this shard was admitted then. Any other is admitted step by step, so that its reads are not refused.
+  // Admission control for transactions from other shards. Only steps that change something are checked, so reads are never rejected. A
+  // transaction that began in this shard has already passed admission control.
   const bool needs_admission = is_asked && of->id.shard != shared_.settings.place.shard;
-  auto why = needs_admission ? shared_.admission.refusal(change_source::other_shard) : std::nullopt;
-  if (!why) why = checks().no_capacity(*d, step.request.record->messages);
+  auto why = needs_admission ? shared_.admission.rejection_for(change_source::other_shard) : std::nullopt;
+  if (!why) why = checks().check_capacity(*d, step.request.record->messages);
   if (why) {
     record_handled(*d, true, name_of(why->kind));
-    refuse(d, std::move(*why));
+    reject(d, std::move(*why));
     return progress::done;
   }
   if (is_asked) {
-    if (!has_lock()) return progress::done;
+    if (!ensure_lock()) return progress::done;
     step.request.deferrable = true;
     intent pending{lock_, std::move(step), may_overlap(*d) && !d->as<delivery::ask>().has_asked ? d->payload : value()};
     return shared_.transactions.add(*of, std::move(pending), seen, this) ? reply(*d, std::move(answer)) : progress::outdated;
   }
 
-  // A client may be waiting for a call's result, or for a pending aggregate.
+  // The append must not be deferred if a client may be waiting for it. That is so if the step records the result of an external call, or if
+  // the aggregate is in a state that its declaration calls pending (unfinished).
   const bool may_be_awaited = d->is_external_fact() || (d->is_durable() && steps().satisfies(declaration().is_pending, state_.fields));
-  step.request.guard = who_.guard;
+  step.request.guard = identity_.guard;
   step.request.deferrable = d->is_durable() && (!may_be_awaited || wakes_pending_aggregate(*step.request.record));
-  release_answer(step.request, d, step.after, std::move(o.answer));
+  respond_when_durable(step.request, d, step.after, std::move(o.answer));
   const auto committed = shared_.transactions.commit(of, lock_, seen, step);
   if (committed.is_outdated) return progress::outdated;
-  note_appended(*d, committed.root, committed.last_sequence);
-  if (committed.root) state_ = std::move(step.after);
+  note_appended(*d, committed.coordinator, committed.last_sequence);
+  if (committed.coordinator) state_ = std::move(step.after);
   record_handled(*d, false);
   return progress::done;
 }
@@ -91,33 +98,37 @@ entity::progress entity::reply(delivery& d, value answer) {
   return progress::done;
 }
 
-// Captures the delivery, so that it is redelivered to a successor if the append is refused.
-void entity::release_answer(append_request& request, const delivery_ptr& d, const aggregate_state& after, value answer) {
+// Arranges for the response to a request to be sent once the append is durable. The callback owns the delivery, so if the journal rejects
+// the append, the delivery is redelivered to this entity's successor.
+void entity::respond_when_durable(append_request& request, const delivery_ptr& d, const aggregate_state& after, value answer) {
   if (!d->is<delivery::request>()) return;
-  if (answer) require_encodable(answer);  // the response handler must not throw
+  // Fail now if the answer cannot be encoded, because the response handler must not throw.
+  if (answer) require_encodable(answer);
   request.on_durable.push_back([this_node = &shared_, d, handling = own_span_, appended_us = shared_.time.steady_us(), r = request.record,
-                                resource = stored_row{who_.id, after.version, after.fields}, answer = std::move(answer)] {
+                                resource = stored_row{identity_.id, after.version, after.fields}, answer = std::move(answer)] {
     auto own = handling;
     own.span_id = {};
     this_node->spans.record({"commit", command_name(d->payload), d->to.context, d->to.id, own, handling.span_id, appended_us});
     this_node->dispatcher.acknowledge(*d);
     auto& on_answer = d->as<delivery::request>().on_answer;
     if (!on_answer) return;
-    command_response response{.refused = {}, .resource = resource, .answer = answer};
+    command_response response{.rejected = {}, .resource = resource, .answer = answer};
     if (r) response.children = children_created_by(*r, this_node->system);
     on_answer(std::move(response));
   });
 }
 
-// Whether the record sends a message to an aggregate with the same number that can be pending. That aggregate's record is then urgent, and
-// both share a commit.
+// Whether the record sends a message to an aggregate with the same id in another context, and clients may wait for that context's
+// aggregates to finish (`is_pending`). The receiver's record will then be committed without delay, so this record can be deferred and share
+// that commit.
 bool entity::wakes_pending_aggregate(const storage::journal_record& r) const {
   return std::ranges::any_of(r.messages, [&](const auto& m) {
-    return m.to.id == who_.id && m.to.context != declaration().index && shared_.system.contexts[m.to.context].is_pending;
+    return m.to.id == identity_.id && m.to.context != declaration().index && shared_.system.contexts[m.to.context].is_pending;
   });
 }
 
-// `written` is null if the append was refused; this actor then terminates. A request is answered later, by release_answer.
+// Updates the delivery and the entity after an append to the journal. `written` is null if the journal rejected the append, and this actor
+// then terminates. This function does not respond to a request: see respond_when_durable().
 void entity::note_appended(delivery& d, const storage::record_ptr& written, std::uint64_t last_sequence) {
   if (!written) {
     ending_ = true;
@@ -125,12 +136,13 @@ void entity::note_appended(delivery& d, const storage::record_ptr& written, std:
   }
   if (d.is<delivery::request>()) d.as<delivery::request>().progress = completion::unknown;
   if (d.is_durable()) shared_.dispatcher.acknowledge(d);
-  who_.gauge->last_appended.store(std::max(last_appended(), last_sequence), std::memory_order_relaxed);
+  identity_.gauge->last_appended.store(std::max(last_appended(), last_sequence), std::memory_order_relaxed);
 }
 
-// Appends a record that consumes a message without a step, and sends its messages. Returns null if the append was refused.
-storage::record_ptr entity::consume_by(delivery& d, std::shared_ptr<storage::journal_record> r) {
-  append_request request{.guard = who_.guard, .record = std::move(r), .deferrable = !d.is_external_fact()};
+// Appends a record that consumes a durable message without changing the aggregate, and sends the record's messages. Returns null if the
+// journal rejected the append.
+storage::record_ptr entity::consume_without_step(delivery& d, std::shared_ptr<storage::journal_record> r) {
+  append_request request{.guard = identity_.guard, .record = std::move(r), .deferrable = !d.is_external_fact()};
   storage::record_ptr written =
       shared_.open_items.append_steps(std::array{&request}, shared_.dispatcher.timer_names()) ? request.record : nullptr;
   note_appended(d, written, written ? written->sequence : 0);
@@ -138,11 +150,11 @@ storage::record_ptr entity::consume_by(delivery& d, std::shared_ptr<storage::jou
   return written;
 }
 
-// Records the `if_rejected` events of a failed chain. The caller still gets the rejection.
-entity::progress entity::record_rejected_chain(const delivery_ptr& d, outcome& o, value next, rejection why) {
-  const auto seen = lock_ ? shared_.transactions.look(*lock_, nullptr, state_) : lock_view{};
+// Records the events that the rule has named for the case that its transaction fails (`if_rejected`). The caller still gets the rejection.
+entity::progress entity::record_rejected_transaction(const delivery_ptr& d, outcome& o, value next, rejection why) {
+  const auto seen = lock_ ? shared_.transactions.snapshot(*lock_, nullptr, state_) : lock_view{};
   if (state_.exists() && checks().check_next_owner(*d, next)) {
-    refuse(d, std::move(why));
+    reject(d, std::move(why));
     return progress::done;
   }
   auto history = d;
@@ -154,11 +166,11 @@ entity::progress entity::record_rejected_chain(const delivery_ptr& d, outcome& o
     copy_origin(*history, *d);
   }
   if (record(history, nullptr, o, std::move(next), seen, shared_.records.now()) != progress::done) return progress::must_repeat;
-  if (!d->is_durable()) refuse(d, std::move(why));
+  if (!d->is_durable()) reject(d, std::move(why));
   return progress::done;
 }
 
-// A response may depend on state that is not durable yet.
+// Makes the response wait for this aggregate's latest record, because the response may reflect a state that is not durable yet.
 void entity::depend_on_own_records(delivery& d) const noexcept {
   d.depends_on = std::max({d.depends_on, last_appended(), state_.last_sequence});
 }

@@ -1,5 +1,6 @@
-// A partition supervisor's account of the deliveries that it has handed to one entity, which finishes them in order. It decides whether
-// another one could still finish, and lists them for operators. So both work while the entity is stuck in a step.
+// The partition supervisor's list of the deliveries that it has sent to one entity, which finishes them in order. The supervisor uses the
+// list to predict whether a new delivery could finish by its deadline, and to show the deliveries to operators. The list belongs to the
+// supervisor, so it can be read even while the entity is stuck in a step.
 #pragma once
 
 #include <algorithm>
@@ -10,7 +11,7 @@
 #include <string_view>
 
 #include "actors/dispatch/delivery.hpp"
-#include "actors/transactions/chain.hpp"
+#include "actors/transactions/transaction.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/messages/admission_control.hpp"
 
@@ -24,26 +25,29 @@ class mailbox {
     std::int64_t sent_us = 0;
     static entry of(const delivery& d) { return {command_name(d.payload), d.kind.index(), d.sent_us}; }
   };
-  /// What the entity has published.
+  /// The progress that the entity has published in its entity_gauge.
   struct progress {
     std::uint64_t unfinished = 0;
-    std::int64_t step_began_us = 0;  ///< 0: no step is under way
-    std::int64_t last_step_us = -1;  ///< the duration of a step that has ended since the last look; -1: none has
+    std::int64_t step_began_us = 0;  ///< when the current step began; 0 if no step is running
+    /// The duration of a step that has ended since the supervisor last read the gauge, or -1 if no step has ended.
+    std::int64_t last_step_us = -1;
   };
 
-  /// `interval_us`: as for admission_control.
+  /// Adds a delivery. `unfinished` is the number of earlier deliveries that the entity has not finished. For `interval_us`, see the
+  /// constructor of admission_control.
   void add(const delivery& d, std::uint64_t unfinished, std::int64_t interval_us) {
     if (unfinished > 0 && !queue_) queue_ = std::make_unique<queue>(queue{admission_control(interval_us), {newest_}, interval_us});
     newest_ = entry::of(d);
-    newest_chain_ = chain_tag(d);
+    newest_transaction_ = transaction_tag(d);
     if (!queue_) return;
     if (unfinished == 0) queue_->admission.on_idle();
     while (queue_->entries.size() > unfinished) queue_->entries.pop_front();
     queue_->entries.push_back(newest_);
   }
 
-  /// Whether it is a further ask of the chain that came last. A chain is admitted as a whole, as by the bulkhead.
-  bool continues_newest_chain(const delivery& d) const { return d.chain() && newest_chain_ == chain_tag(d); }
+  /// Whether `d` is an ask of the same transaction as the previous delivery. If so, `d` is accepted even under overload, because rejecting
+  /// one ask would waste the work of the whole transaction.
+  bool continues_newest_transaction(const delivery& d) const { return d.transaction() && newest_transaction_ == transaction_tag(d); }
 
   /// Whether a delivery that arrives now could finish by its deadline.
   bool has_room(const progress& seen, std::int64_t now_us, std::int64_t deadline_us) {
@@ -51,18 +55,19 @@ class mailbox {
     if (!queue_) return now_us - newest_.sent_us < deadline_us - now_us || seen.step_began_us == 0;
     auto& admission = queue_->admission;
     if (seen.last_step_us >= 0) admission.on_finished(now_us, seen.last_step_us);
-    // A queue that moves this fast needs no prediction, which one preempted step would spoil.
+    // If even the oldest delivery has hardly waited, the steps are very short, so accept the new delivery without predicting its wait. One
+    // step that the operating system preempted would distort the prediction.
     if (now_us - at(0, seen.unfinished).sent_us < queue_->interval_us / 20) return true;
-    // A step that is overdue may take as long again.
+    // Assume that a step that is already overdue will be late by the same amount again.
     const auto needed_us = admission.needed_us(now_us);
     const auto overdue_us = seen.step_began_us == 0 ? 0 : std::max<std::int64_t>(0, now_us - seen.step_began_us - needed_us);
     const auto waiting = seen.unfinished - 1;
     if (waiting < admission.room_for_new_work(now_us, deadline_us - now_us - needed_us - overdue_us, 1)) return true;
-    admission.on_refused(now_us, waiting);
+    admission.on_rejected(now_us, waiting);
     return false;
   }
 
-  /// The oldest comes first.
+  /// Returns the unfinished delivery with index `i`, where index 0 is the oldest.
   const entry& at(std::size_t i, std::uint64_t unfinished) const {
     assert_that(i < unfinished && (!queue_ || unfinished <= queue_->entries.size()), "only unfinished deliveries are listed");
     return queue_ ? queue_->entries[queue_->entries.size() - unfinished + i] : newest_;
@@ -76,8 +81,8 @@ class mailbox {
   };
 
   entry newest_;
-  std::uint64_t newest_chain_ = 0;  // its tag
-  std::unique_ptr<queue> queue_;    // most aggregates never have two deliveries at once
+  std::uint64_t newest_transaction_ = 0;  // the transaction_tag() of the newest delivery
+  std::unique_ptr<queue> queue_;          // allocated on demand, since most aggregates never have two deliveries at once
 };
 
 }  // namespace crema::actors

@@ -27,21 +27,22 @@ namespace crema::actors {
 
 namespace {
 
-constexpr std::size_t read_chunk = 256;   // entries dispatched between mailbox checks
-constexpr std::size_t stash_max = 10000;  // messages kept in memory while the lane is read from disk
-constexpr milliseconds sweep_every{500}, idle_sweep_every{60'000};
+constexpr std::size_t read_chunk = 256;   // how many messages are read from disk before the mailbox is served again
+constexpr std::size_t stash_max = 10000;  // messages kept in memory while the outbox queue is read from disk
+constexpr milliseconds passivation_interval{500}, idle_passivation_interval{60'000};
 constexpr std::size_t pooled_max = 32;
 constexpr milliseconds unused_under_pressure{500};
-// While a context's own threads are behind, its further messages activate no aggregates, and its callers are refused.
+// Limits for a context whose rules are so slow that its actors queue for threads. If `waiting_actors_max` actors are queued, further
+// durable messages are held back. If an actor has waited for `wait_for_thread_max`, requests and asks are rejected.
 constexpr std::size_t waiting_actors_max = 256;
 constexpr std::chrono::seconds wait_for_thread_max{1};
-constexpr milliseconds look_at_backlog_every{5};
+constexpr milliseconds backlog_check_interval{5};
 
 struct barrier_passed {};
-struct look_at_backlog {};
+struct check_backlog {};
 struct read_more {};
-struct sweep_now {
-  std::uint64_t timer = 0;  // only the last one counts
+struct passivation_tick {
+  std::uint64_t timer = 0;  // numbers the ticks; all but the most recently scheduled tick are ignored
 };
 struct restart_now {
   std::uint64_t id = 0, number = 0;
@@ -77,11 +78,12 @@ class active_entities {
   active_entities(base_actor& owner, const partition_supervisor_dependencies& shared, const context_declaration& context, fence guard)
       : owner_(owner), shared_(shared), context_(context), guard_(guard) {}
 
-  /// Resolves `to` to an aggregate number, and allocates one for a new key. Throws if the index cannot be read.
+  /// Resolves `to` to an aggregate id, and allocates one for a new key. Throws if the index cannot be read.
   std::uint64_t id_of(const storage::address& to) {
     if (to.key.empty()) return to.id;
     if (const auto known = ids_by_key_.find(to.key); known != ids_by_key_.end()) return known->second;
-    // Before the index: a lock lasts until the index has its key, or its chain aborts.
+    // Check the locks before the index. The lock of a new aggregate exists until the index contains its key, or until its transaction
+    // aborts, so in this order the key cannot be missed.
     if (const auto lock = shared_.entities.transactions.find_lock(to)) return ids_by_key_[to.key] = lock->subject.id;
     if (const auto stored = stored_id_of_key(shared_.store, context_, to.key)) return *stored;
     return ids_by_key_[to.key] = shared_.contexts[context_.index].allocate_id(context_, shared_.settings, to.key);
@@ -94,11 +96,11 @@ class active_entities {
     const auto at = activate(d->to.id, d->to.key);
     touch(at);
     auto& s = *at;
-    if (auto why = d->is_durable() || d->returns > 0 ? std::nullopt : lack_of_room(s, *d))
-      return shared_.dispatcher.refuse(*d, std::move(*why));
+    if (auto why = d->is_durable() || d->returns > 0 ? std::nullopt : overload_rejection(s, *d))
+      return shared_.dispatcher.reject(*d, std::move(*why));
     if (s.state == slot_state::restarting) d->stop_own_time();
     if (s.state == slot_state::active) return hand_over(s, std::move(d));
-    // Merge redelivered and new messages by log position, which preserves each sender's order.
+    // Keep the waiting messages sorted by their position in the journal, so that redelivered and new messages of one sender stay in order.
     const auto comes_after_it = [&](const delivery_ptr& other) {
       return d->is<delivery::message>() && other->is<delivery::message>() && d->ref().id < other->ref().id;
     };
@@ -106,13 +108,13 @@ class active_entities {
     waiting.insert(std::find_if(waiting.begin(), waiting.end(), comes_after_it), std::move(d));
   }
 
-  /// Whether this incarnation still serves this aggregate.
+  /// Whether the actor with this incarnation still serves the aggregate `id`.
   bool is_current(std::uint64_t id, std::uint64_t incarnation) const {
     const auto at = slots_.find(id);
     return at != slots_.end() && at->second->by.incarnation == incarnation;
   }
 
-  /// The delivery that failed is the first one after the restart.
+  /// Queues the failed delivery so that the restarted actor gets it before all other deliveries.
   void deliver_first_after_restart(std::uint64_t id, delivery_ptr d) { slots_.at(id)->waiting_list().push_front(std::move(d)); }
 
   /// Visits the deliveries that wait for a restart, and removes those for which `visit` returns true.
@@ -122,17 +124,17 @@ class active_entities {
       if (s.waiting) s.waiting->remove_if(visit);
   }
 
-  /// Notes that the aggregate's actor terminated. restart() reactivates it. Returns how often the message that comes first then has failed:
-  /// 0 if the one that failed `is_given_up`.
-  std::uint32_t mark_failed(std::uint64_t id, bool is_given_up) {
+  /// Notes that the aggregate's actor has terminated; restart() starts a new actor. Returns how many times in succession the next message
+  /// has failed, which determines the backoff. That count is 0 if the failed message has become a dead letter.
+  std::uint32_t mark_failed(std::uint64_t id, bool is_dead_lettered) {
     const auto p = slots_.at(id);
     if (p->by.gauge && p->by.gauge->finished.load() > p->finished_at_start) p->failures = 0;
     p->state = slot_state::restarting;
     p->by = {};
     p->deliveries = {};
     ++p->restarts;
-    to_the_back(p);
-    return p->failures = is_given_up ? 0 : p->failures + 1;
+    move_to_back(p);
+    return p->failures = is_dead_lettered ? 0 : p->failures + 1;
   }
 
   actor_survey::part survey(std::uint64_t only) const {
@@ -152,17 +154,18 @@ class active_entities {
     if (at != slots_.end() && at->second->state == slot_state::restarting) start(*at->second);
   }
 
-  /// Returns the aggregate that the terminated actor served, or nullopt if it is not an active one.
+  /// Returns the id of the aggregate that a terminated actor was serving, or nullopt if the actor served no active aggregate.
   std::optional<std::uint64_t> ended(const entity_ended& m) {
     if (is_current(m.id, m.incarnation)) return m.id;
     const auto is_it = [&](const worker& w) { return w.incarnation == m.incarnation; };
     if (std::erase_if(pooled_, is_it) > 0) return std::nullopt;
-    // The actor terminated before it received its aggregate.
+    // The actor was reused for another aggregate, but terminated before it learned that aggregate's id. Find the aggregate by the actor.
     const auto at = std::find_if(slots_.begin(), slots_.end(), [&](const auto& entry) { return is_it(entry.second->by); });
     return at == slots_.end() ? std::nullopt : std::optional(at->first);
   }
 
-  /// Drops all that is in memory of the suspended aggregates. Returns false while one of them is busy.
+  /// Drops from memory all data of the aggregates that an erasure is about to rewrite. Returns false if one of these aggregates is still
+  /// busy.
   bool evict(const suspension& suspended) {
     for (const auto& [context, id] : suspended.aggregates) {
       if (context != context_.index) continue;
@@ -186,8 +189,9 @@ class active_entities {
     by_use_.clear();
   }
 
-  /// Passivates aggregates that have been unused for long. A busy one moves to the back, so each is visited once.
-  void sweep() {
+  /// Passivates the aggregates that have not been used for a long time. A busy aggregate moves to the back of the LRU list instead, so the
+  /// loop visits each aggregate at most once.
+  void passivate_idle() {
     const auto now = shared_.time.steady_ms();
     while (!by_use_.empty()) {
       const auto longest_unused = by_use_.begin();
@@ -196,7 +200,7 @@ class active_entities {
       passivate_or_requeue(longest_unused);
     }
     count_active();
-    if (guard_.where.partition == 0) shared_.entities.transactions.sweep_cache();
+    if (guard_.where.partition == 0) shared_.entities.transactions.drop_idle_cache();
   }
 
  private:
@@ -205,21 +209,22 @@ class active_entities {
     caf::actor handle;
     std::uint64_t incarnation = 0;
     std::shared_ptr<entity_gauge> gauge;
-    std::uint64_t sent = 0;        // deliveries, over the actor's lifetime
-    bool knows_aggregate = false;  // the first delivery assigns the aggregate
+    std::uint64_t sent = 0;        // the number of deliveries sent over the actor's lifetime
+    bool knows_aggregate = false;  // false for a reused actor, until its first delivery assigns the aggregate
   };
-  // Keep it small: there is one per active aggregate.
+  // The supervisor's data for one active aggregate. Keep it small, because there may be very many active aggregates.
   struct slot {
     std::uint64_t id = 0;
     worker by;
     slot_state state = slot_state::active;
-    std::uint32_t failures = 0;  // in a row, of one message
+    std::uint32_t failures = 0;  // the number of consecutive failures of the same message
     std::uint32_t restarts = 0;
-    std::uint64_t finished_at_start = 0;  // by its actor, for earlier aggregates
+    // How many deliveries the actor had finished for earlier aggregates when it was assigned this aggregate.
+    std::uint64_t finished_at_start = 0;
     mailbox deliveries;
     std::string key;
     std::int64_t used_ms = 0;
-    std::unique_ptr<std::list<delivery_ptr>> waiting;  // while it is not active
+    std::unique_ptr<std::list<delivery_ptr>> waiting;  // the deliveries that wait for the actor's restart
 
     std::uint64_t unfinished() const {
       if (state == slot_state::restarting) return waiting ? waiting->size() : 0;
@@ -233,7 +238,7 @@ class active_entities {
   using place = std::list<slot>::iterator;
   using id_map = boost::unordered_flat_map<std::string, std::uint64_t, std::hash<std::string>>;
 
-  void to_the_back(place p) { by_use_.splice(by_use_.end(), by_use_, p); }
+  void move_to_back(place p) { by_use_.splice(by_use_.end(), by_use_, p); }
 
   place activate(std::uint64_t id, const std::string& key) {
     const auto [at, fresh] = slots_.try_emplace(id);
@@ -242,7 +247,7 @@ class active_entities {
     p->id = id;
     p->key = key;
     if (!key.empty()) ids_by_key_.try_emplace(key, id);
-    // Try two per activation, so that the count shrinks even if some cannot be passivated.
+    // Try to passivate two aggregates for each activation, so that the number of active aggregates falls even if some of them are busy.
     for (int looked = 0; looked < 2 && too_many_active() && by_use_.size() > 1; ++looked) passivate_or_requeue(by_use_.begin());
     count_active();
     start(*p);
@@ -282,9 +287,9 @@ class active_entities {
       send_to(s.by.handle, become_aggregate{s.id, s.key, std::move(d)});
   }
 
-  std::optional<rejection> lack_of_room(slot& s, const delivery& d) const {
+  std::optional<rejection> overload_rejection(slot& s, const delivery& d) const {
     const auto unfinished = s.unfinished();
-    if (unfinished == 0 || s.deliveries.continues_newest_chain(d)) return std::nullopt;
+    if (unfinished == 0 || s.deliveries.continues_newest_transaction(d)) return std::nullopt;
     const auto too_many = [&](const char* end) {
       return rejection::overloaded("Too many requests wait for " + context_.name + " " + std::to_string(s.id) + end);
     };
@@ -311,7 +316,7 @@ class active_entities {
 
   void touch(place p) {
     p->used_ms = shared_.time.steady_ms();
-    to_the_back(p);
+    move_to_back(p);
   }
 
   void count_active() {
@@ -327,7 +332,8 @@ class active_entities {
            static_cast<std::int64_t>(std::min(shared_.settings.passivate_above, shared_.settings.active_max));
   }
 
-  // Idle means no delivery in flight or queued, and all records durable, since reactivation reads from disk.
+  // An aggregate is idle if it has no unfinished delivery and all its records are durable. Durability is required because a reactivation
+  // reads the state from the store.
   bool is_idle(const slot& s) const {
     if (s.state != slot_state::active || !s.by.handle || s.by.gauge->finished.load(std::memory_order_acquire) != s.by.sent) return false;
     const auto last = s.by.gauge->last_appended.load(std::memory_order_relaxed);
@@ -336,7 +342,8 @@ class active_entities {
 
   void passivate_or_requeue(place p) {
     if (!is_idle(*p)) return touch(p);
-    // Most aggregates are never needed again. One that has come back once will probably do so again.
+    // Most aggregates are never needed again, so their states are not cached. An aggregate that has already been reactivated once will
+    // probably be needed again, so its state is cached with its lock.
     if (auto [state, lock, was_reactivated] = std::exchange(p->by.gauge->aggregate, {}); was_reactivated) {
       auto& transactions = shared_.entities.transactions;
       if (!lock) lock = transactions.make_lock({context_.index, p->id, p->key}, state, guard_);
@@ -357,9 +364,10 @@ class active_entities {
   const context_declaration& context_;
   const fence guard_;
   std::list<slot> by_use_;                                 // least recently used first
-  boost::unordered_flat_map<std::uint64_t, place> slots_;  // by number
-  id_map ids_by_key_;                                      // of the active ones, and of new keys
-  std::int64_t counted_ = 0;                               // the slot count last reported to the node
+  boost::unordered_flat_map<std::uint64_t, place> slots_;  // by id
+  id_map ids_by_key_;                                      // the ids of active aggregates, and of keys that are not stored yet
+  // The number of active aggregates that this partition has last added to the shared counters.
+  std::int64_t counted_ = 0;
   std::vector<worker> pooled_;
   std::uint64_t incarnations_ = 0;
 };
@@ -369,41 +377,43 @@ class partition_supervisor : public base_actor {
   partition_supervisor(caf::actor_config& cfg, const partition_supervisor_dependencies& shared, const context_declaration& context,
                        fence guard)
       : base_actor(cfg), shared_(shared), context_(context), guard_(guard), inbox_(guard.where), entities_(*this, shared_, context, guard) {
-    ++shared_.contexts[context_.index].lanes_closed;
+    ++shared_.contexts[context_.index].partitions_closed;
   }
 
   caf::behavior make_behavior() override {
-    // Register before the barrier. A later message without a receiver would not be delivered until the next start.
+    // Register in the directory before open_queue() appends its barrier to the journal. Only messages before the barrier are read from
+    // disk, so a later message that found no receiver would not be delivered until the next start.
     shared_.directory.partition(guard_.where).set(caf::actor_cast<caf::actor>(this));
     suspension_ = shared_.directory.suspension.get();
-    shared_.entities.transactions.evict_all(guard_.where);  // an erasure may have changed their rows while no partition could evict them
-    open_lane();
-    sweep_after(sweep_every);
-    return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](handler_failed& m) { on_handler_failed(m); },
-                  [this](const entity_ended& m) {
-                    if (const auto id = entities_.ended(m)) restart_later(*id, false);
-                  },
-                  [this](barrier_passed) {
-                    inbox_.barrier_passed(shared_.journal.durable() - 1);
-                    admit_requests();
-                    read_lane();
-                  },
-                  [this](read_more) { read_lane(); }, [this](restart_now m) { restart(m); },
-                  [this](waiting_change& m) { change_waiting(m); }, [this](look_at_backlog) { release_held_back(); },
-                  [this](const std::shared_ptr<actor_survey>& s) { add_to(*s); }, [this](const suspension_changed& m) { on_suspension(m); },
-                  [this](const evict_suspended& m) { evict(m.of); },
-                  [this](sweep_now m) {
-                    if (m.timer != sweep_timers_) return;
-                    if (inbox_.state() == inbox::phase::live) receive_parked();
-                    release_fenced();
-                    const bool was_empty = entities_.empty() && fenced_.empty();
-                    entities_.sweep();
-                    sweep_after(was_empty && inbox_.state() == inbox::phase::live ? idle_sweep_every : sweep_every);
-                  });
+    // An erasure may have changed the cached aggregates while the partition had no supervisor that could evict them.
+    shared_.entities.transactions.evict_all(guard_.where);
+    open_queue();
+    schedule_passivation(passivation_interval);
+    return handle(
+        [this](delivery_ptr& d) { receive(std::move(d)); }, [this](handler_failed& m) { on_handler_failed(m); },
+        [this](const entity_ended& m) {
+          if (const auto id = entities_.ended(m)) restart_later(*id, false);
+        },
+        [this](barrier_passed) {
+          inbox_.barrier_passed(shared_.journal.durable() - 1);
+          admit_requests();
+          read_queue();
+        },
+        [this](read_more) { read_queue(); }, [this](restart_now m) { restart(m); }, [this](waiting_change& m) { change_waiting(m); },
+        [this](check_backlog) { release_held_back(); }, [this](const std::shared_ptr<actor_survey>& s) { add_to(*s); },
+        [this](const suspension_changed& m) { on_suspension(m); }, [this](const evict_suspended& m) { evict(m.of); },
+        [this](passivation_tick m) {
+          if (m.timer != passivation_timers_) return;
+          if (inbox_.state() == inbox::phase::live) receive_parked();
+          release_fenced();
+          const bool was_empty = entities_.empty() && fenced_.empty();
+          entities_.passivate_idle();
+          schedule_passivation(was_empty && inbox_.state() == inbox::phase::live ? idle_passivation_interval : passivation_interval);
+        });
   }
 
   void on_exit() override {
-    if (!admits_requests_) --shared_.contexts[context_.index].lanes_closed;
+    if (!admits_requests_) --shared_.contexts[context_.index].partitions_closed;
     entities_.kill_all();
     stash_.clear();
     held_back_.clear();
@@ -431,36 +441,36 @@ class partition_supervisor : public base_actor {
     if (m.now == suspension_) entities_.evict(*m.now) ? m.confirm() : send_after(this, milliseconds(2), evict_suspended{m});
   }
 
-  void open_lane() {
+  void open_queue() {
     inbox_.open();
     shared_.journal.after_durable(this, barrier_passed{}, guard_);
   }
 
-  void read_lane() {
+  void read_queue() {
     if (inbox_.state() != inbox::phase::reading) return;
-    if (!held_back_.empty()) return send_after(this, look_at_backlog_every, read_more{});
+    if (!held_back_.empty()) return send_after(this, backlog_check_interval, read_more{});
     std::vector<storage::stored_message> messages;
     try {
       messages = inbox_.read(*shared_.store.read(), shared_.types, read_chunk);
     } catch (const std::exception& e) { return cannot_read(e.what()); }
     for (const auto& m : messages) forward_from_disk(shared_.dispatcher.delivery_of(m));
     if (!messages.empty()) {
-      // One round of the journal between two chunks: the aggregates keep up, memory stays bounded.
+      // Wait for one commit of the journal between two chunks, so that the aggregates keep up and memory use stays bounded.
       shared_.journal.after_durable(this, read_more{});
     } else if (inbox_.state() == inbox::phase::needs_barrier) {
-      open_lane();
+      open_queue();
     } else {
       go_live();
     }
   }
 
   void cannot_read(const std::string& why) {
-    telemetry::log(telemetry::level::error, "a lane could not be read", {{"context", context_.name}, {"error", why}});
+    telemetry::log(telemetry::level::error, "an outbox queue could not be read", {{"context", context_.name}, {"error", why}});
     quit(caf::sec::runtime_error);
   }
 
   void forward_from_disk(delivery_ptr d) {
-    shared_.entities.spans.mark(mark_kind::restart, *d, "its partition started, and read it from the outbox");
+    shared_.entities.spans.mark(mark_kind::restart, *d, "the message was read from the outbox when its partition started");
     d->sent_us = shared_.time.steady_us();
     ++shared_.contexts[context_.index].mailbox;
     admit(std::move(d));
@@ -476,17 +486,18 @@ class partition_supervisor : public base_actor {
     receive_parked();
   }
 
-  // The predecessor's appends are now durable, so aggregates can load their latest state.
+  // Starts to accept requests and asks. Called once all records of the previous supervisor's actors are durable, so that aggregates load
+  // their latest state from the store.
   void admit_requests() {
     if (std::exchange(admits_requests_, true)) return;
     receive_parked();
     for (auto& d : std::exchange(stash_, {})) d->is_durable() ? stash_.push_back(std::move(d)) : forward(std::move(d));
-    --shared_.contexts[context_.index].lanes_closed;
+    --shared_.contexts[context_.index].partitions_closed;
   }
 
-  void sweep_after(milliseconds pause) {
-    is_idle_ = pause > sweep_every;
-    send_after(this, pause, sweep_now{++sweep_timers_});
+  void schedule_passivation(milliseconds pause) {
+    is_idle_ = pause > passivation_interval;
+    send_after(this, pause, passivation_tick{++passivation_timers_});
   }
 
   void receive_parked() {
@@ -507,9 +518,9 @@ class partition_supervisor : public base_actor {
       admit(std::move(d));
     } else {
       switch (inbox_.classify(d->ref())) {
-        case inbox::verdict::now: admit(std::move(d)); break;
-        case inbox::verdict::never: shared_.dispatcher.acknowledge(*d); break;
-        case inbox::verdict::later:
+        case inbox::timing::now: admit(std::move(d)); break;
+        case inbox::timing::never: shared_.dispatcher.acknowledge(*d); break;
+        case inbox::timing::later:
           stash_.push_back(std::move(d));
           if (stash_.size() <= stash_max) break;
           inbox_.overflow();
@@ -526,14 +537,17 @@ class partition_supervisor : public base_actor {
     return workers_ != nullptr ? workers_->backlog_of(actor_scheduler::group_of(context_.index)) : process::worker_pool::backlog{};
   }
 
-  // A slow context must not use up runtime.activeMax or runtime.inFlightMax, which all contexts share.
+  // Forwards a delivery to its aggregate, unless the context's rules are too slow to keep up. The delivery is then rejected or held back,
+  // so that one slow context does not use up the limits that all contexts share (runtime.activeMax, runtime.inFlightMax).
   void admit(delivery_ptr&& d) {
     if (d->epoch == guard_.epoch) return forward(std::move(d));
     const auto behind = backlog();
     if (!d->is_durable() && behind.longest_wait >= wait_for_thread_max)
-      return shared_.dispatcher.refuse(*d, rejection::overloaded("The rules of '" + context_.name + "' are too slow for its requests."));
+      return shared_.dispatcher.reject(*d,
+                                       rejection::overloaded("The rules of '" + context_.name +
+                                                             "' are running too slowly to keep up with its requests. Try again later."));
     if (!d->is_durable() || (held_back_.empty() && behind.jobs < waiting_actors_max)) return forward(std::move(d));
-    if (held_back_.empty()) send_after(this, look_at_backlog_every, look_at_backlog{});
+    if (held_back_.empty()) send_after(this, backlog_check_interval, check_backlog{});
     held_back_.push_back(std::move(d));
   }
 
@@ -541,18 +555,19 @@ class partition_supervisor : public base_actor {
     const auto room = waiting_actors_max - std::min(waiting_actors_max, backlog().jobs);
     for (auto left = std::min(held_back_.size(), room / 2); left > 0; --left, held_back_.pop_front())
       forward(std::move(held_back_.front()));
-    if (!held_back_.empty()) send_after(this, look_at_backlog_every, look_at_backlog{});
+    if (!held_back_.empty()) send_after(this, backlog_check_interval, check_backlog{});
   }
 
   void forward(delivery_ptr d) {
     assert_that(admits_requests_ || d->is_durable(), "requests and asks wait until the first barrier");
-    if (is_idle_) sweep_after(sweep_every);
+    if (is_idle_) schedule_passivation(passivation_interval);
     if (d->returns > 0 || d->attempts > 0) shared_.entities.spans.mark(mark_kind::redelivery, *d);
     std::uint64_t id = 0;
     try {
       id = entities_.id_of(d->to);
     } catch (const std::exception& e) {
-      // Treating this as "not found" would create a second aggregate for the key. A retry would fail in the same way.
+      // Treating the error as "not found" would create a second aggregate for the key. A retry would fail in the same way, so the delivery
+      // becomes a dead letter at once.
       ++d->attempts;
       return dead_letter(*d, std::string("cannot look up the aggregate by its key: ") + e.what());
     }
@@ -560,21 +575,25 @@ class partition_supervisor : public base_actor {
     if (intercept_by_open_item(d, id)) return;
     const auto limit = static_cast<std::int64_t>(shared_.settings.active_max);
     if (d->is<delivery::request>() && shared_.active.load() > limit + limit / 2 && !entities_.contains(id))
-      return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are active (runtime.activeMax)."));
+      return shared_.dispatcher.reject(*d, rejection::overloaded("Too many aggregates are active (runtime.activeMax). Try again later."));
     d->to.id = id;
     d->epoch = guard_.epoch;
-    // It has reached its lane. If it were parked because its receiver keeps dying, later messages would overtake it.
+    // The dispatcher sets a delivery aside if it returns unhandled too often. That must not happen to a durable message that has reached
+    // its partition, because later messages would overtake it. Its count of returns is therefore kept low.
     if (d->is_durable()) d->returns = std::min<std::uint8_t>(d->returns, 1);
     entities_.deliver(std::move(d));
   }
 
-  // Returns false, and leaves the delivery, if the aggregate may have it. No message overtakes those that still wait for a settlement.
+  // After a loss of data, an aggregate may be fenced until an operator has settled its inconsistency (an open item). This function rejects,
+  // dead-letters or holds back a delivery to a fenced aggregate. A durable message is also held back if earlier messages to its aggregate
+  // are. Returns false, and leaves `d` with the caller, if the aggregate may handle the delivery.
   bool intercept_by_open_item(delivery_ptr& d, std::uint64_t id) {
     using enum open_item_guard::ruling::action;
-    if (d->is<delivery::ask>()) return false;  // it may only read, which the aggregate knows once it has decided
+    // An ask to a fenced aggregate is allowed if it only reads. That is known only after the rule has run, so the entity makes the check.
+    if (d->is<delivery::ask>()) return false;
     const auto ruling = shared_.entities.open_items.rule_on(*d, id);
     if (ruling.is == reject)
-      shared_.dispatcher.refuse(*d, {rejection_kind::fenced, ruling.why, {}});
+      shared_.dispatcher.reject(*d, {rejection_kind::fenced, ruling.why, {}});
     else if (ruling.is == dead_letter)
       this->dead_letter(*d, ruling.why);
     else if (ruling.is == wait || (d->is_durable() && !fenced_.empty() && fenced_.contains(id)))
@@ -601,33 +620,36 @@ class partition_supervisor : public base_actor {
                     {"message", std::string(command_name(d.payload))},
                     {"error", m.error},
                     {"attempt", std::to_string(d.attempts + 1)}});
-    if (m.is != handler_failed::cause::partner_unavailable) ++d.attempts;
-    const bool is_given_up = m.is == handler_failed::cause::fatal || d.attempts >= shared_.settings.poison_attempts;
-    if (!is_given_up) {
+    if (m.is != handler_failed::cause::participant_unavailable) ++d.attempts;
+    const bool is_dead_lettered = m.is == handler_failed::cause::fatal || d.attempts >= shared_.settings.poison_attempts;
+    if (!is_dead_lettered) {
       if (d.is_durable()) shared_.failed.add(d.ref(), m.error);
       shared_.entities.spans.mark(mark_kind::redelivery, d);
       entities_.deliver_first_after_restart(m.id, std::move(m.with));
     } else {
       dead_letter(d, m.error);
     }
-    if (m.incarnation != 0) restart_later(m.id, is_given_up);
+    if (m.incarnation != 0) restart_later(m.id, is_dead_lettered);
   }
 
-  void restart_later(std::uint64_t id, bool is_given_up) {
+  void restart_later(std::uint64_t id, bool is_dead_lettered) {
     ++shared_.contexts[context_.index].restarts;
     const auto& s = shared_.settings;
-    restart_after(
-        id, process::backoff(std::max(1U, entities_.mark_failed(id, is_given_up)), s.backoff_min, s.backoff_max, shared_.random.next()));
+    restart_after(id, process::backoff(std::max(1U, entities_.mark_failed(id, is_dead_lettered)), s.backoff_min, s.backoff_max,
+                                       shared_.random.next()));
   }
 
-  // Restarts after a barrier: the aggregate reloads its durable state, and its last record may not be durable yet.
+  // Restarts the aggregate's actor after the delay `wait`. The delay begins once all earlier records are durable, because the new actor
+  // loads the aggregate's state from the store.
   void restart_after(std::uint64_t id, milliseconds wait) {
     const restart_now m{id, restarts_[id] = ++restarts_scheduled_};
     const auto self = caf::actor_cast<caf::actor>(this);
     shared_.journal.append({.on_durable = {[self, wait, m] { send_after(self, wait, m); }}});
   }
 
-  // A restart that an operator has overtaken must not skip the barrier of a later failure.
+  // Restarts an aggregate's actor, unless a newer restart has been scheduled since `m`. An operator can force an early restart, which
+  // leaves an old timer pending. After a further failure, that timer could otherwise restart the actor before the aggregate's records are
+  // durable.
   void restart(restart_now m) {
     const auto at = restarts_.find(m.id);
     if (at == restarts_.end() || at->second != m.number) return;
@@ -635,7 +657,7 @@ class partition_supervisor : public base_actor {
     entities_.restart(m.id);
   }
 
-  // No entity has the messages that wait for a restart, so only these can be dropped.
+  // Retries or drops messages for an operator. Only messages that wait for a restart can be changed, because no entity is handling them.
   void change_waiting(waiting_change& change) {
     const bool drops = change.action == backlog_action::drop;
     std::set<std::uint64_t> aggregates;
@@ -651,11 +673,12 @@ class partition_supervisor : public base_actor {
       return d->acknowledged;
     });
     for (const auto id : aggregates) restart_after(id, milliseconds(0));
-    change.skip_all(drops ? rejection::conflict("Its receiver has already taken it. If it keeps waiting, stop its context first.")
+    change.skip_all(drops ? rejection::conflict("This message cannot be dropped, because its aggregate has already received it. If it "
+                                                "keeps waiting, stop its context, and then drop it.")
                           : not_backing_off());
   }
 
-  // Stores the message for operators, and answers any waiting caller.
+  // Stores the delivery as a dead letter for operators. If a caller is waiting, the caller gets an error.
   void dead_letter(delivery& d, const std::string& error) {
     auto& names = shared_.dispatcher.timer_names();
     if (d.is_named_timer() && names.is_cancelled(d.ref())) return shared_.dispatcher.acknowledge(d);
@@ -675,28 +698,30 @@ class partition_supervisor : public base_actor {
     if (!written) return;
     if (d.is<delivery::message>()) return shared_.dispatcher.acknowledge(d);
     d.depends_on = std::max(d.depends_on, written->sequence);
-    const auto failure = "The '" + context_.name + "' failed to handle the request.";
-    if (!d.idempotency()) return shared_.dispatcher.refuse(d, rejection::failed(failure));
-    shared_.dispatcher.refuse(d, rejection::internal(failure + " It is kept as a dead letter, which an operator may still replay."));
+    const auto failure = "The context '" + context_.name + "' failed to handle the request.";
+    if (!d.idempotency()) return shared_.dispatcher.reject(d, rejection::failed(failure));
+    shared_.dispatcher.reject(d, rejection::internal(failure + " It is kept as a dead letter, which an operator may still replay."));
   }
 
   const partition_supervisor_dependencies shared_;
   const context_declaration& context_;
   const fence guard_;
   inbox inbox_;
-  std::deque<delivery_ptr> stash_;  // until the reading from disk is done
-  std::uint64_t sweep_timers_ = 0;
-  bool is_idle_ = false;  // it has had no aggregate for a while
+  std::deque<delivery_ptr> stash_;  // the deliveries that wait until the outbox queue has been read from disk
+  std::uint64_t passivation_timers_ = 0;
+  bool is_idle_ = false;  // true if the partition has had no active aggregate for a while
   const process::worker_pool* const workers_ = actor_scheduler::pool_of(home_system());
-  std::deque<delivery_ptr> held_back_;  // messages, until the context's threads have caught up
+  std::deque<delivery_ptr> held_back_;  // the durable messages that wait until the context's threads have caught up
   suspension_ptr suspension_;
-  std::vector<delivery_ptr> suspended_;                        // until it ends
-  std::map<std::uint64_t, std::vector<delivery_ptr>> fenced_;  // by aggregate: the messages that wait for the settlement of an open item
+  std::vector<delivery_ptr> suspended_;  // the deliveries that wait until an erasure has finished rewriting their aggregates
+  // For each aggregate that is fenced after a loss of data, the messages that wait until an operator has settled the inconsistency.
+  std::map<std::uint64_t, std::vector<delivery_ptr>> fenced_;
   active_entities entities_;
-  std::map<std::uint64_t, std::uint64_t> restarts_;  // by aggregate: the number of its pending restart
+  // For each aggregate, the number of its most recently scheduled restart.
+  std::map<std::uint64_t, std::uint64_t> restarts_;
   std::uint64_t restarts_scheduled_ = 0;
   duplicate_filter seen_messages_;
-  bool admits_requests_ = false;  // requests and asks wait until the first barrier
+  bool admits_requests_ = false;  // false until the records of the previous supervisor's actors are durable
 };
 
 }  // namespace

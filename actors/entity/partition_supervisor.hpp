@@ -1,9 +1,9 @@
-// Routes messages to aggregates, and restarts failed ones. Each partition of a context has one supervisor. It owns no business data, so it
-// can be restarted without loss.
+// The partition supervisor routes messages to the aggregates of one partition of a context, and restarts the actors that fail. It owns no
+// business data, so it can be restarted without loss.
 //
-// Every message to an aggregate's actor comes through here, so that each has at most one. A failed aggregate restarts from its
-// durable state with a back-off and gets the message again; a message that fails too often goes to the dead letters. A request or an ask
-// that its aggregate could not finish in time is refused.
+// Every delivery to an aggregate's actor passes through the supervisor, which ensures that an aggregate has at most one actor. A failed
+// actor is restarted after a backoff, loads its durable state, and gets the message again. A message that fails too often becomes a dead
+// letter. A request or an ask is rejected on arrival if its aggregate could not finish it in time.
 #pragma once
 
 #include <atomic>
@@ -33,7 +33,7 @@ struct partition_supervisor_dependencies : shard_dependencies {
   const entity_dependencies& entities;
 };
 
-/// `parent` monitors it.
+/// Spawns the supervisor of the partition `guard.where`, monitored by `parent`.
 caf::actor spawn_partition_supervisor(base_actor& parent, const partition_supervisor_dependencies& shared,
                                       const context_declaration& context, fence guard);
 

@@ -14,9 +14,9 @@ void actor_clock::schedule_message(time_point at, caf::strong_actor_ptr receiver
   loop_->wake();
 }
 
-void actor_clock::schedule_message(time_point, caf::group, caf::strong_actor_ptr, caf::message) { refuse(); }
+void actor_clock::schedule_message(time_point, caf::group, caf::strong_actor_ptr, caf::message) { reject(); }
 
-void actor_clock::refuse() { throw std::logic_error("only messages to an actor can be scheduled"); }
+void actor_clock::reject() { throw std::logic_error("only messages to an actor can be scheduled"); }
 
 void actor_clock::cancel_all() {
   decltype(waiting_) dropped;

@@ -10,14 +10,14 @@ namespace crema::actors {
 
 namespace {
 
-// CAF reports unhandled messages to a printer. Its own has a thread.
+// CAF reports unhandled messages to a printer actor. CAF's default printer needs a thread of its own, so this actor replaces it.
 class caf_printer final : public base_actor {
  public:
   using base_actor::base_actor;
   caf::behavior make_behavior() override {
     set_default_handler(caf::drop);
     return {[](caf::add_atom, caf::actor_id, const std::string& text) {
-      if (text != "\n") telemetry::log(telemetry::level::debug, "CAF reports", {{"text", text}});
+      if (text != "\n") telemetry::log(telemetry::level::debug, "the actor library CAF printed a message", {{"text", text}});
     }};
   }
 };
@@ -27,7 +27,8 @@ class caf_printer final : public base_actor {
 actor_scheduler::actor_scheduler(caf::actor_system& actors, actor_threads& threads)
     : abstract_coordinator(actors), execution_unit(&actors), threads_(threads), clock_(*threads.clocks) {}
 
-// An actor yields after 100 messages, so an actor that it woke does not wait for its mailbox to drain.
+// An actor gives up its thread after 100 messages. Otherwise an actor that it has woken could have to wait until the first actor's mailbox
+// is empty.
 void actor_scheduler::configure(caf::actor_system_config& config, actor_threads& threads) {
   config.module_factories.emplace_back([&threads](caf::actor_system& actors) { return new actor_scheduler(actors, threads); });
   config.set("scheduler.max-throughput", std::size_t{100});

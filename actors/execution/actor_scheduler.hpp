@@ -1,4 +1,5 @@
-// CAF's scheduler for the actors of one shard. It has no thread of its own: see actor_threads.hpp.
+// The CAF scheduler for the actors of one shard. It has no threads of its own, and runs the actors on the threads that all shards of the
+// node share (actor_threads.hpp).
 #pragma once
 
 #include <caf/actor_system.hpp>
@@ -16,14 +17,14 @@ class actor_scheduler final : public caf::scheduler::abstract_coordinator, publi
  public:
   actor_scheduler(caf::actor_system& actors, actor_threads& threads);
 
-  /// Has the actor system use this scheduler. The threads must outlive it.
+  /// Configures an actor system to use this scheduler. `threads` must outlive the actor system.
   static void configure(caf::actor_system_config& config, actor_threads& threads);
-  /// Both are null in virtual time.
+  /// Both functions return null if the actor system runs in virtual time, where it has no threads.
   static actor_threads* threads_of(caf::actor_system& actors);
   static process::worker_pool* pool_of(caf::actor_system& actors);
   static process::worker_pool::group_id group_of(std::uint16_t context) noexcept { return context + process::worker_pool::group_id{1}; }
 
-  // For CAF
+  // The interface that CAF calls
   void start() override;
   void stop() override;
   void enqueue(caf::resumable* actor) override { threads_.workers.submit(actor); }

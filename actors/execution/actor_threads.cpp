@@ -15,7 +15,8 @@ caf::actor_system& system_of_job(void* actor) noexcept {
   return *caf::actor_control_block::from(static_cast<caf::scheduled_actor*>(static_cast<caf::resumable*>(actor)))->home_system;
 }
 
-// Journals and replicas take less than half of an order's time. A shard has one of each.
+// Journals and Raft replicas use less than half of the processor time that a typical request needs, so they get half of the cores. A shard
+// has one journal and one replica, so more threads than shards would be useless.
 std::shared_ptr<process::loop_pool> make_journal_threads(shard_id shards) {
   const auto threads = std::clamp<std::size_t>(process::available_cores() / 2, 1, shards);
   return std::make_shared<process::loop_pool>(process::loop_pool::options{.name = "journal", .threads = threads, .batches_wake_ups = true});
@@ -25,21 +26,23 @@ std::shared_ptr<process::loop_pool> make_journal_threads(shard_id shards) {
 
 const void* actor_pool::owner_of(job actor) const noexcept { return &system_of_job(actor); }
 
-// The queue holds one reference to the actor.
+// The pool's queue holds one reference to each queued actor. This function releases that reference, unless the actor must be queued again.
 bool actor_pool::run(job actor) {
   auto* const resumable = static_cast<caf::resumable*>(actor);
   auto& actors = system_of_job(actor);
   auto& scheduler = static_cast<actor_scheduler&>(actors.scheduler());
   const auto newest = actors.latest_actor_id();
   const auto result = resumable->resume(&scheduler, scheduler.max_throughput());
-  // Spawning leaves a reference to CAF's logger in this thread, and the end of the actor system would wait for it.
+  // Spawning an actor leaves a reference to CAF's logger in this thread. Drop the reference, because the shutdown of the actor system would
+  // wait for it.
   if (actors.latest_actor_id() != newest) caf::logger::set_current_actor_system(nullptr);
   if (result == caf::resumable::resume_later) return true;
   intrusive_ptr_release(resumable);
   return false;
 }
 
-// The lost thread keeps its reference, so the actor is never destroyed.
+// Called when the watchdog has given up on a step that does not return. The stuck thread keeps its reference to the actor, so the actor is
+// never destroyed while the step may still be running.
 void actor_pool::on_abandoned(job actor, const std::string& report) {
   auto* const resumable = static_cast<caf::resumable*>(actor);
   dynamic_cast<base_actor&>(*resumable).abandon(report);

@@ -1,4 +1,4 @@
-// The threads of a system's actors and journals on one node. All its shards share them (docs/adr/0138).
+// The threads that run a system's actors and journals on one node. All shards of the node share these threads (docs/adr/0138).
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@
 
 namespace crema::actors {
 
-/// Its jobs are CAF's actors, and their owners are the actor systems.
+/// A worker pool whose jobs are CAF actors. The owner of each job is the actor's actor system.
 class actor_pool final : public process::worker_pool {
  public:
   using worker_pool::worker_pool;
@@ -26,14 +26,15 @@ class actor_pool final : public process::worker_pool {
 };
 
 struct actor_threads {
-  /// `count`: of the workers; 0 is one for each core. Each context is one group of the workers.
+  /// `count` is the number of worker threads; 0 means one thread for each core. Each context gets its own group in the worker pool.
   actor_threads(const system_declaration& system, std::size_t count, shard_id shards = 1);
 
   actor_pool workers{"worker"};
-  actor_pool housekeeper{"housekeeper"};  ///< for actors that wait for the disk
+  actor_pool housekeeper{"housekeeper"};  ///< a separate thread for actors that block on the disk
   const std::shared_ptr<process::loop_pool> clocks;
-  const std::shared_ptr<process::loop_pool> journals;  ///< in a cluster, they step the replicas, too
-  std::optional<commit_rounds> rounds;                 ///< with several shards
+  /// In a cluster, these threads also run the Raft replicas.
+  const std::shared_ptr<process::loop_pool> journals;
+  std::optional<commit_rounds> rounds;  ///< set only if there are several shards
 };
 
 }  // namespace crema::actors

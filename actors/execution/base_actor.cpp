@@ -39,7 +39,7 @@ void schedule(const caf::actor& to, std::chrono::nanoseconds delay, caf::mailbox
   timers.schedule_message(timers.now() + delay, caf::actor_cast<caf::strong_actor_ptr>(to), std::move(sent));
 }
 
-// CAF ends an actor that has no behavior.
+// CAF terminates an actor that has no behavior, so every actor gets this dummy behavior.
 caf::behavior base_actor::stay_alive() {
   return {[](caf::ok_atom) {}};
 }
@@ -53,7 +53,8 @@ caf::behavior base_actor::stay_alive() {
 
 void base_actor::run_in_context(std::uint16_t context) noexcept { group_ = actor_scheduler::group_of(context); }
 
-// Once the mailbox is blocked, another thread may run this actor.
+// try_block() marks an empty mailbox as waiting for a message. From then on, another thread may run this actor, so this function must not
+// access the actor after try_block() has succeeded.
 caf::resumable::resume_result base_actor::resume(caf::execution_unit* host, std::size_t messages_max) {
   happens_after(this);
   if (!activate(host)) return done;
@@ -103,7 +104,7 @@ bool base_actor::cleanup(caf::error&& reason, caf::execution_unit* host) {
 }
 
 void base_actor::on_destroy() {
-  happens_after(this);  // by the thread that drops the last handle
+  happens_after(this);  // runs on the thread that drops the last handle
   caf::event_based_actor::on_destroy();
 }
 

@@ -1,7 +1,8 @@
-// Message passing and dispatch for actors (docs/adr/0069). A message is one value of any type.
+// Message passing and dispatch for Crema's actors (docs/adr/0069). A message is a single value of any type. Sending is thread-safe.
 //
-// CAF's own send() compiles 250 functions for each type, to print, copy and serialise it; these messages never leave the process. Streams,
-// receive time-outs and skipped messages are not supported, which saves CAF's checks for them on each message. Sending is thread-safe.
+// CAF's own send() is not used, because it compiles 250 functions for each message type to print, copy and serialise it, and Crema's
+// messages never leave the process. Streams, receive timeouts and skipped messages are not supported, which saves CAF's checks for these
+// features on each message.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -17,7 +18,7 @@
 
 namespace crema::actors {
 
-/// To CAF, it is empty: only base_actor looks inside.
+/// A mailbox element that appears empty to CAF. Only base_actor reads the message inside.
 class sealed_envelope : public caf::mailbox_element {
  public:
   sealed_envelope();
@@ -35,7 +36,7 @@ struct envelope final : sealed_envelope {
 
 void schedule(const caf::actor& to, std::chrono::nanoseconds delay, caf::mailbox_element_ptr sent);
 
-/// The message is destroyed if the handle is empty or the actor has terminated.
+/// Sends a message to an actor. If the handle is empty or the actor has terminated, the message is destroyed.
 template <class Message>
 void send_to(const caf::actor& to, Message message) {
   if (to) to->enqueue(caf::mailbox_element_ptr(new envelope<Message>(std::move(message))), nullptr);
@@ -54,7 +55,8 @@ class base_actor : public caf::event_based_actor {
 
   resume_result resume(caf::execution_unit* host, std::size_t messages_max) override;
   caf::invoke_message_result consume(caf::mailbox_element& element) override;
-  /// Its present message will never finish, because the watchdog has abandoned a step. The next resume() terminates the actor.
+  /// Called when the watchdog has abandoned a step of this actor, so that the current message will never finish. The next resume()
+  /// terminates the actor.
   void abandon(const std::string& report) { abandoned_with_ = std::make_unique<std::string>(report); }
 
 #if defined(__SANITIZE_THREAD__)
@@ -65,12 +67,15 @@ class base_actor : public caf::event_based_actor {
 #endif
 
  protected:
-  /// For an actor that runs an author's code: while the steps of this context are slow, it runs on the context's own threads.
+  /// Call this in an actor that runs application code. While the steps of this context are slow, the actor then runs on threads that are
+  /// reserved for the context, so that it does not delay other contexts.
   void run_in_context(std::uint16_t context) noexcept;
-  /// Precedes on_exit() of an abandoned actor. Neither may free what the step can still see.
+  /// Called before on_exit() if the watchdog has given up on a step of this actor. The step may still be running, so this function and
+  /// on_exit() must not free anything that the step can access.
   virtual void on_abandoned(const std::string& /*report*/) {}
 
-  /// For make_behavior(). Each handler takes messages of one value, by its type; the most frequent comes first.
+  /// Installs the message handlers; call it from make_behavior(). Each handler takes one argument, and receives the messages of that type.
+  /// The handlers are tried in order, so put the handler of the most frequent message first.
   template <class... Handler>
   caf::behavior handle(Handler... handlers) {
     dispatch_ = [handlers...](caf::mailbox_element& element) { return (offer(element, handlers, &Handler::operator()) || ...); };
@@ -78,7 +83,7 @@ class base_actor : public caf::event_based_actor {
   }
 
  private:
-  // Crema is linked as one program, so a type has one type_info.
+  // Comparing the addresses of type_info objects is safe, because Crema is linked as one program, in which each type has one type_info.
   template <class Handler, class Message>
   static bool offer(caf::mailbox_element& element, const Handler& to, void (Handler::*)(Message) const) {
     using typed = envelope<std::decay_t<Message>>;
@@ -91,10 +96,10 @@ class base_actor : public caf::event_based_actor {
 
   std::function<bool(caf::mailbox_element&)> dispatch_;
   std::unique_ptr<std::string> abandoned_with_;
-  std::size_t group_ = 0;  // in the worker pool
+  std::size_t group_ = 0;  // the actor's group in the worker pool
 };
 
-/// After this returns, all writes of the actors are visible to the caller.
+/// Waits until all actors have terminated. Afterwards, all writes of the actors are visible to the caller.
 void await_all_actors(const caf::actor_system& actors);
 
 }  // namespace crema::actors

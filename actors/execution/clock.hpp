@@ -13,11 +13,11 @@ class clock {
  public:
   virtual ~clock() = default;
   virtual timestamp wall() const noexcept = 0;
-  virtual std::int64_t steady_us() const noexcept = 0;  ///< only differences mean something
+  virtual std::int64_t steady_us() const noexcept = 0;  ///< a monotonic time, of which only differences are meaningful
   std::int64_t steady_ms() const noexcept { return steady_us() / 1000; }
-  /// The sum of all wall clock jumps since startup. When it changes, times that were computed earlier are outdated.
+  /// The sum of all jumps of the wall clock since the start. When this value changes, times that were computed from wall() are outdated.
   virtual std::int64_t jumped_ms() const noexcept { return 0; }
-  /// A jump of the machine's clock that wall() does not follow yet; else 0.
+  /// The size of a jump of the machine's clock that wall() does not follow yet, or 0 if there is no such jump.
   virtual std::int64_t pending_jump_ms() const noexcept { return 0; }
 };
 
@@ -31,7 +31,7 @@ class system_clock final : public clock {
   }
 };
 
-/// Numbers that depend on the seed and the order of the calls only. Thread-safe (splitmix64 over a counter).
+/// Pseudo-random numbers that depend only on the seed and on the order of the calls (splitmix64 over a counter). Thread-safe.
 class random_source {
  public:
   explicit random_source(std::uint64_t seed) : state_(seed) {}
@@ -41,7 +41,7 @@ class random_source {
     z = (z ^ (z >> 27U)) * 0x94D049BB133111EBULL;
     return z ^ (z >> 31U);
   }
-  /// In [low, high].
+  /// Returns a number from `low` to `high`, both inclusive.
   std::int64_t between(std::int64_t low, std::int64_t high) noexcept {
     return high <= low ? low : low + static_cast<std::int64_t>(next() % static_cast<std::uint64_t>(high - low + 1));
   }

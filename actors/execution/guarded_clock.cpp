@@ -12,7 +12,8 @@ namespace crema::actors {
 
 namespace {
 
-constexpr std::int64_t slewed_ms = 100;  // smaller drift is not stored, to avoid write contention
+// A drift below this value does not update the stored offset, so that threads rarely contend for that write.
+constexpr std::int64_t slewed_ms = 100;
 
 }  // namespace
 
@@ -24,34 +25,34 @@ timestamp guarded_clock::wall() const noexcept {
   auto ahead = ahead_ms_.load(std::memory_order_relaxed);
   const auto expected = steady + ahead;
   const auto off = now - expected;
-  auto since = doubted_since_ms_.load(std::memory_order_relaxed);
+  auto since = jump_seen_at_ms_.load(std::memory_order_relaxed);
   if (std::abs(off) <= jump_min_ms_) {
     if (std::abs(off) > slewed_ms) ahead_ms_.store(now - steady, std::memory_order_relaxed);
-    if (since != trusted && doubted_since_ms_.compare_exchange_strong(since, trusted))
+    if (since != trusted && jump_seen_at_ms_.compare_exchange_strong(since, trusted))
       telemetry::log(telemetry::level::info, "the system clock is correct again; its jump was ignored");
     return {now};
   }
   if (since == trusted && settle_ms_ > 0) {
-    if (doubted_since_ms_.compare_exchange_strong(since, steady))
+    if (jump_seen_at_ms_.compare_exchange_strong(since, steady))
       telemetry::log(telemetry::level::warn, "the system clock has jumped; the new time is accepted if it persists (runtime.clockSettleMs)",
                      {{"by_ms", std::to_string(off)}});
     return {expected};
   }
   if (settle_ms_ > 0 && steady - since < settle_ms_) return {expected};
-  if (!ahead_ms_.compare_exchange_strong(ahead, now - steady)) return {now};  // another thread follows it
-  doubted_since_ms_ = trusted;
+  if (!ahead_ms_.compare_exchange_strong(ahead, now - steady)) return {now};  // another thread has just followed the jump
+  jump_seen_at_ms_ = trusted;
   jumped_ms_ += off;
   last_jump_ms_ = off;
   last_jump_at_ms_ = now;
   ++jumps_;
-  telemetry::log(
-      telemetry::level::warn,
-      with_program_name("the system clock's jump persisted and is accepted; 'crema verify' reports records with wrong timestamps"),
-      {{"by_ms", std::to_string(off)}, {"now", to_iso_text({now})}});
+  telemetry::log(telemetry::level::warn,
+                 with_program_name("the system clock has kept its new time after a jump, so the node now uses that time; 'crema verify' "
+                                   "reports records with wrong timestamps"),
+                 {{"by_ms", std::to_string(off)}, {"now", to_iso_text({now})}});
   return {now};
 }
 
-guarded_clock::state guarded_clock::look() const noexcept {
+guarded_clock::state guarded_clock::snapshot() const noexcept {
   const auto here = wall().ms;
   const auto off = machine_.wall().ms - here;
   return {std::abs(off) > jump_min_ms_ ? off : 0, jumps_.load(), last_jump_ms_.load(), {last_jump_at_ms_.load()}};

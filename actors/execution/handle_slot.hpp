@@ -7,15 +7,15 @@
 
 namespace crema::actors {
 
-/// Holds the handle of the current receiver, if any. Thread-safe.
+/// Holds the handle of the actor that currently has a certain role, or an empty handle if no actor has it. Thread-safe.
 class handle_slot {
  public:
   caf::actor get() const {
     const lock_guard lock(mutex_);
     return receiver_;
   }
-  /// Accepts only an actor that is newer than all previous ones. An actor registers itself when it first runs, and by then its supervisor
-  /// may have stopped or replaced it. An empty handle clears the slot.
+  /// Stores the handle, unless a newer actor has been stored before. That check is needed because an actor registers itself when it first
+  /// runs, and by then its supervisor may already have stopped or replaced it. An empty handle clears the slot.
   void set(caf::actor next) {
     const lock_guard lock(mutex_);
     if (next && next.id() <= youngest_) return;

@@ -1,4 +1,5 @@
-// Lets the shards of a node count together how often a fault has fired, so that its `count` does not depend on their number. Thread-safe.
+// Lets all shards of a node share one counter for each injected fault. A fault with a `count` of 3 then fires three times on the node,
+// however many shards the node has. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -12,7 +13,7 @@ namespace crema::actors {
 
 class fault_counts {
  public:
-  /// The counter of the fault with this id. It is kept while a shard has the fault.
+  /// Returns the counter of the fault with this id. The counter exists for as long as any shard has the fault.
   std::shared_ptr<std::atomic<std::int64_t>> of(std::uint64_t id) {
     const lock_guard lock(mutex_);
     auto counter = counters_[id].lock();

@@ -17,12 +17,12 @@ using target_kind = fault_target::target_kind;
 constexpr std::int64_t day_ms = 24LL * 3600 * 1000;
 constexpr std::int64_t delay_ms_max = 10LL * 60 * 1000;
 constexpr std::int64_t reorder_wait_ms = 100;  // how long a message waits to be overtaken
-constexpr std::size_t over_max = 100;          // ended faults kept in the list
+constexpr std::size_t over_max = 100;          // how many ended faults are kept in the list
 constexpr std::int64_t line_every_ms = 1000;
 
 struct rule {
-  std::vector<target_kind> strikes;
-  std::string_view targets;  // of the sentence "target: ..."
+  std::vector<target_kind> target_kinds;
+  std::string_view targets;  // describes the valid targets, for the error "Field 'target' must be ..."
 };
 
 rule rule_of(fault_kind k) {
@@ -74,10 +74,10 @@ rejection unknown_context(std::string_view name, const system_declaration& syste
   const auto near = nearest(name, known);
   std::string all;
   for (const auto k : known) all.append(all.empty() ? "" : ", ").append(k);
-  return bad("target",
-             "names '" + std::string(name.substr(0, 64)) + "', which is not a context of this system; " +
-                 (near.empty() ? "there are: " + all + ", and journal, node, admission, timers, housekeeper, bookkeeper, builder, root."
-                               : "did you mean '" + std::string(near) + "'?"));
+  return bad("target", "names '" + std::string(name.substr(0, 64)) + "', which is not a context of this system; " +
+                           (near.empty() ? "there are: " + all +
+                                               ", and journal, node, admission, timers, housekeeper, invariantChecker, builder, root."
+                                         : "did you mean '" + std::string(near) + "'?"));
 }
 
 result<fault_target> parse_child(std::string_view text, const context_declaration& c, std::string_view name,
@@ -86,35 +86,35 @@ result<fault_target> parse_child(std::string_view text, const context_declaratio
   if (c.service && name == "responses") return fault_target{target_kind::responses, c.index};
   const bool views = std::ranges::count(system.views, c.index, &view_declaration::context) > 0;
   const bool calls = system.sends_calls(c);
-  const bool sweeps = std::ranges::count(system.sweeps, c.index, &sweep_declaration::receiver) > 0;
+  const bool fan_outs = std::ranges::count(system.fan_outs, c.index, &fan_out_declaration::receiver) > 0;
   constexpr std::string_view prefix = "partition-";
   bool there = name == "supervisor" || (name == "bulkhead" && !c.service) || (name == "projector" && views) || (name == "calls" && calls) ||
-               (name == "sweeper" && sweeps);
+               (name == "fan-out" && fan_outs);
   if (name.starts_with(prefix) && c.state != nullptr) {
     const auto n = name == "partition-0" ? 0 : number_of(name.substr(prefix.size()));
     there = n && *n < partitions;
   }
   if (there) return fault_target{target_kind::child, c.index, 0, 0, std::string(text)};
   std::string known = c.service ? "requests, responses, supervisor" : "supervisor, bulkhead";
-  if (c.state != nullptr) known += ", partition-0 … partition-" + std::to_string(partitions - 1) + ", a number (" + c.name + "/17)";
+  if (c.state != nullptr) known += ", partition-0 … partition-" + std::to_string(partitions - 1) + ", an id (" + c.name + "/17)";
   if (views) known += ", projector";
   if (calls) known += ", calls";
-  if (sweeps) known += ", sweeper";
+  if (fan_outs) known += ", fan-out";
   return bad("target", "names no part of '" + c.name + "'; it has: " + known + ".");
 }
 
 // Checks the fields that the kind requires besides its target.
-std::optional<rejection> misfit(const fault_request& a) {
+std::optional<rejection> check_kind_fields(const fault_request& a) {
   const bool has_chance = a.kind != fault_kind::stall && !is_state(a.kind);
   const bool needs_delay = a.kind == fault_kind::slow || a.kind == fault_kind::block || a.kind == fault_kind::delay;
   const auto meaningless = "does not apply to " + std::string(name_of(a.kind)) + "; leave it out.";
   if (a.rate <= decimal{}) return bad("rate", "must be above 0; leave it out to fire every time.");
   if (!has_chance && a.rate < decimal{1}) return bad("rate", meaningless);
   if (!has_chance && a.count > 0) return bad("count", meaningless);
-  const bool said = a.delay_max_ms > 0 || a.delay_min_ms > 0;
-  if (said && !needs_delay && a.kind != fault_kind::reorder) return bad("delayMaxMs", meaningless);
+  const bool has_delay = a.delay_max_ms > 0 || a.delay_min_ms > 0;
+  if (has_delay && !needs_delay && a.kind != fault_kind::reorder) return bad("delayMaxMs", meaningless);
   if (a.delay_min_ms > a.delay_max_ms) return bad("delayMaxMs", "must be at least delayMinMs.");
-  if (!said && needs_delay) return bad("delayMaxMs", "is required: the maximum delay in ms, such as 620.");
+  if (!has_delay && needs_delay) return bad("delayMaxMs", "is required: the maximum delay in ms, such as 620.");
   if (a.kind == fault_kind::jump && a.by_ms == 0) return bad("byMs", "is required: the clock offset in ms, such as 3600000.");
   if (a.kind != fault_kind::jump && a.by_ms != 0) return bad("byMs", "applies only to jump; leave it out.");
   return std::nullopt;
@@ -131,7 +131,7 @@ result<fault_target> parse_target(std::string_view text, const system_declaratio
   if (text == "journal") return fault_target{target_kind::journal};
   if (text == "node") return fault_target{target_kind::node};
   if (text == "root" || text == "admission" || text == "timers" || text == "housekeeper" || text == "builder" ||
-      (text == "bookkeeper" && !system.books.empty()) || (text == "schedules" && !system.schedules.empty()))
+      (text == "invariantChecker" && !system.invariants.empty()) || (text == "schedules" && !system.schedules.empty()))
     return fault_target{target_kind::child, 0, 0, 0, std::string(text)};
   if (const auto arrow = text.find("->"); arrow != std::string_view::npos) {
     const auto from = text.substr(0, arrow), to = text.substr(arrow + 2);
@@ -153,15 +153,25 @@ result<fault_target> parse_target(std::string_view text, const system_declaratio
 std::vector<field_spec> fault_request::fields() {
   using r = fault_request;
   return {field<&r::target>("target").mandatory().length(1, 100).described_as(
-              "payment, payment/17, payment/partition-3, order->payment, stripe/requests, journal, node"),
+              "Where the fault is injected, such as payment, payment/17, payment/partition-3, order->payment, stripe/requests, journal or "
+              "node."),
           field<&r::kind>("kind").mandatory(),
-          field<&r::rate>("rate").at_least(0).at_most(1).described_as("Probability that the fault fires; 1: always."),
-          field<&r::count>("count").at_least(0).described_as("Maximum number of times that the fault fires; 0: no limit."),
-          field<&r::duration_ms>("durationMs").at_least(0).at_most(day_ms).described_as("Duration of the fault; 0: until it is removed."),
+          field<&r::rate>("rate").at_least(0).at_most(1).described_as(
+              "The probability that the fault fires at each opportunity. If it is 1, the fault always fires."),
+          field<&r::count>("count").at_least(0).described_as(
+              "The maximum number of times that the fault fires. If it is 0, there is no limit."),
+          field<&r::duration_ms>("durationMs")
+              .at_least(0)
+              .at_most(day_ms)
+              .described_as("How long the fault lasts, in milliseconds. If it is 0, the fault lasts until it is removed."),
           field<&r::delay_min_ms>("delayMinMs").at_least(0).at_most(delay_ms_max),
           field<&r::delay_max_ms>("delayMaxMs").at_least(0).at_most(delay_ms_max),
-          field<&r::by_ms>("byMs").at_least(-366 * day_ms).at_most(366 * day_ms).described_as("jump: the offset of the wall clock."),
-          field<&r::seed>("seed").at_least(0).described_as("Random seed, for repeatable faults; 0: any."),
+          field<&r::by_ms>("byMs")
+              .at_least(-366 * day_ms)
+              .at_most(366 * day_ms)
+              .described_as("For the kind jump: the offset that is added to the wall clock, in milliseconds."),
+          field<&r::seed>("seed").at_least(0).described_as(
+              "The random seed, which makes the fault repeatable. If it is 0, a seed is chosen at random."),
           field<&r::note>("note").length(0, 200).described_as("A note to show in the list of faults.")};
 }
 
@@ -175,15 +185,16 @@ result<fault> fault_from_json(const nlohmann::json& fields, const system_declara
   auto target = parse_target(asked.target, system, partitions);
   if (!target) return target.why();
   const auto r = rule_of(asked.kind);
-  const bool fits = std::find(r.strikes.begin(), r.strikes.end(), target->is) != r.strikes.end();
+  const bool fits = std::find(r.target_kinds.begin(), r.target_kinds.end(), target->is) != r.target_kinds.end();
   if (!fits || (asked.kind == fault_kind::stall && !target->child.ends_with("/projector")))
     return bad("target", "must be " + std::string(r.targets) + " where kind is " + std::string(name_of(asked.kind)) + ".");
   if (target->is == target_kind::context && system.contexts[target->context].service)
     return bad("target", "names an external service, which has no aggregates; use " + asked.target + "/requests, " + asked.target +
                              "/responses or " + asked.target + "/calls.");
-  if (auto why = misfit(asked)) return std::move(*why);
+  if (auto why = check_kind_fields(asked)) return std::move(*why);
   if (asked.kind == fault_kind::reorder && asked.delay_max_ms == 0) asked.delay_min_ms = asked.delay_max_ms = reorder_wait_ms;
-  // A supervised actor that crashes on every start stops the node, so that must be requested explicitly.
+  // By default, a supervised actor crashes only once. An actor that crashes on every start stops the node, so that requires an explicit
+  // count.
   if (asked.kind == fault_kind::crash && target->is == target_kind::child && asked.count == 0) asked.count = 1;
   if (asked.seed == 0) asked.seed = static_cast<std::int64_t>(random >> 40U) | 1;
   const auto id = fields.value("id", nlohmann::json());
@@ -210,7 +221,7 @@ std::string note_of(const fired_fault& f) {
   return "injected fault " + std::to_string(f.fault) + " (" + std::string(name_of(f.kind)) + ")";
 }
 
-void misbehave(const fired_fault& f, std::int64_t now_ms) {
+void simulate_bug(const fired_fault& f, std::int64_t now_ms) {
   using std::chrono::steady_clock;
   constexpr std::chrono::milliseconds nap{5};
   if (volatile int* volatile nowhere = nullptr; f.kind == fault_kind::segfault)
@@ -221,9 +232,9 @@ void misbehave(const fired_fault& f, std::int64_t now_ms) {
     if (f.kind != fault_kind::loop) std::this_thread::sleep_until(std::min(end, steady_clock::now() + nap));
 }
 
-void fault_registry::on_fired(observer tell) {
+void fault_registry::on_fired(observer callback) {
   const lock_guard lock(mutex_);
-  tell_ = std::move(tell);
+  observer_ = std::move(callback);
 }
 
 std::uint64_t fault_registry::add(fault f, std::int64_t now_ms) {
@@ -276,7 +287,7 @@ void fault_registry::expire(std::int64_t now_ms) {
 
 std::shared_ptr<void> fault_registry::keep_watching_routes() {
   watch(1, 1);
-  return {this, [](fault_registry* board) { board->watch(-1, -1); }};
+  return {this, [](fault_registry* registry) { registry->watch(-1, -1); }};
 }
 
 void fault_registry::watch(std::int32_t all, std::int32_t route_faults) noexcept {
@@ -285,21 +296,21 @@ void fault_registry::watch(std::int32_t all, std::int32_t route_faults) noexcept
 }
 
 void fault_registry::recount(std::int64_t now_ms) {
-  std::int32_t living = 0, route_faults = 0;
+  std::int32_t active = 0, route_faults = 0;
   std::size_t over = 0;
   for (const auto& e : entries_) {
-    if (!e->of.lives(now_ms)) e->of.over = true;
+    if (!e->of.is_active(now_ms)) e->of.over = true;
     over += e->of.over ? 1 : 0;
-    living += e->of.over ? 0 : 1;
+    active += e->of.over ? 0 : 1;
     route_faults += !e->of.over && e->of.target.is == target_kind::message_route ? 1 : 0;
   }
   for (auto e = entries_.begin(); over > over_max;) {
-    const bool goes = (*e)->of.over;
-    e = goes ? entries_.erase(e) : e + 1;
-    over -= goes ? 1 : 0;
+    const bool is_removed = (*e)->of.over;
+    e = is_removed ? entries_.erase(e) : e + 1;
+    over -= is_removed ? 1 : 0;
   }
-  watch(living - active_faults_, route_faults - active_route_faults_);
-  active_faults_ = living;
+  watch(active - active_faults_, route_faults - active_route_faults_);
+  active_faults_ = active;
   active_route_faults_ = route_faults;
 }
 
@@ -307,16 +318,17 @@ void fault_registry::recount(std::int64_t now_ms) {
 void fault_registry::fire(entry& e, std::int64_t now_ms, unique_lock& lock) {
   ++e.of.fired;
   if (e.of.asked.count > 0 && e.of.fired >= static_cast<std::uint64_t>(e.of.asked.count)) e.of.over = true;
-  const bool worth_a_line = !e.logged_ms || now_ms - *e.logged_ms >= line_every_ms;
-  if (worth_a_line) e.logged_ms = now_ms;
+  const bool should_log = !e.logged_ms || now_ms - *e.logged_ms >= line_every_ms;
+  if (should_log) e.logged_ms = now_ms;
   const auto fired_faults = e.of;
-  const auto tell = tell_;
+  const auto callback = observer_;
   if (fired_faults.over) recount(now_ms);  // may destroy `e`
   lock.unlock(mutex_);
-  if (tell) tell(fired_faults, worth_a_line);
+  if (callback) callback(fired_faults, should_log);
 }
 
-// Each matching fault has its own random source, so that faults do not affect when others fire.
+// Decides at random, by the fault's rate, whether the fault fires. Each fault has a separate random source, so that faults do not influence
+// each other.
 bool fault_registry::hits(entry& e) {
   constexpr double whole = 18446744073709551616.0;  // 2^64
   return e.of.asked.rate >= decimal{1} || static_cast<double>(e.rng.next()) < to_double(e.of.asked.rate) * whole;
@@ -328,12 +340,13 @@ std::optional<fired_fault> fault_registry::ask(std::int64_t now_ms, Match fires_
   unique_lock lock(mutex_);
   std::shared_ptr<entry> chosen;
   for (auto& e : entries_) {
-    if (!e->of.lives(now_ms) || !fires_here(e->of) || !hits(*e)) continue;
+    if (!e->of.is_active(now_ms) || !fires_here(e->of) || !hits(*e)) continue;
     if (chosen == nullptr || e->of.asked.rate < chosen->of.asked.rate) chosen = e;
   }
   if (chosen == nullptr) return std::nullopt;
   const auto& f = chosen->of;
-  if (f.fired_on_node && f.fired_on_node->fetch_add(1) >= f.asked.count) return std::nullopt;  // another shard was faster
+  // Another shard has used up the fault's count in the meantime.
+  if (f.fired_on_node && f.fired_on_node->fetch_add(1) >= f.asked.count) return std::nullopt;
   const fired_fault s{f.id, f.asked.kind, chosen->rng.between(f.asked.delay_min_ms, f.asked.delay_max_ms), f.ends_ms(), chosen};
   fire(*chosen, now_ms, lock);
   return s;
@@ -386,7 +399,7 @@ std::int64_t fault_registry::clock_offset_ms(std::int64_t now_ms) {
   const lock_guard lock(mutex_);
   std::int64_t off = 0;
   for (const auto& e : entries_)
-    if (e->of.asked.kind == fault_kind::jump && e->of.lives(now_ms)) off += e->of.asked.by_ms;
+    if (e->of.asked.kind == fault_kind::jump && e->of.is_active(now_ms)) off += e->of.asked.by_ms;
   return off;
 }
 
@@ -394,7 +407,7 @@ bool fault_registry::zombie(std::int64_t now_ms) {
   if (!watching()) return false;
   const lock_guard lock(mutex_);
   return std::any_of(entries_.begin(), entries_.end(),
-                     [&](const auto& e) { return e->of.asked.kind == fault_kind::zombie && e->of.lives(now_ms); });
+                     [&](const auto& e) { return e->of.asked.kind == fault_kind::zombie && e->of.is_active(now_ms); });
 }
 
 }  // namespace crema::actors

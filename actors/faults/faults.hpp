@@ -1,4 +1,5 @@
-// Injected faults (target, kind, rate and duration), and the registry that decides when they fire. docs/faults.md has examples.
+// Fault injection: the description of an injected fault (target, kind, rate and duration), and the registry that decides when each fault
+// fires. docs/faults.md has examples.
 #pragma once
 
 #include <atomic>
@@ -19,24 +20,24 @@
 namespace crema::actors {
 
 enum class fault_kind : std::uint8_t {
-  crash,     ///< the actor ends in the middle of a message (aggregates), or is killed whenever it runs (supervised actors)
-  throws,    ///< the handler throws: counts as an attempt of the message
+  crash,     ///< an aggregate's actor terminates in the middle of a message; a supervised actor is killed when it runs
+  throws,    ///< the handler throws, which counts as a failed attempt of the message
   slow,      ///< the handler, or the commit, takes longer
-  hang,      ///< the handler sleeps while the fault lasts, and holds its thread
-  block,     ///< likewise, for the delay
+  hang,      ///< the handler sleeps for as long as the fault lasts, and blocks its thread
+  block,     ///< the handler sleeps for the fault's delay, and blocks its thread
   loop,      ///< the handler spins while the fault lasts
   segfault,  ///< the handler writes through a null pointer
-  drop,      ///< lost in transit: a durable message is resent; an ask or a call attempt times out
-  delay,     ///< delayed in transit
-  repeat,    ///< delivered twice
-  reorder,   ///< overtaken by the next message on the same route
-  full,      ///< the mailbox refuses callers, or the disk is full
+  drop,      ///< the message is lost: a durable message is sent again; an ask or a call attempt times out
+  delay,     ///< the message is delayed in transit
+  repeat,    ///< the message is delivered twice
+  reorder,   ///< the message is overtaken by the next message on the same route
+  full,      ///< the mailbox rejects callers, or the disk is full
   stall,     ///< the projector pauses while the fault lasts
   fail,      ///< a commit fails
   torn,      ///< the process dies in the middle of a commit
   jump,      ///< the wall clock is offset while the fault lasts
   kill,      ///< the process is killed
-  zombie     ///< liveness fails while everything runs
+  zombie     ///< the liveness probe fails, although the node keeps working
 };
 constexpr auto texts(fault_kind) {
   return one_of("crash", "throw", "slow", "hang", "block", "loop", "segfault", "drop", "delay", "repeat", "reorder", "full", "stall",
@@ -44,22 +45,23 @@ constexpr auto texts(fault_kind) {
 }
 inline constexpr std::size_t fault_kind_count = literals_of<fault_kind>.size();
 inline std::string_view name_of(fault_kind k) noexcept { return literal_of(k); }
-/// Whether the kind is a node state, which takes effect as soon as the fault is added.
+/// Whether this kind of fault affects the whole node, like a clock jump, rather than single messages. Such a fault takes effect as soon as
+/// it is added.
 constexpr bool is_state(fault_kind k) noexcept { return k == fault_kind::jump || k == fault_kind::kill || k == fault_kind::zombie; }
 
 struct fault_target {
   enum class target_kind : std::uint8_t { aggregate, context, child, message_route, requests, responses, journal, node };
   target_kind is = target_kind::node;
-  std::uint16_t context = 0;  ///< for a route: the receiver
-  std::uint16_t from = 0;     ///< for a route: the sender
-  std::uint64_t id = 0;       ///< aggregate
-  std::string child = {};     ///< "payment/partition-3", "payment/supervisor", "timers"
+  std::uint16_t context = 0;  ///< the index of the context; for a route, the receiving context
+  std::uint16_t from = 0;     ///< for a route, the index of the sending context
+  std::uint64_t id = 0;       ///< for an aggregate, its id
+  std::string child = {};     ///< for a supervised actor, its path: "payment/partition-3", "payment/supervisor", "timers"
 };
-/// `payment`, `payment/17`, `payment/partition-3`, `payment/supervisor`, `order->payment`, `stripe/requests`, `stripe/responses`, `timers`,
-/// `journal`, `node`.
+/// Parses the target of a fault, such as `payment`, `payment/17`, `payment/partition-3`, `payment/supervisor`, `order->payment`,
+/// `stripe/requests`, `stripe/responses`, `timers`, `journal` or `node`.
 result<fault_target> parse_target(std::string_view text, const system_declaration& system, std::uint16_t partitions);
 
-/// The fields of a request to add a fault. 0 and "" mean unspecified.
+/// The fields of a request to add a fault. A field that is 0 or empty was not specified.
 struct fault_request {
   static constexpr std::string_view type_name = "fault";
   std::string target{};
@@ -75,23 +77,26 @@ struct fault_request {
 };
 
 struct fault {
-  std::uint64_t id = 0;  ///< preset for a fault in several shards; otherwise allocated by the registry: 1, 2, 3 …
+  /// The fault's id. A fault that is added to several shards is given its id by the caller. Otherwise the registry allocates the id: 1, 2,
+  /// 3 and so on.
+  std::uint64_t id = 0;
   fault_request asked;
   fault_target target;
   std::int64_t added_ms = 0;
   std::uint64_t fired = 0;
-  bool over = false;  ///< its count is used up or its time has passed
-  /// Set if the shards of this node share its count; see fault_counts.
+  bool over = false;  ///< the fault has fired `count` times, or its duration has passed
+  /// How often the fault has fired in all shards of this node. Null unless the shards share the fault's count; see fault_counts.
   std::shared_ptr<std::atomic<std::int64_t>> fired_on_node{};
 
-  /// 0: it lasts until it is removed.
+  /// When the fault expires, on the steady clock, or 0 if the fault lasts until it is removed.
   std::int64_t ends_ms() const noexcept { return asked.duration_ms == 0 ? 0 : added_ms + asked.duration_ms; }
-  bool lives(std::int64_t now_ms) const noexcept {
+  bool is_active(std::int64_t now_ms) const noexcept {
     return !over && (ends_ms() == 0 || now_ms < ends_ms()) && (!fired_on_node || *fired_on_node < asked.count);
   }
 };
 
-/// Also checks that the target and the other fields suit the kind. `random` is the default seed.
+/// Parses a request to add a fault, and checks that its target and its other fields suit its kind. `random` supplies the seed if the
+/// request has none.
 result<fault> fault_from_json(const nlohmann::json& fields, const system_declaration& system, std::uint16_t partitions,
                               std::uint64_t random);
 nlohmann::json to_json(const fault& f);
@@ -107,42 +112,46 @@ struct fired_fault {
 constexpr bool is_real_bug(fault_kind k) noexcept {
   return k == fault_kind::hang || k == fault_kind::block || k == fault_kind::loop || k == fault_kind::segfault;
 }
-/// Does what such a bug does. Call it in a step; it uses nothing of the node.
-void misbehave(const fired_fault& f, std::int64_t now_ms);
-/// For a trace: "injected fault 7 (drop)".
+/// Behaves like the bug that the fault simulates (see is_real_bug()): sleeps, spins or writes through a null pointer. Call it while an
+/// aggregate is handling a message. It accesses no state of the node.
+void simulate_bug(const fired_fault& f, std::int64_t now_ms);
+/// Describes the fault for a trace, for example "injected fault 7 (drop)".
 std::string note_of(const fired_fault& f);
 
-/// The registry of a node's faults, which the injection points query. Without faults, a query costs one atomic load. Time is passed in and
-/// each fault has its own seed, so runs in virtual time are reproducible. Thread-safe.
+/// The registry of injected faults. Each injection point calls one of the at_…() functions to learn whether a fault fires there. Without
+/// faults, such a query costs one atomic load. The caller passes in the time, and each fault has its own seed, so runs in virtual time are
+/// reproducible. Thread-safe.
 class fault_registry {
  public:
-  /// Called on the querying thread each time a fault fires. `worth_a_line` is true at most once per second and fault.
-  using observer = std::function<void(const fault& f, bool worth_a_line)>;
-  void on_fired(observer tell);
+  /// Called each time a fault fires, on the thread that made the query. `should_log` is true at most once per second for each fault.
+  using observer = std::function<void(const fault& f, bool should_log)>;
+  void on_fired(observer callback);
 
-  /// Returns the fault's id. Node states (jump, zombie, kill) fire immediately.
+  /// Adds the fault, and returns its id. A fault that affects the whole node (jump, zombie, kill) fires immediately.
   std::uint64_t add(fault f, std::int64_t now_ms);
   bool remove(std::uint64_t id);
   std::size_t clear();
-  /// Oldest first. Includes the newest hundred ended faults, until they are removed.
+  /// Returns the faults, oldest first. The list includes the last hundred faults that have ended, until they are removed.
   std::vector<fault> all(std::int64_t now_ms);
 
-  /// When the next fault expires, or nullopt if none does.
+  /// Returns when the next fault expires, or nullopt if no active fault has a duration.
   std::optional<std::int64_t> next_end_ms() const;
-  /// Retires expired faults. This changes no query result, but restores the fast path.
+  /// Marks expired faults as ended. An expired fault never fires anyway; this only makes the checks for faults cheap again once no fault is
+  /// active.
   void expire(std::int64_t now_ms);
 
   /// If false, no fault can fire.
   bool watching() const noexcept { return watched_.load(std::memory_order_relaxed) != 0; }
-  /// Whether deliveries between contexts take the detour: a route has a fault, or something on the detour must not be overtaken.
+  /// Whether messages between contexts must be routed through the fault injector actor. This is true while any route has a fault, and until
+  /// the injector has passed on the last message, so that no later message overtakes it.
   bool watching_routes() const noexcept { return route_faults_.load(std::memory_order_acquire) != 0; }
-  /// While it lives, deliveries take the detour.
+  /// Returns a token that keeps watching_routes() true until the token is destroyed.
   std::shared_ptr<void> keep_watching_routes();
 
   std::optional<fired_fault> at_handler(std::uint16_t context, std::uint64_t id, std::int64_t now_ms);
   std::optional<fired_fault> at_mailbox(std::uint16_t context, std::uint64_t id, std::int64_t now_ms);
   std::optional<fired_fault> at_route(std::uint16_t from, std::uint16_t to, std::int64_t now_ms);
-  /// Of an external service. Only a request that `is_repeatable` is repeated.
+  /// Queries the faults for a request to an external service. A `repeat` fault fires only if the request `is_repeatable`.
   std::optional<fired_fault> at_request(std::uint16_t service, bool is_repeatable, std::int64_t now_ms);
   std::optional<fired_fault> at_response(std::uint16_t service, std::int64_t now_ms);
   std::optional<fired_fault> at_child(std::string_view path, std::int64_t now_ms);
@@ -171,9 +180,11 @@ class fault_registry {
   mutable mutex mutex_;
   entries entries_ GUARDED_BY(mutex_);
   std::uint64_t last_id_ GUARDED_BY(mutex_) = 0;
-  std::int32_t active_faults_ GUARDED_BY(mutex_) = 0, active_route_faults_ GUARDED_BY(mutex_) = 0;  // of entries_, as counted last
-  observer tell_ GUARDED_BY(mutex_);
-  std::atomic<std::int32_t> watched_{0}, route_faults_{0};  // active faults, plus deliveries on the detour
+  // The number of active faults in `entries_`, in total and for routes, as of the last recount().
+  std::int32_t active_faults_ GUARDED_BY(mutex_) = 0, active_route_faults_ GUARDED_BY(mutex_) = 0;
+  observer observer_ GUARDED_BY(mutex_);
+  // The number of active faults; `route_faults_` also counts the messages that the fault injector holds.
+  std::atomic<std::int32_t> watched_{0}, route_faults_{0};
 };
 
 /// The node's clock if fault injection is enabled. `jump` faults shift the wall clock, never the steady clock.

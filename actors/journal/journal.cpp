@@ -11,9 +11,9 @@ namespace crema::actors {
 
 namespace {
 
-// From this many steps, a batch takes only half of the queue. If all callers shared one commit, they would stay in lockstep, leaving the
-// CPU idle during the commit and the disk idle after it.
-constexpr std::size_t undivided = 200;
+// If the queue is longer than this, a batch takes only half of the queue, but at least this many steps. If all callers shared one commit,
+// they would stay in lockstep, leaving the CPU idle during the commit and the disk idle after it.
+constexpr std::size_t batch_split_min = 200;
 
 }  // namespace
 
@@ -38,7 +38,7 @@ std::shared_ptr<const storage::journal_record> journal::append(append_request&& 
   bool wake = false;
   {
     const lock_guard lock(mutex_);
-    if (is_refused(request.guard)) return nullptr;
+    if (is_rejected(request.guard)) return nullptr;
     record->sequence = request.record ? std::max({next_sequence_, floor_, request.not_before}) : next_sequence_ - 1;
     wake = enqueue(request);
   }
@@ -46,13 +46,13 @@ std::shared_ptr<const storage::journal_record> journal::append(append_request&& 
   return record;
 }
 
-// The records name each other's sequences, so they are encoded under the lock.
+// The records refer to each other's sequences, so they can be encoded only under the lock that assigns those sequences.
 bool journal::append_all(std::span<append_request* const> requests) {
   if (requests.size() == 1) return append(std::move(*requests.front())) != nullptr;
   bool wake = false;
   {
     const lock_guard lock(mutex_);
-    if (std::ranges::any_of(requests, [this](const auto* request) REQUIRES(mutex_) { return is_refused(request->guard); })) return false;
+    if (std::ranges::any_of(requests, [this](const auto* request) REQUIRES(mutex_) { return is_rejected(request->guard); })) return false;
     link(requests);
     for (auto* const request : requests) {
       request->derived.body.clear();
@@ -64,23 +64,23 @@ bool journal::append_all(std::span<append_request* const> requests) {
   return true;
 }
 
-bool journal::is_refused(const std::optional<fence>& guard) const {
+bool journal::is_rejected(const std::optional<fence>& guard) const {
   const auto at = guard ? epochs_.find(guard->where) : epochs_.end();
   return stopping_ || failed_ || (at != epochs_.end() && at->second != guard->epoch);
 }
 
 void journal::link(std::span<append_request* const> requests) const {
-  auto& root = *requests.front()->record;
+  auto& coordinator = *requests.front()->record;
   auto sequence = std::max({next_sequence_, floor_, requests.front()->not_before});
-  root.partners.reserve(root.partners.size() + requests.size() - 1);
+  coordinator.participant_steps.reserve(coordinator.participant_steps.size() + requests.size() - 1);
   for (std::size_t i = 0; i < requests.size(); ++i) {
     auto& r = *requests[i]->record;
     r.sequence = std::exchange(sequence, sequence + r.width());
     for (const auto* const earlier : requests.first(i))
       if (r.writes_row() && earlier->record->writes_row() && earlier->record->subject == r.subject) r.previous = earlier->record->sequence;
-    if (root.is_asked() || !r.is_asked()) continue;
-    r.root = {settings_.place.shard, root.sequence};
-    root.partners.push_back({settings_.place.shard, r.sequence});
+    if (coordinator.is_asked() || !r.is_asked()) continue;
+    r.coordinator = {settings_.place.shard, coordinator.sequence};
+    coordinator.participant_steps.push_back({settings_.place.shard, r.sequence});
   }
 }
 
@@ -93,18 +93,18 @@ bool journal::enqueue(append_request& request) {
     }
     request.derived.record = r;
   }
-  for (auto& tell : request.on_durable) queue_.waiters.push_back({queue_.steps.size(), std::move(tell), request.deferrable});
+  for (auto& callback : request.on_durable) queue_.waiters.push_back({queue_.steps.size(), std::move(callback), request.deferrable});
   queue_.steps.push_back(std::move(request.derived));
   depth_.store(queue_.steps.size(), std::memory_order_relaxed);
-  if (!request.deferrable || queue_.steps.size() >= undivided) return hasten(urgency::urgent);
-  return hasten(request.is_bookkeeping ? urgency::bookkeeping : urgency::deferrable);
+  if (!request.deferrable || queue_.steps.size() >= batch_split_min) return raise_urgency(urgency::urgent);
+  return raise_urgency(request.is_control_record ? urgency::control_record : urgency::deferrable);
 }
 
 milliseconds journal::linger_of(urgency u) const noexcept {
-  return u == urgency::urgent ? milliseconds(0) : u == urgency::deferrable ? settings_.linger : bookkeeping_linger;
+  return u == urgency::urgent ? milliseconds(0) : u == urgency::deferrable ? settings_.linger : control_record_linger;
 }
 
-bool journal::hasten(urgency u) {
+bool journal::raise_urgency(urgency u) {
   if (u <= urgency_) return false;
   if (u != urgency::urgent) {
     const auto until = std::chrono::steady_clock::now() + linger_of(u);
@@ -119,15 +119,15 @@ std::optional<milliseconds> journal::linger() {
   return queue_.steps.empty() ? std::nullopt : std::optional(linger_of(urgency_));
 }
 
-void journal::when_durable(std::uint64_t sequence, durable_callback tell) {
+void journal::when_durable(std::uint64_t sequence, durable_callback callback) {
   unique_lock lock(mutex_);
   if (sequence < durable()) {
     lock.unlock();
-    return tell();
+    return callback();
   }
-  if (is_refused({})) return;
-  durable_waiters_.push_back({sequence, std::move(tell)});
-  const bool wake = sequence >= first_queued_ && hasten(urgency::deferrable);
+  if (is_rejected({})) return;
+  durable_waiters_.push_back({sequence, std::move(callback)});
+  const bool wake = sequence >= first_queued_ && raise_urgency(urgency::deferrable);
   lock.unlock();
   if (wake) wake_();
 }
@@ -142,14 +142,14 @@ std::uint64_t journal::next_sequence() {
   return next_sequence_;
 }
 
-void journal::set_epoch(storage::lane where, std::uint64_t epoch) {
+void journal::set_epoch(storage::outbox_queue where, std::uint64_t epoch) {
   const lock_guard lock(mutex_);
   epochs_[where] = epoch;
 }
 
 bool journal::accepts(const fence& guard) {
   const lock_guard lock(mutex_);
-  return !is_refused(guard);
+  return !is_rejected(guard);
 }
 
 int journal::add_listener(listener l) {
@@ -184,7 +184,8 @@ void journal::stop() {
   if (rounds_ != nullptr) rounds_->remove(member_);
 }
 
-// What follows the responses takes a step of its own, so that they leave first.
+// One iteration of the journal's loop. A commit's listeners and non-urgent callbacks run only in the next iteration, so that the responses
+// to clients are sent first.
 process::instant journal::step() {
   publish();
   if (!commit_)
@@ -194,7 +195,8 @@ process::instant journal::step() {
   return process::event_loop::at_once;
 }
 
-// Urgent steps are committed immediately. Deferrable steps wait for an urgent one or for their time limit. Returns when to try again.
+// Takes the next batch from the queue, if it is time to commit. An urgent append is committed immediately. Other appends wait for an urgent
+// append, or for their time limit. Returns when to try again.
 process::instant journal::take_batch() {
   const auto now = std::chrono::steady_clock::now();
   const lock_guard lock(mutex_);
@@ -218,9 +220,9 @@ process::instant journal::take_batch() {
 
 journal::batch journal::take_queue() {
   assert_that(!commit_, "the journal commits one batch at a time");
-  auto room = std::min(settings_.batch_items_max, std::max(undivided, queue_.steps.size() / 2));
-  const auto continues_chain = [](const storage::commit_item& s) { return s.record && s.record->is_asked() && !s.record->intent; };
-  while (room < queue_.steps.size() && continues_chain(queue_.steps[room])) ++room;
+  auto room = std::min(settings_.batch_items_max, std::max(batch_split_min, queue_.steps.size() / 2));
+  const auto continues_transaction = [](const storage::commit_item& s) { return s.record && s.record->is_asked() && !s.record->intent; };
+  while (room < queue_.steps.size() && continues_transaction(queue_.steps[room])) ++room;
   auto taken = std::exchange(queue_, {});
   const auto leave_rest = [](auto& all, auto first, auto& left) {
     left.reserve(all.size() + all.size() / 2);
@@ -277,13 +279,14 @@ bool journal::advance_commit(const storage::waker& wake) {
   }
   auto committed = std::move(c.of);
   commit_.reset();
-  answer(std::move(committed));
+  acknowledge(std::move(committed));
   return true;
 }
 
 void journal::drop_queue() {
   commit_.reset();
-  batch dropped;  // declared before the lock, so destroyed after it: their destructors may want to append
+  // Declared before the lock, so that it is destroyed after the lock is released: the destructors of callbacks may append.
+  batch dropped;
   std::vector<durable_waiter> waiters;
   const lock_guard lock(mutex_);
   std::swap(dropped, queue_);
@@ -295,17 +298,19 @@ void journal::fail(const std::exception& why) {
   failed_ = true;
   if (dynamic_cast<const storage::superseded*>(&why) != nullptr)
     telemetry::log(telemetry::level::info,
-                   "leadership lost: the actors on this node stop, and the next leader continues from the last commit");
+                   "this node is no longer the shard's leader, so its actors stop; the next leader continues from the last commit");
   else
     telemetry::log(telemetry::level::error, "the journal could not be written; the node stops and recovers from disk",
                    {{"reason", why.what()}});
   commit_->tx.reset();
-  const auto unknown = std::move(commit_->of);  // its callers learn that last: the process may end first
+  // Destroying the failed batch tells its callers that the outcome is unknown. The batch is destroyed only when this function returns, and
+  // on_failure_ may end the process before then.
+  const auto unknown = std::move(commit_->of);
   drop_queue();
   if (on_failure_) on_failure_(why.what());
 }
 
-void journal::answer(batch b) {
+void journal::acknowledge(batch b) {
   assert_that(!failed_, "nothing is acknowledged after a failed commit");
   auto done = std::make_shared<committed_batch>();
   done->previous = durable_.load();
@@ -318,8 +323,8 @@ void journal::answer(batch b) {
   assert_that(done->records.empty() || done->records.front()->sequence >= done->previous, "records become durable in order");
   durable_.store(done->next, std::memory_order_release);
   for (const auto& w : b.waiters)
-    if (!w.deferrable) w.tell();
-  unanswered_ = std::move(b.waiters);
+    if (!w.deferrable) w.callback();
+  deferred_waiters_ = std::move(b.waiters);
   unpublished_ = std::move(done);
 }
 
@@ -335,12 +340,12 @@ std::vector<journal::durable_waiter> journal::take_durable_waiters() {
 void journal::publish() {
   const committed_batch_ptr done = std::exchange(unpublished_, nullptr);
   if (!done) return;
-  for (const auto& w : std::exchange(unanswered_, {}))
-    if (w.deferrable) w.tell();
+  for (const auto& w : std::exchange(deferred_waiters_, {}))
+    if (w.deferrable) w.callback();
   if (done->records.empty()) return;
-  for (const auto& w : take_durable_waiters()) w.tell();
+  for (const auto& w : take_durable_waiters()) w.callback();
   const lock_guard lock(listeners_mutex_);
-  for (const auto& [id, tell] : listeners_) tell(done);
+  for (const auto& [id, callback] : listeners_) callback(done);
 }
 
 }  // namespace crema::actors

@@ -4,10 +4,11 @@
 
 namespace crema::actors {
 
-/// A leader's promise that no record of its shard has or will have a sequence in [first, end), and that all records before `first` are
-/// committed (docs/adr/0151).
+/// A leader's promise that no record of its shard has, or will ever have, a sequence in [first, end), and that all records before `first`
+/// are committed (docs/adr/0151).
 struct journal_gap {
-  /// A leader promises up to so many sequences without a commit. So each leader begins that far after the last record. FROZEN
+  /// The most sequences that a leader may promise to leave unused, without committing that promise. To keep such promises, each new leader
+  /// begins this many sequences after the last record. FROZEN: all versions must use the same value.
   static constexpr std::uint64_t uncommitted_max = 4096;
 
   std::uint64_t first = 0, end = 0;

@@ -14,7 +14,8 @@ namespace crema::actors {
 namespace {
 
 constexpr std::size_t parts_of_range = 100;
-constexpr std::size_t places_max = parts_of_range + 2;  // one more at each end, so that the whole range lies between them
+// An extra sample at each end, so that the samples span the whole range.
+constexpr std::size_t samples_max = parts_of_range + 2;
 
 }  // namespace
 
@@ -26,32 +27,33 @@ record_ages::record_ages(const clock& time, const storage::snapshot& now, std::c
   if (const auto noted = now.get(storage::table::meta, storage::record_ages_key())) {
     wire::reader in(*noted);
     const auto at_ms = static_cast<std::int64_t>(in.varint());
-    while (!in.rest().empty()) places_.push_back({in.varint(), static_cast<std::int64_t>(in.varint())});
-    // The previous run continued after its last sample. Only the untrusted wall clock says how long, so that time is capped.
-    if (!places_.empty()) worked_before_ms_ = places_.back().worked_ms + std::clamp<std::int64_t>(time.wall().ms - at_ms, 0, spacing_ms_);
+    while (!in.rest().empty()) samples_.push_back({in.varint(), static_cast<std::int64_t>(in.varint())});
+    // Estimate how long the previous process kept running after its last sample. The estimate uses the wall clock, which may be wrong, so
+    // it is capped at one sampling interval.
+    if (!samples_.empty()) uptime_before_ms_ = samples_.back().uptime_ms + std::clamp<std::int64_t>(time.wall().ms - at_ms, 0, spacing_ms_);
   }
-  if (places_.empty()) places_.push_back({0, 0});  // nothing is known to be old
+  if (samples_.empty()) samples_.push_back({0, 0});  // without samples, all existing records count as new
 }
 
 std::chrono::milliseconds record_ages::at_most(std::uint64_t sequence) const {
   const lock_guard lock(mutex_);
   const auto behind =
-      std::upper_bound(places_.begin(), places_.end(), sequence, [](std::uint64_t s, const place& p) { return s < p.next_sequence; });
-  if (behind == places_.begin()) return std::chrono::milliseconds::max();
-  return std::chrono::milliseconds(worked_ms() - std::prev(behind)->worked_ms);
+      std::upper_bound(samples_.begin(), samples_.end(), sequence, [](std::uint64_t s, const sample& p) { return s < p.next_sequence; });
+  if (behind == samples_.begin()) return std::chrono::milliseconds::max();
+  return std::chrono::milliseconds(uptime_ms() - std::prev(behind)->uptime_ms);
 }
 
 std::optional<std::string> record_ages::note(std::uint64_t next_sequence) {
   const lock_guard lock(mutex_);
-  const auto worked = worked_ms();
-  if (next_sequence <= places_.back().next_sequence || worked - places_.back().worked_ms < spacing_ms_) return std::nullopt;
-  places_.push_back({next_sequence, worked});
-  if (places_.size() > places_max) places_.pop_front();
+  const auto worked = uptime_ms();
+  if (next_sequence <= samples_.back().next_sequence || worked - samples_.back().uptime_ms < spacing_ms_) return std::nullopt;
+  samples_.push_back({next_sequence, worked});
+  if (samples_.size() > samples_max) samples_.pop_front();
   std::string out;
   wire::put_varint(out, static_cast<std::uint64_t>(time_.wall().ms));
-  for (const auto& p : places_) {
+  for (const auto& p : samples_) {
     wire::put_varint(out, p.next_sequence);
-    wire::put_varint(out, static_cast<std::uint64_t>(p.worked_ms));
+    wire::put_varint(out, static_cast<std::uint64_t>(p.uptime_ms));
   }
   return out;
 }

@@ -14,12 +14,13 @@ namespace crema::actors {
 /// Assigns timestamps to a node's records. Thread-safe.
 class record_clock {
  public:
-  /// `last`: of the journal's last record.
+  /// `last` is the timestamp of the journal's last record. A difference of more than `jump_min` counts as a jump of the clock.
   record_clock(const clock& time, std::chrono::milliseconds jump_min, timestamp last)
       : time_(time), jump_min_(jump_min), last_ms_(last.ms) {}
 
-  /// The timestamp for a new record. It does not go back for small clock adjustments or skew between nodes. If the last record is further
-  /// ahead than that, its clock was wrong, and its time is ignored.
+  /// Returns the timestamp for a new record. Timestamps do not go backwards after a small adjustment of the clock, or because of skew
+  /// between nodes. But if the last record is more than `jump_min` ahead of the clock, that record came from a wrong clock, and its time is
+  /// ignored.
   timestamp now() noexcept {
     const auto wall = time_.wall().ms;
     auto last = last_ms_.load(std::memory_order_relaxed);
@@ -29,7 +30,7 @@ class record_clock {
     return {wall};
   }
   timestamp last() const noexcept { return {last_ms_.load(std::memory_order_relaxed)}; }
-  /// A record of this moment, for the caller to fill.
+  /// Creates an empty record about `subject` with the current timestamp, for the caller to fill in.
   std::shared_ptr<storage::journal_record> new_record(storage::address subject) {
     auto record = std::make_shared<storage::journal_record>();
     record->at = now();

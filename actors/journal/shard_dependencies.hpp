@@ -8,7 +8,7 @@
 
 namespace crema::actors {
 
-/// What every actor that reads or writes its shard's data uses. All of it outlives the actors.
+/// The dependencies of every actor that reads or writes its shard's data. All of these objects outlive the actors.
 struct shard_dependencies {
   const system_declaration& system;
   const type_catalog& types;

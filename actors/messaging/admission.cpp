@@ -12,8 +12,9 @@ namespace {
 
 struct check_again {};
 constexpr milliseconds check_again_after{1};
-constexpr std::int64_t sweep_every_us = 250'000;
-constexpr std::int64_t rate_sample_us = 500'000;  // spans many commits, so that one slow commit does not refuse a queue
+constexpr std::int64_t expiry_interval_us = 250'000;
+// The period over which the start rate is measured. It spans many commits, so that one slow commit does not cause rejections.
+constexpr std::int64_t rate_sample_us = 500'000;
 
 class admission : public base_actor {
  public:
@@ -23,7 +24,9 @@ class admission : public base_actor {
     return handle([this](queued_request& r) { receive(std::move(r)); }, [this](requests_answered) { start_requests(0); },
                   [this](check_again) {
                     will_check_ = false;
-                    const auto* const pool = actor_scheduler::pool_of(home_system());  // virtual time passes only while actors are idle
+                    // A test in virtual time has no worker pool. Its timers fire only when all actors are idle, so a missing pool counts as
+                    // idle.
+                    const auto* const pool = actor_scheduler::pool_of(home_system());
                     const bool is_idle =
                         (pool == nullptr || pool->runs_only_caller()) && shared_.journal.depth() < shared_.settings.queue_above;
                     start_requests(is_idle ? shared_.requests.running_max() / 2 + 1 : 0);
@@ -35,7 +38,7 @@ class admission : public base_actor {
   const char* name() const override { return "crema.admission"; }
 
  private:
-  // A request may spend half of its time in the queue.
+  // A request may spend at most half of its time limit in the queue.
   static std::int64_t latest_start_us(const queued_request& r) { return (r.since_us + r.request->deadline_ms * 1000) / 2; }
 
   void receive(queued_request r) {
@@ -45,23 +48,24 @@ class admission : public base_actor {
     const auto wait_us = latest_start_us(r) - now_us;
     const auto room = queue_.is_new(sender) ? control_.room_within(now_us, wait_us, 1) : control_.room_for_new_work(now_us, wait_us, 1);
     if (queue_.size() >= room) {
-      control_.on_refused(now_us, queue_.size());
+      control_.on_rejected(now_us, queue_.size());
       const auto displaced = queue_.displace_for(sender);
-      shared_.dispatcher.refuse(*(displaced ? *displaced : r).request, too_many_waiting());
+      shared_.dispatcher.reject(*(displaced ? *displaced : r).request, too_many_waiting());
       if (!displaced) return start_requests(0);
     }
     queue_.push(sender, std::move(r));
     start_requests(0);
   }
 
-  // Fills the free slots, but starts at least `count_min` requests.
+  // Starts queued requests until the limit on running requests is reached. At least `count_min` requests are started, even beyond that
+  // limit.
   void start_requests(std::int64_t count_min) {
     if (queue_.empty()) return;
     const auto now_us = shared_.time.steady_us();
-    if (now_us >= sweeps_at_us_) refuse_late(now_us);
+    if (now_us >= next_expiry_us_) reject_late(now_us);
     auto count = std::max(count_min, shared_.requests.running_max() - shared_.requests.running());
     while (!queue_.empty() && (count > 0 || latest_start_us(queue_.front()) < now_us))
-      if (start_or_refuse(queue_.pop(), now_us)) --count;
+      if (start_or_reject(queue_.pop(), now_us)) --count;
     if (started_in_sample_ > 0 && now_us - sample_began_us_ >= rate_sample_us) {
       control_.on_finished(now_us, (now_us - sample_began_us_) / started_in_sample_);
       begin_sample(now_us);
@@ -70,19 +74,20 @@ class admission : public base_actor {
     if (!queue_.empty() && !std::exchange(will_check_, true)) send_after(this, check_again_after, check_again{});
   }
 
-  // Staff may keep other requests from reaching the front.
-  void refuse_late(std::int64_t now_us) {
-    sweeps_at_us_ = now_us + sweep_every_us;
+  // Rejects all requests that have waited too long, wherever they are in the queue. Requests of staff have priority, so other requests may
+  // never reach the front.
+  void reject_late(std::int64_t now_us) {
+    next_expiry_us_ = now_us + expiry_interval_us;
     for (auto& r : queue_.take_if([now_us](const queued_request& waiting) { return latest_start_us(waiting) < now_us; }))
-      start_or_refuse(std::move(r), now_us);
+      start_or_reject(std::move(r), now_us);
   }
 
-  bool start_or_refuse(queued_request r, std::int64_t now_us) {
+  bool start_or_reject(queued_request r, std::int64_t now_us) {
     const bool is_late = latest_start_us(r) < now_us;
-    const bool is_refused = is_late || r.request->is_abandoned();
-    shared_.spans.record_queue(*r.request, r.since_us, now_us, is_refused);
-    if (is_refused) {
-      shared_.dispatcher.refuse(*r.request, is_late ? too_many_waiting() : caller_has_gone());
+    const bool is_rejected = is_late || r.request->is_abandoned();
+    shared_.spans.record_queue(*r.request, r.since_us, now_us, is_rejected);
+    if (is_rejected) {
+      shared_.dispatcher.reject(*r.request, is_late ? too_many_waiting() : caller_disconnected());
       return false;
     }
     ++started_in_sample_;
@@ -95,12 +100,14 @@ class admission : public base_actor {
     started_in_sample_ = 0;
   }
 
-  static rejection too_many_waiting() { return rejection::overloaded("Too many requests wait for this node."); }
+  static rejection too_many_waiting() {
+    return rejection::overloaded("Too many requests are waiting for this node, so this request was not started. Try again later.");
+  }
 
   const admission_dependencies shared_;
-  // The node counts as one slot. Its service time is the time between two starts.
+  // Admission control models the whole node as one slot, whose service time is the time between the starts of two requests.
   admission_control control_{shared_.settings.ask_time_limit.count() * 1000};
-  std::int64_t sample_began_us_ = 0, started_in_sample_ = 0, sweeps_at_us_ = 0;
+  std::int64_t sample_began_us_ = 0, started_in_sample_ = 0, next_expiry_us_ = 0;
   fair_queue<queued_request> queue_;
   bool will_check_ = false;
 };

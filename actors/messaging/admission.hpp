@@ -1,8 +1,9 @@
-// The node's queue of new requests. Finishing a request that has begun comes before starting another one (docs/adr/0115).
+// The admission actor queues new requests while the node is busy. Finishing a request that has started takes priority over starting another
+// request (docs/adr/0115).
 //
-// Up to queue_above requests run at once, and fewer if their locks thrash (request_counts). More would only compete for the processor, its
-// cache and the locks, so further ones wait here, in a fair_queue. If the running requests wait for something else, such as a slow partner,
-// the node is idle, and more are started.
+// Up to `queue_above` requests run at once, or fewer if they mostly wait for each other's locks (see request_counts). More requests would
+// only compete for the CPU, its cache and the locks, so further requests wait here, in a fair_queue. If the node is idle because the
+// running requests are waiting for something else, such as a slow participant, more requests are started.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,8 @@
 
 namespace crema::actors {
 
-/// To the admission actor. It counts as queued for its lifetime. If it is destroyed with its request, the request starts.
+/// Asks the admission actor to queue a request. The request counts as queued for as long as this object exists. If this object is destroyed
+/// while it still owns the request, for example because the actor has terminated, the request starts.
 class queued_request {
  public:
   queued_request(delivery_ptr d, std::int64_t now_us, request_counts& counts) : request(std::move(d)), since_us(now_us), counts_(&counts) {
@@ -35,7 +37,7 @@ class queued_request {
  private:
   request_counts* counts_;
 };
-/// To the admission actor: a commit has answered requests.
+/// Tells the admission actor that a commit has completed requests, so that queued requests may start.
 struct requests_answered {};
 
 struct admission_dependencies : shard_dependencies {
@@ -44,7 +46,7 @@ struct admission_dependencies : shard_dependencies {
   message_dispatcher& dispatcher;
 };
 
-/// `parent` monitors it.
+/// Spawns the admission actor. `parent` monitors the new actor.
 caf::actor spawn_admission(base_actor& parent, const admission_dependencies& shared);
 
 }  // namespace crema::actors

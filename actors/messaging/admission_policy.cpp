@@ -7,24 +7,24 @@
 
 namespace crema::actors {
 
-std::optional<rejection> admission_policy::refusal(change_source from) const {
+std::optional<rejection> admission_policy::rejection_for(change_source from) const {
   if (shared_.partners && !shared_.partners->serves()) return not_recovered();
   const auto* const why = exhausted_resource(from);
   if (why == nullptr) return std::nullopt;
   if (from == change_source::client) return rejection::overloaded(why);
-  // The client has addressed another shard, and must not look for the cause there.
-  return rejection::overloaded(capitalized(describe_shard(shared_.system, shared_.settings.place)) + " refuses changes. " + why);
+  // Name this shard in the message. The client sent its request to another shard, and would otherwise look for the cause there.
+  return rejection::overloaded(capitalized(describe_shard(shared_.system, shared_.settings.place)) + " rejects changes. " + why);
 }
 
-// A sentence for the client; null if no resource is exhausted.
+// Returns a sentence that tells the client which resource is exhausted, or null if none is.
 const char* admission_policy::exhausted_resource(change_source from) const {
   if (from == change_source::client && std::cmp_greater_equal(shared_.requests.in_flight.load(), shared_.settings.in_flight_max))
     return "Too many requests are being handled (runtime.inFlightMax).";
   if (shared_.journal.depth() >= shared_.settings.journal_queue_max) return "The disk cannot keep up with writes (journal.queueMax).";
   switch (shared_.store.current_shortage()) {
     case storage::shortage::none: break;
-    case storage::shortage::disk: return "The disk is full (data.reserveBytes).";
-    case storage::shortage::limit: return "The data file is near its size limit (data.mapBytesMax).";
+    case storage::shortage::disk: return "The disk is full (data.reserveBytes). An operator must free disk space.";
+    case storage::shortage::limit: return "The data file is near its size limit (data.mapBytesMax). An operator must raise that limit.";
   }
   return nullptr;
 }

@@ -1,14 +1,16 @@
-// The one place that decides whether a shard takes on a new change, wherever that change comes from (docs/adr/0115). Thread-safe.
+// Decides whether a shard accepts a new change. This is the only place that makes this decision, for changes from every source
+// (docs/adr/0115). Thread-safe.
 //
-// A shard that cannot store new changes keeps its reserve for the work that it has already accepted:
+// If a shard cannot store new changes, it keeps its reserved space for the work that it has already accepted. New work is treated as
+// follows:
+// - A client's command, a webhook, a replayed request or an erasure is rejected.
+// - A step of a transaction whose coordinator is in another shard is rejected, so the transaction aborts in all shards.
+// - Durable messages from another shard get no receipt, so they stay in the sender's outbox.
+// - Records of other shards are not applied to a view that spans shards. They are read from those shards' journals later.
 //
-//   a client's command, a webhook, a replayed request, an erasure    are refused
-//   a step of a transaction whose root is in another shard           is refused, so the transaction aborts in all shards
-//   durable messages from another shard                              get no receipt, so they wait in the sender's outbox
-//   records of other shards, for a view that spans shards            are not applied, so they wait in the journals of those shards
-//
-// Everything else passes without a check, because refusing it would keep locks, lose accepted work or block a repair: reads, asks that
-// record nothing, commit decisions and aborts, receipts, the shard's own messages and timers, copies of reference data, and recovery.
+// Everything else is admitted without a check, because rejecting it would keep locks held, lose accepted work or block a repair. This
+// covers reads, asks that record nothing, commit decisions and aborts, receipts, the shard's own messages and timers, copies of reference
+// data, and recovery.
 //
 // The limits of one receiver (runtime.outboxMax, runtime.timersMax) are not checked here, because they do not affect the whole shard.
 #pragma once
@@ -24,8 +26,8 @@
 namespace crema::actors {
 
 enum class change_source : std::uint8_t {
-  client,       ///< also an external service or an operator; it counts against runtime.inFlightMax
-  other_shard,  ///< that shard has counted the request, if there is one
+  client,       ///< a client, an external service or an operator; the change counts against runtime.inFlightMax
+  other_shard,  ///< another shard, which has already counted the client's request, if there is one
 };
 
 struct admission_policy_dependencies : shard_dependencies {
@@ -37,8 +39,9 @@ class admission_policy {
  public:
   explicit admission_policy(const admission_policy_dependencies& shared) : shared_(shared) {}
 
-  /// Why the shard takes no new change from this source now; nullopt if it does. It reads only counters, so it suits every request.
-  std::optional<rejection> refusal(change_source from) const;
+  /// Returns the reason why the shard accepts no new change from this source now, or nullopt if it accepts changes. This function reads
+  /// only counters, so it is cheap enough to call for every request.
+  std::optional<rejection> rejection_for(change_source from) const;
 
  private:
   const char* exhausted_resource(change_source from) const;

@@ -16,13 +16,13 @@ namespace crema::actors {
 namespace {
 
 struct predecessor_is_on_disk {};
-struct look_at_senders {};
+struct check_senders {};
 struct inquiry_is_due {
   incoming<outbox_inquiry> inquiry;
 };
 
-// Records each message from another shard exactly once: the sender's position is stored in the same record as its messages. They are then
-// dispatched like local messages.
+// Records each message from another shard exactly once: the record that stores the messages also stores the id of the sender's last
+// message, so duplicates are recognized. The messages are then dispatched like local messages.
 class arrivals : public base_actor {
  public:
   arrivals(caf::actor_config& cfg, const arrivals_dependencies& shared) : base_actor(cfg), shared_(shared) {}
@@ -40,14 +40,14 @@ class arrivals : public base_actor {
                   },
                   [this](const timer_clearance& wanted) {
                     gate_.request(wanted);
-                    keep_looking();
+                    schedule_check();
                   },
-                  [this](look_at_senders) {
-                    will_look_ = false;
-                    gate_.count_silence();
-                    keep_looking();
+                  [this](check_senders) {
+                    is_check_scheduled_ = false;
+                    gate_.check_timeouts();
+                    schedule_check();
                   },
-                  [this](const response_to<outbox_inquiry>& answer) { gate_.take_answer(answer); },
+                  [this](const response_to<outbox_inquiry>& answer) { gate_.handle_response(answer); },
                   [this](const incoming<outbox_inquiry>& inquiry) { shared_.journal.after_durable(this, inquiry_is_due{inquiry}); },
                   [this](const inquiry_is_due& m) { m.inquiry.respond(gate_.answer(m.inquiry.from, m.inquiry.what)); });
   }
@@ -60,11 +60,11 @@ class arrivals : public base_actor {
   std::uint16_t index_of(const message_batch& b) const { return index_of_context(shared_.types, to_number(b.context)); }
 
   bool admits(const message_batch& b) const {
-    return !shared_.admission.refusal(change_source::other_shard) && shared_.dispatcher.has_capacity(index_of(b));
+    return !shared_.admission.rejection_for(change_source::other_shard) && shared_.dispatcher.has_capacity(index_of(b));
   }
 
-  void keep_looking() {
-    if (gate_.is_waiting() && !std::exchange(will_look_, true)) send_after(this, timer_gate::look_every, look_at_senders{});
+  void schedule_check() {
+    if (gate_.is_waiting() && !std::exchange(is_check_scheduled_, true)) send_after(this, timer_gate::check_interval, check_senders{});
   }
 
   storage::message_id& last_from(shard_id from, stored_id context) {
@@ -73,7 +73,8 @@ class arrivals : public base_actor {
     return at->second;
   }
 
-  // Returns false at a message that this version cannot read. That one and all later ones stay in the sender's outbox.
+  // Decodes the batch into `into`. Returns false at the first message that this version cannot read. That message and all later messages
+  // stay in the sender's outbox.
   bool decode(shard_id from, const message_batch& b, std::vector<storage::stored_message>& into) const {
     const auto reader = "The context " + in_quotes(shared_.system.contexts[index_of(b)].name);
     try {
@@ -86,7 +87,7 @@ class arrivals : public base_actor {
     return true;
   }
 
-  // Returns whether all its messages are recorded.
+  // Records the batch's new messages. Returns true if all messages of the batch are now recorded.
   bool take(shard_id from, const message_batch& b) {
     std::vector<storage::stored_message> fresh;
     const bool is_readable = decode(from, b, fresh);
@@ -105,7 +106,7 @@ class arrivals : public base_actor {
     shared_.journal.append({.on_durable = {confirm}});
   }
 
-  // Returns false if the journal refuses.
+  // Returns false if the journal rejects the record.
   bool record(shard_id from, const message_batch& b, std::vector<storage::stored_message> messages) {
     if (messages.empty()) return true;
     const auto last = messages.back().ref.id;
@@ -113,12 +114,15 @@ class arrivals : public base_actor {
     assert_that(last_from(from, b.context) < messages.front().ref.id, "a message from another shard is recorded once");
     for (auto& m : messages) {
       m.first_id = m.ref.id;
-      m.causation = 0;  // this record's: sequences of another shard mean nothing here
-      m.ref.where = m.sweep_cursor    ? storage::lane{m.to.context, storage::sweep_partition}
-                    : m.is_outbound() ? storage::lane{m.to.context, storage::call_partition}
-                                      : shared_.locations.lane_of(m.to);
+      // Clear the id of the causing record, because a sequence of the sending shard would mean nothing in this shard. The journal replaces
+      // the 0 with the sequence of the new record.
+      m.causation = 0;
+      m.ref.where = m.fan_out_cursor  ? storage::outbox_queue{m.to.context, storage::fan_out_partition}
+                    : m.is_outbound() ? storage::outbox_queue{m.to.context, storage::call_partition}
+                                      : shared_.locations.queue_of(m.to);
     }
-    // Effects follow their cause in the merged event stream. The receipt makes the commit urgent.
+    // `not_before` gives this record a higher sequence than the sender's record, so that effects follow their cause when the shards' events
+    // are merged. The append can be deferrable, because confirm_when_durable() then requests a commit anyway.
     append_request request{.record = shared_.records.new_record({index_of(b), 0, {}}), .not_before = last.sequence + 1, .deferrable = true};
     request.record->arrived_from = from;
     request.record->messages = std::move(messages);
@@ -134,12 +138,13 @@ class arrivals : public base_actor {
   }
 
   const arrivals_dependencies shared_;
-  bool is_ready_ = false;                                               // the predecessor's appends are durable
-  std::map<std::pair<shard_id, stored_id>, storage::message_id> last_;  // the last message appended
+  bool is_ready_ = false;  // true once all records of this actor's predecessor are durable
+  // The id of the last message that was appended, by sending shard and receiving context.
+  std::map<std::pair<shard_id, stored_id>, storage::message_id> last_;
   timer_gate gate_{shared_, address(),
                    [this](shard_id from, stored_id context) { return is_ready_ ? last_from(from, context) : storage::message_id{}; }};
-  std::uint64_t recorded_in_ = 0;  // the sequence of its last record
-  bool will_look_ = false;
+  std::uint64_t recorded_in_ = 0;  // the sequence of the last record that this actor appended
+  bool is_check_scheduled_ = false;
 };
 
 }  // namespace

@@ -1,4 +1,5 @@
-// Records the durable messages that relays of other shards send, and tells the timers when these have all arrived.
+// `arrivals` is the actor that records the durable messages that the relays of other shards send to this shard (relay.hpp). It also tells
+// the timer actor when all earlier messages have arrived, so that due timers may fire (timer_gate.hpp).
 #pragma once
 
 #include <functional>
@@ -16,15 +17,16 @@
 
 namespace crema::actors {
 
-/// `done` is called on any thread once the messages are durable here. If it is not called, they must be resent.
+/// A batch of messages from another shard. `done` is called, on any thread, once the messages are durable in this shard. If `done` is not
+/// called, the sender must send the batch again.
 struct incoming_batch {
   shard_id from = 0;
   message_batch what;
   std::function<void(const batch_receipt&)> done;
 };
 
-/// Messages that have arrived before, and that this shard has lost. They are recorded in this order, and need no admission.
-/// `done`: as above.
+/// Messages that this shard had received, and then lost with its data. They are recorded again in this order, without admission control.
+/// `done` is called, on any thread, once all of them are durable. If it is not called, they must be sent again.
 struct lost_batches {
   std::vector<std::pair<shard_id, message_batch>> by_sender;
   std::function<void(const batch_receipt&)> done;
@@ -38,7 +40,7 @@ struct arrivals_dependencies : timer_gate_dependencies {
   const admission_policy& admission;
 };
 
-/// `parent` monitors it.
+/// Spawns the arrivals actor. `parent` monitors the new actor.
 caf::actor spawn_arrivals(base_actor& parent, const arrivals_dependencies& shared);
 
 }  // namespace crema::actors

@@ -8,10 +8,12 @@
 namespace crema::actors {
 
 namespace {
-constexpr std::size_t window_calls_max = 10000;  // by count as well as by time, so that a burst does not grow it
+// The window is limited by count as well as by time, so that a burst of calls cannot make it grow without bound.
+constexpr std::size_t window_calls_max = 10000;
 }  // namespace
 
-// A durable message has its principal, but rarely its sender.
+// The principal (the authenticated identity) is preferred to `of_request`, because a durable message always carries its principal, but
+// rarely the sender of the original request.
 process::sender_id circuit_breaker::sender_of(const principal& who, process::sender_id of_request) noexcept {
   if (who.kind() == principal_kind::guest) return process::sender_id::guest(0, {});
   const bool is_client = who.kind() == principal_kind::user || who.kind() == principal_kind::device || who.kind() == principal_kind::key;
@@ -34,11 +36,12 @@ bool circuit_breaker::admit(std::int64_t now_ms) {
 }
 
 void circuit_breaker::report(std::int64_t now_ms, call_health result, std::int64_t duration_ms, std::optional<call_details> of) {
-  if (state_ == circuit_state::open) return;  // a call from before it opened
-  if (state_ == circuit_state::half_open && (of ? of->admitted_ms : now_ms - duration_ms) < half_opened_ms_) return;  // likewise: no probe
+  if (state_ == circuit_state::open) return;  // this call was admitted before the circuit opened
+  // A call that was admitted before the circuit became half open is not a probe.
+  if (state_ == circuit_state::half_open && (of ? of->admitted_ms : now_ms - duration_ms) < half_opened_ms_) return;
   const bool failed = result == call_health::failure;
   const bool slow = duration_ms >= settings_.slow_call.count();
-  if (result == call_health::neutral || ((failed || slow) && of && was_charged(*of, now_ms))) {
+  if (result == call_health::neutral || ((failed || slow) && of && was_counted(*of, now_ms))) {
     if (state_ == circuit_state::half_open && probes_out_ > 0) --probes_out_;
     return;
   }
@@ -55,17 +58,18 @@ void circuit_breaker::report(std::int64_t now_ms, call_health result, std::int64
     }
     return;
   }
-  errors_in_a_row_ = failed ? errors_in_a_row_ + 1 : 0;
+  consecutive_errors_ = failed ? consecutive_errors_ + 1 : 0;
   if (!failed) last_success_ms_ = now_ms;
-  if (!too_many(now_ms) || !most_senders_fail()) return;
+  if (!exceeds_threshold(now_ms) || !most_senders_fail()) return;
   open(now_ms);
-  charged_until_ms_.clear();  // any of them may fail a probe, once
+  counted_until_ms_.clear();  // forget the counted failures, so that a probe can fail even at an aggregate that has failed before
 }
 
-// Charges both. Each is forgotten when it has not failed for a window, not counting the time in which the circuit may be open.
-bool circuit_breaker::was_charged(const call_details& of, std::int64_t now_ms) {
-  if (charged_until_ms_.size() >= window_calls_max) charged_until_ms_.clear();
-  const auto charge = [&](std::uint64_t unit) { return std::exchange(charged_until_ms_[unit], now_ms + memory_ms()) > now_ms; };
+// Returns true if a failure of the same aggregate, or of the same originating request, was already counted, and remembers this failure. A
+// failure is remembered for the length of the window plus the circuit's open time.
+bool circuit_breaker::was_counted(const call_details& of, std::int64_t now_ms) {
+  if (counted_until_ms_.size() >= window_calls_max) counted_until_ms_.clear();
+  const auto charge = [&](std::uint64_t unit) { return std::exchange(counted_until_ms_[unit], now_ms + memory_ms()) > now_ms; };
   const bool is_retry = of.origin != 0 && charge(of.origin);
   return (of.aggregate != 0 && charge(of.aggregate)) || is_retry;
 }
@@ -106,10 +110,11 @@ void circuit_breaker::drop_older_than(std::int64_t ms) {
   }
 }
 
-bool circuit_breaker::too_many(std::int64_t now_ms) const noexcept {
-  if (settings_.consecutive_errors > 0 && errors_in_a_row_ >= settings_.consecutive_errors) return true;
-  // A partner that hangs fails only as many calls per timeout as it has slots. Its earlier successes would outweigh them for long.
-  if (errors_in_a_row_ >= settings_.window_calls_min && now_ms - last_success_ms_ >= settings_.call_timeout.count()) return true;
+bool circuit_breaker::exceeds_threshold(std::int64_t now_ms) const noexcept {
+  if (settings_.consecutive_errors > 0 && consecutive_errors_ >= settings_.consecutive_errors) return true;
+  // If a participant hangs, only as many calls fail per timeout as it has slots. Its earlier successes would keep the failure rate low for
+  // a long time, so a series of failures without any success also opens the circuit.
+  if (consecutive_errors_ >= settings_.window_calls_min && now_ms - last_success_ms_ >= settings_.call_timeout.count()) return true;
   if (counts_.calls < settings_.window_calls_min) return false;
   return counts_.failed * 100 >= settings_.failure_rate_percent * counts_.calls ||
          (counts_.slow > 0 && counts_.slow * 100 >= settings_.slow_rate_percent * counts_.calls);
@@ -128,7 +133,7 @@ void circuit_breaker::close() {
   known_senders_.clear();
   senders_ = failing_senders_ = 0;
   counts_ = {};
-  errors_in_a_row_ = 0;
+  consecutive_errors_ = 0;
 }
 
 void publish_circuit(const circuit_breaker& breaker, bulkhead_status& status, const std::string& context, const clock& time,
@@ -142,7 +147,8 @@ void publish_circuit(const circuit_breaker& breaker, bulkhead_status& status, co
   status.state.store(state, std::memory_order_relaxed);
   if (const auto at_opening = breaker.at_opening(); state == circuit_state::open)
     status.opening.set(circuit_opening{time.wall(), at_opening, at_opening.failed > 0 ? last_error : std::string()});
-  telemetry::log(telemetry::level::warn, "a circuit changed its state", {{"context", context}, {"state", std::string(name_of(state))}});
+  telemetry::log(telemetry::level::warn, "the circuit breaker of a context changed its state",
+                 {{"context", context}, {"state", std::string(name_of(state))}});
 }
 
 }  // namespace crema::actors

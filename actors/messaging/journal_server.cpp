@@ -17,11 +17,14 @@ namespace crema::actors {
 namespace {
 
 constexpr std::size_t piece_bytes_max = 256U << 10U;
-constexpr int notices_max = 8;  // for each request, so that a view which falls behind gets no more than it can take
+// The maximum number of event notices that are pushed to a view after one request of that view. The limit keeps a slow view from being sent
+// more than it can process.
+constexpr int notices_max = 8;
 
 struct view_has_event {};
 
-// What the journal's thread has seen of the events that views in other shards project.
+// For each view that spans shards, tracks the latest event in this shard that the view projects. The journal's thread updates this object
+// after each commit.
 struct projected_events {
   explicit projected_events(const system_declaration& system) : ends(system.views.size()) {
     for (const auto& view : system.views)
@@ -29,7 +32,7 @@ struct projected_events {
         for (const auto& p : view.projections) views_by_event.emplace(p.event, view.index);
   }
 
-  // Returns whether the commit has any.
+  // Returns true if the commit has an event that is projected by a view that spans shards.
   bool note(const committed_batch& done) {
     bool has_any = false;
     for (const auto& r : done.records)
@@ -42,7 +45,7 @@ struct projected_events {
   }
 
   std::multimap<const record_type*, std::uint16_t> views_by_event;
-  std::vector<std::atomic<std::uint64_t>> ends;  // by view: after the last record with one
+  std::vector<std::atomic<std::uint64_t>> ends;  // by view: the sequence after the last record with an event for that view
   std::atomic<bool> is_awaited{false};
 };
 
@@ -69,19 +72,19 @@ class journal_server : public base_actor {
 
  private:
   struct waiting_view {
-    std::uint64_t position = 0;  // up to which it has read
+    std::uint64_t position = 0;  // the view has read all records before this sequence
     int notices_left = 0;
   };
 
-  // Without an answer, the reader reports this shard as silent.
+  // Answers a request for a piece of the journal. If no response is sent, the reader eventually reports that this shard does not answer.
   void serve(const incoming<journal_request>& request) try {
     const auto& wanted = request.what;
-    const bool is_for_books = wanted.reader == journal_reader_id::books;
+    const bool is_for_invariants = wanted.reader == journal_reader_id::invariants;
     waiting_.erase({request.from, wanted.reader});
     if (storage::has_read_lost_records(*shared_.store.read(), wanted.position)) return request.respond({wanted.position});
-    auto piece = is_for_books ? shared_.books.serve(request.from, wanted) : std::optional(read(wanted));
+    auto piece = is_for_invariants ? shared_.invariants.serve(request.from, wanted) : std::optional(read(wanted));
     if (!piece) return;
-    piece->will_notify = !is_for_books && piece->is_last() && waits(request.from, wanted.reader, {piece->next, notices_max});
+    piece->will_notify = !is_for_invariants && piece->is_last() && waits(request.from, wanted.reader, {piece->next, notices_max});
     request.respond(std::move(*piece));
   } catch (const std::exception& e) { log_failure(e); }
 
@@ -93,20 +96,23 @@ class journal_server : public base_actor {
 
   void log_failure(const std::exception& e) {
     if (std::exchange(last_error_, e.what()) != e.what())
-      telemetry::log(telemetry::level::error, "cannot send the journal to a view or book of another shard", {{"error", e.what()}});
+      telemetry::log(telemetry::level::error, "cannot send the journal to a view or invariant of another shard", {{"error", e.what()}});
   }
 
-  // Returns false if there is an event for the view already. A view of another version finds its events by polling.
+  // Registers a view to be notified of its next event. Returns false, without registering the view, if that event has already been
+  // committed. A view that this version of the program does not know is never notified, and finds its events by polling.
   bool waits(shard_id shard, journal_reader_id reader, waiting_view at) {
     const auto& views = shared_.system.views;
     const auto view = std::ranges::find(views, reader, [](const view_declaration& v) { return reader_of_view(v.resource.id.id); });
-    events_->is_awaited = true;  // first, so that no commit is missed
+    events_->is_awaited = true;  // set before the check below, so that no commit is missed
     if (view != views.end() && std::max(unseen_before_, events_->ends[view->index].load()) > at.position) return false;
     waiting_.emplace(std::pair(shard, reader), at);
     return true;
   }
 
-  // A reverted shard has records of its own among the lost ones. A piece that ended there would make its reader start over.
+  // Reads the next piece of the journal. After a loss of data, this shard may have reused some sequences of the lost records. A piece must
+  // not end among these sequences. Otherwise the reader's next position would suggest that it had read lost records, and it would have to
+  // start over.
   journal_piece read(const journal_request& request) const {
     const auto now = shared_.store.read();
     journal_piece piece{request.position, request.position, storage::next_sequence(*now)};
@@ -124,7 +130,8 @@ class journal_server : public base_actor {
   const journal_server_dependencies shared_;
   const std::shared_ptr<projected_events> events_ = std::make_shared<projected_events>(shared_.system);
   std::map<std::pair<shard_id, journal_reader_id>, waiting_view> waiting_;
-  std::uint64_t unseen_before_ = 0;  // these records may have any event
+  // Records before this sequence were committed before the listener was added, so they may have events for any view.
+  std::uint64_t unseen_before_ = 0;
   std::string last_error_;
   int listener_ = 0;
 };

@@ -1,4 +1,5 @@
-// Asks another shard what it has stored for a context of this one. Format: docs/formats/peer-protocol.md. FROZEN.
+// The request with which a shard asks another shard for the last message that the other shard has in its outbox for one context of this
+// shard (see timer_gate.hpp). The format is described in docs/formats/peer-protocol.md, and is FROZEN.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +13,7 @@
 namespace crema::actors {
 
 struct outbox_end {
-  storage::message_id last{};  ///< the last message in the outbox; 0: there is none
+  storage::message_id last{};  ///< the id of the last message in the outbox; 0 if the outbox has none
 
   std::string encode() const {
     wire::writer out;
@@ -31,7 +32,7 @@ struct outbox_inquiry {
   static constexpr auto kind = message_kind::inquire_outbox;
   using response = outbox_end;
 
-  stored_id receiver{};  ///< the context
+  stored_id receiver{};  ///< the context that receives the messages
 
   std::string encode() const {
     wire::writer out;

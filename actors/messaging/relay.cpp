@@ -18,9 +18,9 @@ namespace {
 
 constexpr std::size_t batch_messages_max = 1000, batch_bytes_max = 256U << 10U;
 
-struct lane_is_on_disk {};
+struct queue_is_on_disk {};
 
-// Sends one outbox lane to a context in another shard, one batch at a time, and waits for each receipt. This preserves order, and limits a
+// Sends one outbox queue to a context in another shard, one batch at a time, and waits for each receipt. This preserves order, and limits a
 // stalled receiver to one batch. If a batch or receipt is lost, the request layer repeats the batch, and `arrivals` deduplicates it.
 class relay : public base_actor {
  public:
@@ -28,16 +28,17 @@ class relay : public base_actor {
       : base_actor(cfg), shared_(shared), guard_(guard), to_(*storage::destination_shard(guard.where)) {}
 
   caf::behavior make_behavior() override {
-    // Register before the barrier, so that later messages have a receiver.
+    // Register in the directory before the first read of the outbox is scheduled, so that each message is either found by that read or
+    // wakes this actor.
     shared_.directory.relay(guard_.where).set(caf::actor_cast<caf::actor>(this));
-    // After the barrier, messages that a predecessor consumed are also gone from disk.
-    if (!shared_.journal.append_and_notify({.guard = guard_, .deferrable = true}, this, lane_is_on_disk{})) quit();
+    // Wait until all earlier appends are durable. The stored outbox then no longer has the messages that the previous relay has delivered.
+    if (!shared_.journal.append_and_notify({.guard = guard_, .deferrable = true}, this, queue_is_on_disk{})) quit();
     return handle(
         [this](relay_wakeup m) {
           recorded_in_ = std::max(recorded_in_, m.sequence);
           wait_for_disk();
         },
-        [this](lane_is_on_disk) {
+        [this](queue_is_on_disk) {
           waits_for_disk_ = false;
           wait_for_disk();
           send_next();
@@ -52,36 +53,37 @@ class relay : public base_actor {
   const char* name() const override { return "crema.relay"; }
 
  private:
-  // Only durable messages are sent.
+  // Waits until the latest recorded message is durable, because only durable messages are sent.
   void wait_for_disk() {
     if (recorded_in_ == 0 || std::exchange(waits_for_disk_, true)) return;
     shared_.journal.when_durable(std::exchange(recorded_in_, 0),
-                                 [self = caf::actor_cast<caf::actor>(this)] { send_to(self, lane_is_on_disk{}); });
+                                 [self = caf::actor_cast<caf::actor>(this)] { send_to(self, queue_is_on_disk{}); });
   }
 
   void send_next() {
-    if (!under_way_.empty()) return;
+    if (!in_flight_.empty()) return;
     message_batch next{shared_.types.contexts[guard_.where.context]};
-    const auto prefix = storage::lane_prefix(guard_.where, shared_.types);
+    const auto prefix = storage::queue_prefix(guard_.where, shared_.types);
     const auto now = shared_.store.read();
-    const auto at = storage::open_lane(*now, prefix);
-    for (bool there = at->seek(storage::outbox_key({guard_.where, {taken_.sequence, taken_.index + 1}}, shared_.types));
-         there && at->key().starts_with(prefix) && under_way_.size() < batch_messages_max && next.messages.size() < batch_bytes_max;
+    const auto at = storage::open_queue(*now, prefix);
+    for (bool there = at->seek(storage::outbox_key({guard_.where, {acknowledged_.sequence, acknowledged_.index + 1}}, shared_.types));
+         there && at->key().starts_with(prefix) && in_flight_.size() < batch_messages_max && next.messages.size() < batch_bytes_max;
          there = at->next()) {
-      under_way_.push_back(storage::parse_outbox_key(at->key(), shared_.types));
-      next.messages.append(at->value().substr(1));  // skips the tag that distinguishes open records
+      in_flight_.push_back(storage::parse_outbox_key(at->key(), shared_.types));
+      // Skips the first byte, a tag that distinguishes messages from intents and commit decisions.
+      next.messages.append(at->value().substr(1));
     }
-    if (under_way_.empty()) return;
-    assert_that(taken_ < under_way_.front().id, "only messages without a receipt are sent");
+    if (in_flight_.empty()) return;
+    assert_that(acknowledged_ < in_flight_.front().id, "only messages without a receipt are sent");
     batch_.send(to_, std::move(next));
   }
 
   void consume(const batch_receipt& r) {
-    taken_ = under_way_.back().id;
+    acknowledged_ = in_flight_.back().id;
     const auto consumption = shared_.records.new_record({guard_.where.context, 0, {}});
-    consumption->consumed = std::exchange(under_way_, {});
+    consumption->consumed = std::exchange(in_flight_, {});
     if (!shared_.journal.append(
-            {.guard = guard_, .record = consumption, .not_before = r.next_sequence, .deferrable = true, .is_bookkeeping = true}))
+            {.guard = guard_, .record = consumption, .not_before = r.next_sequence, .deferrable = true, .is_control_record = true}))
       return quit();
     send_next();
   }
@@ -89,10 +91,12 @@ class relay : public base_actor {
   const relay_dependencies shared_;
   const fence guard_;
   const shard_id to_;
-  storage::message_id taken_;                   // the last one that the other shard has
-  std::vector<storage::outbox_ref> under_way_;  // the messages of the batch that has no receipt yet
+  storage::message_id acknowledged_;            // the last message that the other shard has confirmed
+  std::vector<storage::outbox_ref> in_flight_;  // the messages of the batch that has no receipt yet
   shard_requests<message_batch> batch_{&shared_.network, address()};
-  std::uint64_t recorded_in_ = 0;  // the last record with a message, unless it is awaited
+  // The sequence of the newest record with a message for this relay. It is reset to 0 when the relay begins to wait for that record to
+  // become durable.
+  std::uint64_t recorded_in_ = 0;
   bool waits_for_disk_ = true;
 };
 

@@ -1,11 +1,13 @@
-// Sends durable messages to another shard, where `arrivals` records them.
+// A relay is the actor that sends the durable messages of one outbox queue to another shard, where `arrivals` records them.
 //
 // Why each message takes effect exactly once, and in order, although batches and receipts are lost, late or repeated:
-// - The relay reads only the durable outbox, so it sends no message that a crash could take back.
-// - Ids increase within a lane, and one batch is under way at a time. So a batch never skips a message that its receiver lacks.
-// - The receiver stores the last id of the lane in the record that has the messages, and ignores all up to that id.
-// - A receipt leaves only when that record is durable, and only a receipt consumes messages here. So one shard or both have each message.
-// - A relay starts after a barrier in its own epoch, so its predecessor can consume nothing afterwards.
+// - The relay reads only the durable outbox, so it never sends a message that a crash could undo.
+// - Message ids increase within an outbox queue, and only one batch is in flight at a time. So a batch never skips a message that the
+//   receiver does not have.
+// - The receiver stores the id of the last message in the same record as the messages, and ignores all messages up to that id.
+// - The receiver sends a receipt only when that record is durable, and the relay removes messages from the outbox only after a receipt. So
+//   each message is always stored in at least one of the two shards.
+// - A relay starts after a barrier in its own epoch, so the previous relay cannot remove any message afterwards.
 #pragma once
 
 #include "actors/dispatch/directory.hpp"
@@ -22,7 +24,7 @@ struct relay_dependencies : shard_dependencies {
   actors::directory& directory;
 };
 
-/// `parent` monitors it.
+/// Spawns the relay for the outbox queue of `guard`. `parent` monitors the new actor.
 caf::actor spawn_relay(base_actor& parent, const relay_dependencies& shared, fence guard);
 
 }  // namespace crema::actors

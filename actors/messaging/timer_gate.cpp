@@ -19,10 +19,10 @@ void timer_gate::request(const timer_clearance& wanted) {
   proceed();
 }
 
-// A sender is polled until its message has arrived. That shows that the sender is still there, and a later answer is lower if an operator
-// has dropped the message.
-void timer_gate::take_answer(const response_to<outbox_inquiry>& answer) {
-  silence_.erase(answer.from);
+// A sending shard is polled until the last message in its outbox has arrived here, for two reasons. First, its responses show that it is
+// still available. Second, an operator may drop the awaited message, and the next response then names an earlier message to wait for.
+void timer_gate::handle_response(const response_to<outbox_inquiry>& answer) {
+  unresponsive_for_.erase(answer.from);
   for (auto& [context, r] : rounds_) {
     if (!r.inquiries.accept(answer)) continue;
     auto& last = r.awaited.at(answer.from);
@@ -45,22 +45,23 @@ void timer_gate::proceed() {
   std::erase_if(rounds_, [](const auto& of_context) { return of_context.second.awaited.empty(); });
 }
 
-void timer_gate::count_silence() {
+void timer_gate::check_timeouts() {
   std::set<shard_id> senders;
   for (const auto& [context, r] : rounds_)
     for (const auto& sender : r.awaited) senders.insert(sender.first);
   for (const auto sender : senders)
-    if ((silence_[sender] += look_every) == patience)
-      telemetry::log(telemetry::level::warn, "timers fire without waiting for the messages of a shard that does not answer",
+    if ((unresponsive_for_[sender] += check_interval) == sender_timeout)
+      telemetry::log(telemetry::level::warn,
+                     "a shard does not answer, so timers now fire without waiting for earlier messages from that shard",
                      {{"shard", describe_shard(shared_.system, {sender, shared_.settings.place.shards})}});
   proceed();
 }
 
-outbox_end timer_gate::answer(shard_id asker, const outbox_inquiry& question) const {
+outbox_end timer_gate::answer(shard_id requester, const outbox_inquiry& question) const {
   const auto& contexts = shared_.system.contexts;
-  // A context of a newer version has no messages here.
+  // A context that only a newer version declares has no messages in this shard.
   if (const auto receiver = std::ranges::find(contexts, question.receiver, &context_declaration::id); receiver != contexts.end()) {
-    const auto prefix = storage::lane_prefix(storage::lane_to_shard(receiver->index, asker), shared_.types);
+    const auto prefix = storage::queue_prefix(storage::queue_to_shard(receiver->index, requester), shared_.types);
     const auto now = shared_.store.read();
     if (const auto at = now->open(storage::table::outbox); at->seek_before(storage::after_prefix(prefix)) && at->key().starts_with(prefix))
       return {storage::parse_outbox_key(at->key(), shared_.types).id};
@@ -68,11 +69,12 @@ outbox_end timer_gate::answer(shard_id asker, const outbox_inquiry& question) co
   return {};
 }
 
-// Right after the start, a shard that seems to be down may be starting, too.
+// Whether timers should stop waiting for the shard `sender`. A shard that is known to be down is normally not waited for. Right after this
+// shard's own start, it is waited for, because the whole cluster may be starting.
 bool timer_gate::is_unreachable(shard_id sender) const {
-  const auto silent = silence_.find(sender);
-  return (silent != silence_.end() && silent->second >= patience) ||
-         (shared_.network.is_down(sender) && shared_.time.steady_ms() - began_ms_ >= patience.count());
+  const auto silent = unresponsive_for_.find(sender);
+  return (silent != unresponsive_for_.end() && silent->second >= sender_timeout) ||
+         (shared_.network.is_down(sender) && shared_.time.steady_ms() - began_ms_ >= sender_timeout.count());
 }
 
 }  // namespace crema::actors

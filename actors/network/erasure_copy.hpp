@@ -8,7 +8,8 @@
 
 namespace crema::actors {
 
-/// One shard's durable copy of an erasure. The receiver merges it, and responds with its own. Format: docs/formats/peer-protocol.md.
+/// A request with which two shards exchange their progress in erasing personal data. The receiving shard merges the sender's durable state
+/// of the erasure into its own state, and responds with its own state. Format: docs/formats/peer-protocol.md.
 struct erasure_copy {
   static constexpr auto kind = message_kind::share_erasure;
   using response = erasure_copy;

@@ -4,7 +4,8 @@
 
 namespace crema::actors {
 
-/// A request of another shard, in the mailbox of the actor that serves it. If the actor does not respond, the sender's layer repeats it.
+/// A request from another shard, as it arrives in the mailbox of the actor that serves it. If the actor does not respond, the request layer
+/// of the sending node sends the request again.
 template <class Message, class Response = typename Message::response>
 struct incoming {
   shard_id from = 0;
@@ -12,7 +13,7 @@ struct incoming {
   responder<Response> respond;
 };
 
-/// Likewise, a message that wants no response.
+/// A one-way message from another shard, as it arrives in an actor's mailbox. It gets no response.
 template <class Message>
 struct incoming<Message, void> {
   shard_id from = 0;

@@ -1,4 +1,5 @@
-// The messages by which a view or the books read the journal of a shard. Format: docs/formats/peer-protocol.md. FROZEN.
+// The messages with which a view or the invariant checker reads the journal of another shard. The format is FROZEN, and is described in
+// docs/formats/peer-protocol.md.
 #pragma once
 
 #include <cstdint>
@@ -11,18 +12,20 @@
 
 namespace crema::actors {
 
-/// Who reads: the books, or else the view with this stored_id, plus 1.
-enum class journal_reader_id : std::uint32_t { books = 0 };
+/// Identifies the reader of a journal: 0 for the invariant checker, and the view's stored_id plus 1 for a view.
+enum class journal_reader_id : std::uint32_t { invariants = 0 };
 constexpr journal_reader_id reader_of_view(stored_id view) noexcept { return static_cast<journal_reader_id>(to_number(view) + 1U); }
 
+/// The response to a journal_request: the reader's records from one range of the source shard's journal.
 struct journal_piece {
-  std::uint64_t position = 0;  ///< of the request
-  std::uint64_t next = 0;      ///< where the following piece begins
-  std::uint64_t end = 0;       ///< of the source's journal
+  std::uint64_t position = 0;  ///< the position that the request asked for
+  std::uint64_t next = 0;      ///< the position at which the next piece begins
+  std::uint64_t end = 0;       ///< the current end of the source shard's journal
   std::string records{};
-  bool will_notify = false;  ///< the source sends an event_notice once it has an event for the view at `next` or later
+  /// If true, the source shard will send an event_notice as soon as it has an event for the view at position `next` or later.
+  bool will_notify = false;
 
-  /// The reader has read records that the source has lost, and must begin again.
+  /// Whether the source shard has lost records that the reader has already read. The reader must then start from the beginning.
   bool reports_loss() const noexcept { return next == 0; }
 
   bool is_last() const noexcept { return next >= end; }
@@ -41,28 +44,31 @@ struct journal_request {
 
   journal_reader_id reader{};
   std::uint64_t position = 0;
-  std::uint64_t digest = 0;  ///< of the reader's books. If the source has the same, it leaves out the records without an amount for them
+  /// A digest of the reader's invariants. If the source shard has the same digest, it leaves out the records that add no amount to any
+  /// invariant.
+  std::uint64_t digest = 0;
 
   std::string encode() const;
   /// Throws decode_error.
   static journal_request decode(std::string_view bytes);
 };
 
-/// Brings a view the piece with a new event for it, which saves a request. If the notice is lost, the view finds the event with its next
-/// poll.
+/// Pushes a piece of the journal with a new event to a view, which saves the view a request. If the notice is lost, the view finds the
+/// event with its next poll.
 struct event_notice {
   static constexpr auto kind = message_kind::journal_notice;
   using response = void;
 
   journal_reader_id reader{};
-  journal_piece piece{};  ///< begins where the last piece for this reader has ended
+  journal_piece piece{};  ///< begins where the previous piece for this reader ended
 
   std::string encode() const;
   /// Throws decode_error.
   static event_notice decode(std::string_view bytes);
 };
 
-/// The responder's books have counted the records of the asking shard before `position`.
+/// The response to an amounts_notice: the responding shard's invariant checker has counted the requesting shard's records before
+/// `position`.
 struct amounts_counted {
   std::uint64_t position = 0;
 
@@ -71,7 +77,8 @@ struct amounts_counted {
   static amounts_counted decode(std::string_view bytes);
 };
 
-/// Tells the books of another shard that the sender has amounts for them. They respond once they have fetched and counted these.
+/// Tells the invariant checker of another shard that the sending shard has recorded new amounts for its invariants. The checker responds
+/// once it has fetched and counted these amounts.
 struct amounts_notice {
   static constexpr auto kind = message_kind::announce_amounts;
   using response = amounts_counted;

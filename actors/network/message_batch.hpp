@@ -13,7 +13,9 @@ namespace crema::actors {
 
 /// Confirms that the receiving shard has recorded the batch and all earlier ones.
 struct batch_receipt {
-  std::uint64_t next_sequence = 0;  ///< in the receiving shard; the sender consumes the messages after it, so no cut loses them
+  /// The next sequence in the receiving shard's journal. The sending shard removes the messages from its outbox in a record with a later
+  /// sequence. If a restore cuts all journals at one sequence, each message is therefore still in at least one of the two shards.
+  std::uint64_t next_sequence = 0;
 
   std::string encode() const {
     wire::writer out;
@@ -24,13 +26,14 @@ struct batch_receipt {
   static batch_receipt decode(std::string_view bytes) { return {wire::reader(bytes).varint()}; }
 };
 
-/// Durable messages for the aggregates of one context, in recording order. Repeating a batch has no further effect.
+/// Durable messages for the aggregates of one context, in the order in which they were recorded. A batch that arrives twice takes effect
+/// once.
 struct message_batch {
   static constexpr auto kind = message_kind::deliver_messages;
   using response = batch_receipt;
 
   stored_id context{};
-  std::string messages{};  ///< encode_message() of each
+  std::string messages{};  ///< the results of encode_message() for all messages, concatenated
 
   std::string encode() const {
     wire::writer out;

@@ -1,5 +1,5 @@
-// How an actor makes requests to other shards. The request layer repeats each one until it is answered, and the response arrives in the
-// actor's mailbox. Only that actor may use the object.
+// Lets an actor make requests to other shards. The request layer repeats each request until it is answered, and the response arrives in the
+// actor's mailbox. Not thread-safe: only the owning actor may use a shard_requests object.
 #pragma once
 
 #include <atomic>
@@ -15,7 +15,7 @@
 
 namespace crema::actors {
 
-/// The message that the actor receives. It counts only if shard_requests::accept() says so.
+/// The message in which the actor receives a response. The actor must ignore it unless shard_requests::accept() returns true.
 template <class Request>
 struct response_to {
   shard_id from = 0;
@@ -23,23 +23,25 @@ struct response_to {
   typename Request::response what;
 };
 
-/// An actor's open requests of one type, at most one for each shard. A new request to a shard cancels the open one.
+/// An actor's open requests of one type, at most one for each shard. A new request to a shard cancels the open request to that shard.
 ///
-/// An actor that has terminated is destroyed only with its last handle, so its on_exit() should call cancel_all().
+/// The actor's on_exit() should call cancel_all(), because a terminated actor is destroyed only when its last handle is dropped.
 template <class Request>
 class shard_requests {
  public:
   /// `network` may be null if no request is ever made.
   shard_requests(const request_endpoint* network, caf::actor_addr owner) : network_(network), owner_(std::move(owner)) {}
 
-  /// `purpose`: the name of the duty that cannot go on without the response, if there is one (silent_shards.hpp).
+  /// Sends a request to a shard. If a background job cannot continue without the response, pass the job's name as `purpose`
+  /// (unresponsive_shards.hpp).
   void send(shard_id to, Request request, std::string_view purpose = {}) { open(to, std::move(request), purpose, false); }
-  /// As send(), but after the layer's pause. For asking again when the shard had nothing new.
+  /// Like send(), but the request is sent only after a pause. Use it to ask again after the shard has responded that it has nothing new.
   void poll(shard_id to, Request request, std::string_view purpose = {}) { open(to, std::move(request), purpose, true); }
   void cancel(shard_id to) { open_.erase(to); }
   void cancel_all() { open_.clear(); }
 
-  /// Ends the request that this responds to. Returns false if that was cancelled meanwhile, or was made through another object.
+  /// Closes the request to which this response belongs. Returns false if that request has been cancelled, or was made through another
+  /// object.
   bool accept(const response_to<Request>& response) {
     const auto found = open_.find(response.from);
     if (found == open_.end() || found->second.serial != response.serial) return false;
@@ -49,7 +51,7 @@ class shard_requests {
 
   bool is_open(shard_id to) const { return open_.contains(to); }
   bool is_poll(shard_id to) const { return is_open(to) && open_.at(to).is_poll; }
-  /// How long the shard has left the open request unanswered; 0 if there is none.
+  /// How long the open request to this shard has been unanswered. Returns 0 if there is no open request.
   std::chrono::milliseconds waited(shard_id to) const {
     return std::chrono::milliseconds(is_open(to) ? open_.at(to).handle.waited_ms() : 0);
   }
@@ -71,10 +73,12 @@ class shard_requests {
                        : network_->request(to, std::move(request), std::string(purpose), post)};
   }
 
-  static inline std::atomic<std::uint64_t> last_serial_{0};  // of all objects, because an actor may have several
+  // Numbers the requests. The counter is shared by all shard_requests objects, because one actor may have several of them, and each must
+  // recognize its own responses.
+  static inline std::atomic<std::uint64_t> last_serial_{0};
 
   const request_endpoint* network_;
-  caf::actor_addr owner_;  // weak: an open request must not keep a stopped actor alive
+  caf::actor_addr owner_;  // a weak reference, because an open request must not keep a stopped actor alive
   std::map<shard_id, entry> open_;
 };
 

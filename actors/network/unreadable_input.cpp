@@ -7,11 +7,13 @@ namespace crema::actors {
 
 void unreadable_input::report(const std::string& reader, shard_id from, const std::string& why) {
   const auto problem = reader + " cannot read what " + describe_shard(system_, {from, shards_}) + " sends: " + why +
-                       ". It waits until this node runs a version that can.";
+                       ". The data waits there until this node is upgraded to a version that can read it.";
   unique_lock lock(mutex_);
   if (std::exchange(problems_[{reader, from}], problem) == problem) return;
   lock.unlock();
-  telemetry::log(telemetry::level::error, "data from another shard cannot be read, and waits there", {{"problem", problem}});
+  telemetry::log(telemetry::level::error,
+                 "this version cannot read data from another shard; the data waits in that shard until this node is upgraded",
+                 {{"problem", problem}});
 }
 
 void unreadable_input::clear(const std::string& reader, shard_id from) {

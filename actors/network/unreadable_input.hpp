@@ -11,16 +11,18 @@
 
 namespace crema::actors {
 
-/// What other shards send, and this version cannot read yet. It waits there. Each problem is logged once, and health shows it until its
-/// reader has read from that shard again. Thread-safe.
+/// Tracks data from other shards that this version of the program cannot decode, for example during an upgrade. The data is not lost: it
+/// waits in the sending shard. Each problem is logged once, and health reports show it until the reader has successfully read from that
+/// shard again. Thread-safe.
 class unreadable_input {
  public:
   unreadable_input(const system_declaration& system, shard_id shards) : system_(system), shards_(shards) {}
 
-  /// `reader` begins the sentence, as in "The view /pages".
+  /// Reports that `reader` cannot decode data from the shard `from`. `reader` becomes the subject of a sentence, for example "The view
+  /// /pages".
   void report(const std::string& reader, shard_id from, const std::string& why);
   void clear(const std::string& reader, shard_id from);
-  /// A sentence for each.
+  /// Returns a description of each current problem, for operators.
   std::vector<std::string> problems() const;
 
  private:

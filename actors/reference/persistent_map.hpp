@@ -1,5 +1,6 @@
-// An ordered map whose copies share their nodes, so a copy costs nothing, and a change of one copy costs O(log n) and leaves the others as
-// they were. It is a weight-balanced tree (Hirai and Yamamoto, "Balancing weight-balanced trees", 2011), so it also finds the n-th entry.
+// A persistent ordered map: copies share their nodes. So a copy takes constant time, and a change takes O(log n) and does not affect other
+// copies. The map is a weight-balanced tree (Hirai and Yamamoto, "Balancing weight-balanced trees", 2011), so it can also find the n-th
+// entry in O(log n).
 //
 // Different copies may be used on different threads. One object must not be changed while another thread reads or copies it.
 #pragma once
@@ -12,8 +13,8 @@
 
 namespace crema::actors {
 
-/// Names a series of changes to a map, during which that map is not copied. The series changes its own new nodes in place, so it copies no
-/// node twice.
+/// Identifies a series of changes to a map. The map must not be copied during the series. Nodes that the series has created are then
+/// changed in place, so no node is copied twice.
 class map_edit {
  public:
   std::uint64_t number() const noexcept { return number_; }
@@ -28,7 +29,7 @@ class persistent_map {
  public:
   std::size_t size() const noexcept { return size_of(root_); }
 
-  /// Null if there is none.
+  /// Returns the value for this key, or null if the map does not have the key.
   template <class Comparable>
   const Value* find(const Comparable& key) const {
     for (const auto* n = root_.get(); n != nullptr; n = n->child[n->key < key].get())
@@ -36,9 +37,10 @@ class persistent_map {
     return nullptr;
   }
 
-  /// Identifies the present contents for value_at(). It stays valid while any copy has these contents.
+  /// Returns a handle to the current contents, for value_at(). The handle stays valid for as long as any copy of the map has these
+  /// contents.
   const void* contents() const noexcept { return root_.get(); }
-  /// `position` is less than size().
+  /// Returns the value at `position` in key order. `position` must be less than the size of the contents.
   static const Value& value_at(const void* contents, std::size_t position) {
     for (const auto* n = static_cast<const node*>(contents);;) {
       const auto before = size_of(n->child[0]);
@@ -59,7 +61,7 @@ class persistent_map {
     Value value;
     std::uint64_t edit = 0;
     std::size_t size = 1;
-    link child[2] = {};  // the lower keys, and the higher ones
+    link child[2] = {};  // the subtrees with the lower keys and with the higher keys
   };
 
   static std::size_t size_of(const link& at) noexcept { return at ? at->size : 0; }
@@ -74,7 +76,7 @@ class persistent_map {
     return *at;
   }
 
-  // The child on that side takes the place of `at`.
+  // Rotates the tree, so that the child on `side` takes the place of `at`.
   static void rotate(const map_edit& edit, link& at, bool side) {
     auto& lowered = writable(edit, at);
     auto& raised = writable(edit, lowered.child[side]);
@@ -84,7 +86,8 @@ class persistent_map {
     count(raised);
   }
 
-  // `at` is writable, and one entry was added or removed below it. The paper proves that the factors 3 and 2 restore the balance.
+  // Restores the balance of the tree after one entry was added or removed below `at`, which must be writable. The balance parameters 3 and
+  // 2 are proved correct in Hirai and Yamamoto, "Balancing weight-balanced trees" (2011).
   static void rebalance(const map_edit& edit, link& at) {
     count(*at);
     const bool side = size_of(at->child[1]) > size_of(at->child[0]);

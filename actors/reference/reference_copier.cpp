@@ -16,17 +16,18 @@ namespace crema::actors {
 
 namespace {
 
-// Asks each shard until it has answered the latest round and lacks no part. Then the copier is silent. A version is sent only once it is
-// durable here.
+// Replicates reference data between shards. It sends requests to each other shard until that shard has answered the latest round and has
+// the current rows of every shard. It then sends nothing until something changes. Rows are sent only once they are durable in this shard.
 class reference_copier : public base_actor {
  public:
   reference_copier(caf::actor_config& cfg, const reference_copier_dependencies& shared) : base_actor(cfg), shared_(shared) {}
 
   caf::behavior make_behavior() override {
-    shared_.slot.set(caf::actor_cast<caf::actor>(this));  // before the barrier, so that no request is left without a wake-up
-    shared_.journal.after_durable(this, may_load{});      // a predecessor may have appended parts
+    // Publish this actor's handle before it waits for the journal, so that every later sync request can wake it.
+    shared_.slot.set(caf::actor_cast<caf::actor>(this));
+    shared_.journal.after_durable(this, may_load{});  // wait until the previous copier's writes are durable
     return handle([this](incoming<reference_message>& question) { answer(std::move(question)); },
-                  [this](response_to<reference_message>& answer) { take_answer(answer); },
+                  [this](response_to<reference_message>& answer) { handle_response(answer); },
                   [this](reference_data::wake_copier) { accept_requests(); },
                   [](durable_answer& a) { a.question.respond(std::move(a.content)); },
                   [this](part_is_durable) {
@@ -52,8 +53,9 @@ class reference_copier : public base_actor {
   using versions = std::vector<storage::reference_version>;
   using goal = sync_goal;
 
-  static constexpr milliseconds tick_interval{50};             // between two looks at the time limits
-  static constexpr milliseconds majority_suffices_after{200};  // to catch up
+  static constexpr milliseconds tick_interval{50};  // how often the time limits are checked
+  // After this time, the responses of a majority of the shards are enough for this shard to count as caught up.
+  static constexpr milliseconds majority_suffices_after{200};
 
   struct may_load {};
   struct part_is_durable {};
@@ -64,17 +66,17 @@ class reference_copier : public base_actor {
   };
   struct peer {
     shard_id shard = 0;
-    versions has;                           // as it last reported
-    std::uint64_t asked = 0, answered = 0;  // rounds
-    versions offered{};                     // this shard's versions, when a question last had rows
-    std::set<shard_id> diverged{};          // as it last reported
-    bool was_heard = false;                 // until then it gets no rows, because `has` is unknown
+    versions has;                           // by owning shard: the version of the rows that the peer last reported having
+    std::uint64_t asked = 0, answered = 0;  // the last round that was sent to the peer, and the last that it answered
+    versions offered{};                     // this shard's versions when it last sent rows to the peer
+    std::set<shard_id> diverged{};          // the shards whose rows the peer needs in full, as it last reported
+    bool has_reported = false;              // until the peer has reported, it is sent no rows, because `has` is unknown
     bool is_unreadable = false;
   };
   struct waiter {
     reference_data::sync_request request;
     std::uint64_t round = 0;
-    storage::reference_version own;  // that the others have to store
+    storage::reference_version own;  // the version of this shard's rows that the other shards must store
   };
 
   void load() {
@@ -92,15 +94,16 @@ class reference_copier : public base_actor {
 
   void accept_requests() {
     if (parts_.empty()) return;
-    auto requests = shared_.references.take_requests();  // first: the rows that are read next have their changes
+    // Take the requests first, so that the rows that are read next include the changes that these requests wait for.
+    auto requests = shared_.references.take_requests();
     update_own_part({});
     if (std::ranges::count(requests, goal::all_shards, &reference_data::sync_request::goal) > 0) ++round_;
     for (auto& r : requests) waiting_.push_back({std::move(r), round_, parts_[own_].version()});
     proceed();
   }
 
-  // `seen` is the version that another shard has. It is higher only if this shard has lost commits, or if this leader is deposed and
-  // commits no more.
+  // Applies this shard's committed changes to the rows that it offers to other shards. `seen` is the version of these rows that another
+  // shard has. `seen` is higher than the local version only if this shard has lost commits, or if this node is no longer the leader.
   void update_own_part(storage::reference_version seen) {
     auto rows = shared_.references.own_changes_since(own_changes_taken_);
     own_changes_taken_ = rows.version.number;
@@ -110,10 +113,13 @@ class reference_copier : public base_actor {
     write(own_, *changed);
     ++round_;
     if (seen <= before) return;
-    for (auto& w : waiting_) w.own = parts_[own_].version();  // `seen` would pass for a confirmation
+    // Make the pending sync requests wait for the new version. Otherwise the outdated version `seen`, which a peer has, could be mistaken
+    // for a confirmation.
+    for (auto& w : waiting_) w.own = parts_[own_].version();
   }
 
-  // A delta fails if the copy has changes that their owner has lost. Only the whole part can undo those.
+  // Applies changes to this shard's copy of the rows that the shard `owner` owns. This fails if the copy has changes that the owner has
+  // since lost. The copy is then marked as diverged, so that it is replaced in full.
   void update_copy(shard_id owner, storage::reference_delta delta) {
     auto& copy = parts_[owner];
     if (delta.version <= copy.version() || delta.since > copy.version().number) return;
@@ -121,7 +127,9 @@ class reference_copier : public base_actor {
     if (!changed) return void(diverged_.insert(owner));
     diverged_.erase(owner);
     write(owner, *changed);
-    shared_.references.set_copy(owner, *changed);  // at once: its owner has committed it, and the decisions' records follow it in the log
+    // Publish without waiting for the write. The owner has already committed the change, and the record of any decision that uses it comes
+    // after this write in the journal.
+    shared_.references.set_copy(owner, *changed);
   }
 
   void write(shard_id owner, const storage::reference_delta& changed) {
@@ -131,29 +139,31 @@ class reference_copier : public base_actor {
     shared_.journal.append_and_notify(std::move(request), this, part_is_durable{});
   }
 
-  // The barrier also confirms the leadership, so a former leader does not answer for its shard.
+  // Answers a peer's request once all earlier appends are durable. That wait also confirms the leadership, so a former leader cannot answer
+  // for its shard.
   void answer(incoming<reference_message> question) {
     if (parts_.empty()) return void(early_questions_.insert_or_assign(question.from, question));
     const auto from = std::ranges::find(peers_, question.from, &peer::shard);
     if (from == peers_.end()) return;
-    // A shard that has only just started may have missed the open question. Decisions may wait for its answer, so a new one replaces it.
-    if (!from->was_heard) {
+    // A peer that has only just started may have missed the request that is in flight to it. Commands may be waiting for its response, so
+    // cancel that request and send a new one.
+    if (!from->has_reported) {
       questions_.cancel(from->shard);
       from->asked = 0;
     }
-    if (learn(*from, std::move(question.what))) shared_.journal.after_durable(this, durable_answer{question, message_for(*from)});
+    if (merge_message(*from, std::move(question.what))) shared_.journal.after_durable(this, durable_answer{question, message_for(*from)});
     proceed();
   }
 
-  void take_answer(response_to<reference_message>& answer) {
+  void handle_response(response_to<reference_message>& answer) {
     if (!questions_.accept(answer)) return;
     auto& from = *std::ranges::find(peers_, answer.from, &peer::shard);
-    if (learn(from, std::move(answer.what)) && has_all_parts_of(from)) from.answered = from.asked;
+    if (merge_message(from, std::move(answer.what)) && has_all_parts_of(from)) from.answered = from.asked;
     proceed();
   }
 
-  // Returns false if the message cannot be read.
-  bool learn(peer& from, reference_message m) {
+  // Applies the versions and changes in a peer's message. Returns false if the message cannot be read.
+  bool merge_message(peer& from, reference_message m) {
     if (!is_readable(from, m)) return false;
     update_own_part(m.versions[own_]);
     for (auto& [owner, delta] : m.changes)
@@ -161,13 +171,14 @@ class reference_copier : public base_actor {
     if (m.diverged != from.diverged) from.offered.clear();
     from.diverged = std::move(m.diverged);
     from.has = std::move(m.versions);
-    from.was_heard = true;
+    from.has_reported = true;
     return true;
   }
 
-  // Rows of a newer version are not stored: every decision would fail on them.
+  // Whether this version of the program can decode all rows in the message. Rows that it cannot decode are not stored, because every
+  // decision that looks them up would fail.
   bool is_readable(peer& from, const reference_message& m) const try {
-    if (m.versions.size() != shards_) throw decode_error("it is for another number of shards");
+    if (m.versions.size() != shards_) throw decode_error("the sender is configured with a different number of shards");
     for (const auto& [owner, delta] : m.changes) {
       if (delta.version <= parts_[owner].version()) continue;
       for (const auto& e : delta.entries)
@@ -186,7 +197,7 @@ class reference_copier : public base_actor {
     reference_message m{.diverged = diverged_};
     for (shard_id owner = 0; owner < shards_; ++owner) {
       m.versions.push_back(parts_[owner].version());
-      if (to.was_heard && owner != to.shard && to.has[owner] < parts_[owner].version())
+      if (to.has_reported && owner != to.shard && to.has[owner] < parts_[owner].version())
         m.changes.emplace(owner, parts_[owner].changes_since(to.diverged.contains(owner) ? 0 : to.has[owner].number));
     }
     return m;
@@ -197,15 +208,16 @@ class reference_copier : public base_actor {
   bool is_behind(const peer& p) const { return p.answered < round_ || lacks_part(p); }
 
   void proceed() {
-    if (!shared_.references.has_caught_up() && has_heard_enough()) shared_.references.set_caught_up();
+    if (!shared_.references.has_caught_up() && has_enough_responses()) shared_.references.set_caught_up();
     std::erase_if(waiting_, [this](const waiter& w) { return try_complete(w); });
     if (parts_unwritten_ == 0) ask_peers();
     if ((!waiting_.empty() || !shared_.references.has_caught_up()) && !std::exchange(has_timer_, true))
       send_after(this, tick_interval, tick{});
   }
 
-  // Two majorities have a shard in common, and each shard passes on the parts of all.
-  bool has_heard_enough() const {
+  // Whether enough shards have responded for this shard's reference data to count as up to date. After a short wait, a majority is enough,
+  // because any two majorities have a shard in common, and each shard passes on the rows of all shards.
+  bool has_enough_responses() const {
     const auto heard = 1 + static_cast<shard_id>(std::ranges::count_if(peers_, [](const peer& p) { return p.answered > 0; }));
     const milliseconds waited(shared_.time.steady_ms() - loaded_ms_);
     const auto is_awaited = [this](const peer& p) { return p.answered == 0 && shared_.references.is_owner(p.shard); };
@@ -226,31 +238,32 @@ class reference_copier : public base_actor {
     return true;
   }
 
-  // An open question is not replaced, or frequent changes would keep any answer from counting. A shard that stays behind although it has
-  // answered everything is polled.
+  // Sends a request to each peer that is behind. A request in flight is not replaced, because frequent changes would then invalidate every
+  // response. A peer that is still behind after it has answered every request is polled.
   void ask_peers() {
     for (auto& p : peers_) {
       if (!is_behind(p)) {
         questions_.cancel(p.shard);
         continue;
       }
-      const bool has_new_rows = p.was_heard && lacks_part(p) && !std::ranges::equal(p.offered, parts_, {}, {}, &part::version);
-      const bool has_news = p.asked < round_ || has_new_rows;
-      if (questions_.is_open(p.shard) && !(has_news && questions_.is_poll(p.shard))) continue;
+      const bool has_new_rows = p.has_reported && lacks_part(p) && !std::ranges::equal(p.offered, parts_, {}, {}, &part::version);
+      const bool has_updates = p.asked < round_ || has_new_rows;
+      if (questions_.is_open(p.shard) && !(has_updates && questions_.is_poll(p.shard))) continue;
       auto question = message_for(p);
       p.asked = round_;
       if (has_new_rows) p.offered = question.versions;
-      has_news ? questions_.send(p.shard, std::move(question)) : questions_.poll(p.shard, std::move(question));
+      has_updates ? questions_.send(p.shard, std::move(question)) : questions_.poll(p.shard, std::move(question));
     }
   }
 
   const reference_copier_dependencies shared_;
   const shard_id own_ = shared_.settings.place.shard, shards_ = shared_.settings.place.shards;
   shard_requests<reference_message> questions_{&shared_.network, address()};
-  std::map<shard_id, incoming<reference_message>> early_questions_;  // they have come before load()
-  std::vector<part> parts_;  // by owner, as they were appended. Empty until load(), like the next member
+  std::map<shard_id, incoming<reference_message>> early_questions_;  // requests that arrived before load()
+  // The reference data that has been appended to the journal, by owning shard. `parts_` and `peers_` are empty until load().
+  std::vector<part> parts_;
   std::vector<peer> peers_;
-  std::set<shard_id> diverged_;          // owners whose changes do not continue from this shard's copy
+  std::set<shard_id> diverged_;          // the shards whose rows must be fetched in full, because the local copy has diverged
   std::uint64_t own_changes_taken_ = 0;  // see reference_data::own_changes_since()
   std::list<waiter> waiting_;
   std::uint64_t round_ = 0;

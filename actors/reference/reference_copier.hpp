@@ -1,6 +1,9 @@
-// Keeps this shard's durable copy of the reference data of all shards, by anti-entropy with their copiers (ADR 105).
+// The reference copier is the actor that maintains this shard's durable copy of the reference data of all shards. It uses anti-entropy: the
+// copiers of two shards compare their versions, and send each other the missing changes (ADR 105). The rows that one shard owns are called
+// that shard's part.
 //
-// It receives the reference_message of other shards, and reference_data::wake_copier. Messages may be repeated or reordered.
+// The copier receives reference_message from other shards, and reference_data::wake_copier from its own shard. It tolerates messages that
+// are repeated or reordered.
 #pragma once
 
 #include "actors/execution/base_actor.hpp"
@@ -13,10 +16,10 @@ namespace crema::actors {
 struct reference_copier_dependencies : shard_dependencies {
   reference_data& references;
   request_endpoint& network;
-  handle_slot& slot;  ///< its own
+  handle_slot& slot;  ///< where the copier publishes its own actor handle
 };
 
-/// `parent` monitors it.
+/// Spawns the reference copier. `parent` monitors the new actor.
 caf::actor spawn_reference_copier(base_actor& parent, const reference_copier_dependencies& shared);
 
 }  // namespace crema::actors

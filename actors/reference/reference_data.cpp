@@ -19,9 +19,9 @@ const context_declaration& context_with(const system_declaration& system, const 
   return *found;
 }
 
-rejection not_refolded(const context_declaration& context) {
+rejection not_rebuilt(const context_declaration& context) {
   return rejection::overloaded("This request depends on '" + context.name + "', whose states do not all have version " +
-                               std::to_string(context.version) + " yet. Send it again later.");
+                               std::to_string(context.version) + " yet, because they are being rebuilt. Send the request again later.");
 }
 
 bool has_rows(const storage::snapshot& now, const context_declaration& c) {
@@ -38,7 +38,7 @@ std::vector<bool> contexts_with_path_to_reference_data(const system_declaration&
     };
     const auto is_told = [&](const auto& policy) { return has_path[policy.receiver] && c.evolver_of(*policy.event) != nullptr; };
     return std::ranges::any_of(c.asks, is_asked) || std::ranges::any_of(system.policies, is_told) ||
-           std::ranges::any_of(system.sweeps, is_told);
+           std::ranges::any_of(system.fan_outs, is_told);
   };
   for (bool has_grown = true; std::exchange(has_grown, false);)
     for (const auto& c : system.contexts)
@@ -71,12 +71,14 @@ bool reference_data::is_owner(shard_id shard) const noexcept {
   });
 }
 
-// The hash identifies the rows of the asker's copy, whichever numbers the copier has given to its versions.
+// The version of the requester's copy is identified by the hash of its rows. Version numbers cannot be used, because the reference copier
+// and this class number versions differently.
 collection_contents reference_data::contents_of(const context_declaration& context, const lock_collection& asked) {
   collection_contents contents{has_rows(*own_.read(), context), settings_.place.shard};
   if (!context.is_reference_data) return contents;
   const lock_guard lock(mutex_);
-  refresh();  // also if it is not marked as stale: a commit counts as durable before its callbacks run
+  // Refresh even if the snapshot is not marked as stale, because a commit is durable before its callbacks run.
+  refresh();
   const auto known = std::ranges::find(own_versions_, static_cast<std::uint64_t>(asked.copy_hash), &storage::reference_version::hash);
   contents.changes = own_part_.changes_since(known != own_versions_.end() ? known->number : 0, context.id).encode();
   return contents;
@@ -100,11 +102,11 @@ void reference_data::note_erasure() {
   note_commit();
 }
 
-void reference_data::keep_up() {
+void reference_data::refresh_if_stale() {
   if (settings_.place.shards > 1 || !is_stale_) return;
   try {
     current();
-  } catch (const std::exception&) {}  // the next lookup fails with it; a change needs no other row
+  } catch (const std::exception&) {}  // ignored: the current command may need no other row, and the next lookup reports the error
 }
 
 void reference_data::sync(sync_goal goal, std::function<void(const sync_result&)> done, milliseconds time_limit) {
@@ -140,7 +142,7 @@ std::shared_ptr<const reference_snapshot> reference_data::current() {
 }
 
 void reference_data::refresh() {
-  is_stale_ = false;  // first: a commit from now on sets it again
+  is_stale_ = false;  // cleared first, so that a concurrent commit sets it again
   try {
     const auto changed = revise_own_part(must_read_all_.exchange(false));
     if (!changed) return;
@@ -148,14 +150,16 @@ void reference_data::refresh() {
     own_versions_.push_front(changed->version);
     if (own_versions_.size() > remembered_versions_max) own_versions_.pop_back();
   } catch (...) {
-    must_read_all_ = true;  // the announcements are gone
+    must_read_all_ = true;  // the announcements were already removed, so the next refresh must read all rows
     is_stale_ = true;
     throw;
   }
 }
 
-// Each change in the store's snapshot was announced before that snapshot was taken. So the part gets all changes of a transaction, or none.
-// An announcement is dropped once it has expired before a snapshot, because its step is then in that snapshot, or will never commit.
+// Reads this shard's changed reference rows from the store into memory. Each step announces the row that it changes before it is appended,
+// so this reads either all changes of a transaction or none.
+//
+// An announcement is removed if its step had already committed or been discarded when the store's snapshot was taken.
 std::optional<storage::reference_delta> reference_data::revise_own_part(bool reads_all) {
   std::unique_ptr<storage::snapshot> now;
   std::vector<storage::reference_address> wanted;
@@ -184,13 +188,14 @@ void reference_data::publish(shard_id owner, const storage::reference_delta& cha
 }
 
 const reference_snapshot& reference_data::reading::snapshot() {
-  if (!needs_ && !results_.snapshot && !all_.has_caught_up()) needs_ = need{};  // first: the copier may catch up meanwhile
+  // Check before taking the snapshot, because the copier may catch up in between.
+  if (!needs_ && !results_.snapshot && !all_.has_caught_up()) needs_ = need{};
   auto& rows = needs_ && !results_.snapshot ? provisional_ : results_.snapshot;
   if (!rows) rows = all_.current();
   return *rows;
 }
 
-// All shards of the collection are locked. The result is current only for this context.
+// Returns the rows of a collection that is locked in all of its shards. Only the rows of this context are up to date in the result.
 const reference_snapshot& reference_data::reading::locked_rows(const context_declaration& context) {
   auto& locked = results_.of(context.index);
   if (!locked.current) {
@@ -221,7 +226,8 @@ bool reference_data::reading::locks_all_shards(const context_declaration& contex
   return true;
 }
 
-// The watchdog does not read the label meanwhile, because each lookup is an engine_call.
+// Notes that the rule has used a lookup. Changing the running step's label here does not race with the watchdog thread, which does not read
+// the label during a lookup (an engine_call).
 void reference_data::reading::note_use() {
   was_used_ = true;
   if (process::step::current != nullptr) process::step::current->sender = {};
@@ -230,10 +236,11 @@ void reference_data::reading::note_use() {
 const reference_snapshot::collection& reference_data::reading::collection_of(const context_declaration& context) {
   note_use();
   if (!context.is_reference_data)
-    throw std::logic_error("a rule looks up the rows of '" + context.name + "'; say so in its declaration: .is_reference_data()");
+    throw std::logic_error("a rule looks up the rows of '" + context.name +
+                           "', which is not declared as reference data; add .is_reference_data() to its declaration");
   const auto& rows = (locks_rows_ && locks_all_shards(context) ? locked_rows(context) : snapshot()).of(context);
   rows.require_readable();
-  if (rows.has_outdated_rows()) failure_ = not_refolded(context);
+  if (rows.has_outdated_rows()) failure_ = not_rebuilt(context);
   return rows;
 }
 
@@ -251,7 +258,7 @@ const reference_row* reference_data::reading::row_with_key(const record_type& st
   const process::engine_call from_step;
   const auto& context = context_with(all_.system_, state);
   if (!context.key_of)
-    throw std::logic_error("a rule looks up '" + context.name + "' by a key, but it has none; use its number, or declare .keyed_by()");
+    throw std::logic_error("a rule looks up '" + context.name + "' by a key, but it has none; use its id, or declare .keyed_by()");
   return collection_of(context).with_key(key);
 }
 
@@ -261,12 +268,13 @@ std::string reference_data::reading::random_token() {
   return all_.settings_.random_token();
 }
 
-// One shard can prove "yes", and needs no lock for that unless aggregates can be archived. Only all shards can prove "no".
+// Whether any aggregate of this type exists. Finding one aggregate proves that without a lock, unless aggregates can be archived. Proving
+// that none exists needs a lock in every shard.
 bool reference_data::reading::has_any(const record_type& state) {
   const process::engine_call from_step;
   note_use();
   const auto& context = context_with(all_.system_, state);
-  if (context.archived && storage::is_refolding(*all_.own_.read(), context)) failure_ = not_refolded(context);
+  if (context.archived && storage::is_rebuilding_states(*all_.own_.read(), context)) failure_ = not_rebuilt(context);
   const auto& known = results_.of(context.index);
   if (known.has_rows) return true;
   if (const auto here = all_.settings_.place.shard; (known.locked_shards >> here & 1U) == 0 && has_rows(*all_.own_.read(), context)) {

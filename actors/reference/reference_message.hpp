@@ -1,4 +1,5 @@
-// What the reference copiers of two shards exchange, as a question and as its answer. Format: docs/formats/peer-protocol.md. FROZEN.
+// The message that the reference copiers of two shards exchange, both as the request and as its response. The format is described in
+// docs/formats/peer-protocol.md, and is FROZEN.
 #pragma once
 
 #include <map>
@@ -16,9 +17,12 @@ struct reference_message {
   static constexpr auto kind = message_kind::exchange_references;
   using response = reference_message;
 
-  std::vector<storage::reference_version> versions = {};      ///< by owner: what is durable in the sender's shard
-  std::map<shard_id, storage::reference_delta> changes = {};  ///< by owner: up to those versions, if the receiver lacks them
-  std::set<shard_id> diverged = {};                           ///< owners of whose parts the sender needs all rows
+  /// By owning shard: the version of that shard's rows that is durable at the sender.
+  std::vector<storage::reference_version> versions = {};
+  /// By owning shard: the changes up to `versions` that the receiver lacks.
+  std::map<shard_id, storage::reference_delta> changes = {};
+  /// The shards whose rows the sender needs in full, because its copy has diverged.
+  std::set<shard_id> diverged = {};
 
   std::string encode() const;
   /// Throws decode_error.

@@ -4,7 +4,7 @@
 
 #include "core/encoding/codec.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/states/refold.hpp"
+#include "storage/states/state_rebuild.hpp"
 
 namespace crema::actors {
 
@@ -27,7 +27,8 @@ void reference_snapshot::collection::require_readable() const {
   if (unreadable_ > 0) throw decode_error(decode_failure_);
 }
 
-// A row that cannot be decoded fails the lookups of its context, and not the change that has brought it: a later change may replace it.
+// A row that cannot be decoded makes the lookups of its context fail. The update itself does not fail, because a later update may replace
+// the row.
 void reference_snapshot::collection::put(const map_edit& edit, const context_declaration& context, shard_id owner,
                                          const storage::reference_delta::entry& e) {
   listed_row next{{e.id, {}}, e.key, owner};
@@ -56,7 +57,8 @@ void reference_snapshot::collection::erase_all_of(const map_edit& edit, shard_id
     if (const auto& listed = rows_by_id::value_at(by_id_.contents(), position); listed.owner == owner) erase(edit, listed.row.id);
 }
 
-// After an erasure has renamed an aggregate, an earlier entry of the same delta may have given the old key to another aggregate.
+// Removes a replaced or erased row from the counts and from the key index. The old key is removed only if it still refers to this row:
+// after an erasure has changed an aggregate's key, an earlier entry of the same delta may have given the old key to another aggregate.
 void reference_snapshot::collection::forget(const map_edit& edit, const listed_row& old, std::string_view next_key) {
   if (old.is_outdated) --outdated_;
   if (!old.row.state) --unreadable_;

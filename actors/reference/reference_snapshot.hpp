@@ -1,7 +1,8 @@
-// The decoded reference data of all shards, as rules read them. A copy shares its rows with the original, so a decision keeps its snapshot
-// while a change makes the next one, and that change costs only the changed rows (ADR 167).
+// The decoded reference data of all shards, in the form in which rules read it. A copy of a snapshot shares its rows with the original. So
+// a decision can keep its snapshot while a change creates the next snapshot, and the cost of that change depends only on the changed rows
+// (ADR 167).
 //
-// Thread-safety: as persistent_map.
+// Different copies may be used on different threads. One object must not be changed while another thread reads or copies it.
 #pragma once
 
 #include <cstdint>
@@ -20,20 +21,20 @@ class reference_snapshot {
   /// The rows of one context.
   class collection {
    public:
-    /// These stay valid while any snapshot has the same rows.
+    /// The results of these three functions stay valid for as long as any snapshot has the same rows.
     reference_rows rows() const noexcept;
     const reference_row* with_id(std::uint64_t id) const;
     const reference_row* with_key(std::string_view key) const;
 
-    /// Whether another version of the context has produced one of the rows.
+    /// Whether any row was produced by another version of the context, and has not been rebuilt yet.
     bool has_outdated_rows() const noexcept { return outdated_ > 0; }
-    /// Throws decode_error if a row could not be decoded. No row must be used then.
+    /// Throws decode_error if any row could not be decoded. In that case, no row of the collection may be used.
     void require_readable() const;
 
    private:
     friend class reference_snapshot;
     struct listed_row {
-      reference_row row;  // without a state if it could not be decoded
+      reference_row row;  // has no state if the row could not be decoded
       std::string key;
       shard_id owner = 0;
       bool is_outdated = false;
@@ -48,17 +49,18 @@ class reference_snapshot {
     rows_by_id by_id_;
     persistent_map<std::string, std::uint64_t> ids_by_key_;
     std::size_t outdated_ = 0, unreadable_ = 0;
-    std::string decode_failure_;  // the last one
+    std::string decode_failure_;  // the error of the last row that could not be decoded
   };
 
-  /// Without rows. `system` must outlive it.
+  /// Creates a snapshot without rows. `system` must outlive the snapshot.
   reference_snapshot(const system_declaration& system, shard_id shards);
 
-  /// `delta` is whole, or continues from the rows that this snapshot has of that owner.
+  /// Applies changes to the rows of the shard `owner`. `delta` must either contain all rows of that shard, or continue from the version
+  /// that this snapshot has.
   void apply(shard_id owner, const storage::reference_delta& delta);
 
   const collection& of(const context_declaration& context) const { return collections_[context.index]; }
-  /// Of the version of that owner's rows.
+  /// Returns the hash of the version that this snapshot has of the rows of the shard `owner`.
   std::uint64_t hash_of(shard_id owner) const { return hashes_[owner]; }
 
  private:

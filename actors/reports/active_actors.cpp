@@ -1,4 +1,5 @@
-// The report of the active actors. The partitions answer at once, because they run none of an author's code.
+// The report of the active actors. It is collected from the partition supervisors, which respond promptly even if a rule hangs, because
+// they never run an author's code.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
@@ -51,14 +52,14 @@ json report_of(services& shared, const actor_filter& filter, std::vector<actor_s
     active += p.active;
   }
   actor_survey::keep_worst(worst);
-  const auto holds = shared.transactions.holds();
+  const auto locks = shared.transactions.held_locks();
   for (const auto& a : worst) {
     auto& j = report.actors.emplace_back(json_of(shared, a, stuck, filter.id != 0));
     const auto is_its = [&](const auto& h) { return h.subject.context == a.where.context && h.subject.id == a.id; };
-    const auto hold = std::ranges::find_if(holds, is_its);
-    if (hold == holds.end()) continue;
+    const auto lock = std::ranges::find_if(locks, is_its);
+    if (lock == locks.end()) continue;
     if (j["state"] == "queued") j["state"] = "waiting";
-    j["heldBy"] = aggregate_name(shared.system.contexts[hold->by->root.context].name, hold->by->root.id);
+    j["lockedBy"] = aggregate_name(shared.system.contexts[lock->by->coordinator.context].name, lock->by->coordinator.id);
   }
   report.more = active - worst.size();
   for (const auto& c : shared.system.contexts)

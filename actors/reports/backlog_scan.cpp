@@ -36,14 +36,14 @@ void backlog_scan::messages(backlog of, const message_visitor& visit) const {
   for (bool there = at->seek({}); there && at->key() < storage::first_open_key;) {
     const auto ref = storage::parse_outbox_key(at->key(), shared_.types);
     const bool has_calls = ref.is_call() && shared_.system.contexts[ref.where.context].service;
-    bool wants_lane = filter_.context.value_or(ref.where.context) == ref.where.context && (of != backlog::calls || has_calls);
-    if (wants_lane && matches_id(ref.id)) {
+    bool wants_queue = filter_.context.value_or(ref.where.context) == ref.where.context && (of != backlog::calls || has_calls);
+    if (wants_queue && matches_id(ref.id)) {
       auto m = decode_waiting(at->value(), shared_.types);
       m.ref = ref;
       if ((of != backlog::calls || m.call) && matches_waiting(m))
-        wants_lane = visit(std::make_shared<storage::stored_message>(std::move(m)));
+        wants_queue = visit(std::make_shared<storage::stored_message>(std::move(m)));
     }
-    there = wants_lane ? at->next() : at->seek(storage::after_prefix(storage::lane_prefix(ref.where, shared_.types)));
+    there = wants_queue ? at->next() : at->seek(storage::after_prefix(storage::queue_prefix(ref.where, shared_.types)));
   }
 }
 
@@ -79,7 +79,7 @@ bool backlog_scan::matches_age(timestamp since) const {
   return age_ms >= filter_.older_than_ms.value_or(0) && (!filter_.newer_than_ms || age_ms < *filter_.newer_than_ms);
 }
 
-// The age comes last, because it needs the sender's record.
+// The age is checked last, because that requires reading the sender's record.
 bool backlog_scan::matches_waiting(const storage::stored_message& m) const {
   if (!matches_message(m, storage::dead_letter_kind::message)) return false;
   if (!filter_.error.empty() && failures_of(shared_, m.ref).last_error.find(filter_.error) == std::string::npos) return false;

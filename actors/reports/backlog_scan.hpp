@@ -1,4 +1,5 @@
-// Finds the entries of a backlog that match a filter, for its list and for its changes. Runs on the snapshot's thread.
+// Finds the entries of a backlog (dead letters, calls, messages and timers) that match a filter. Both the lists and the retry and drop
+// operations use it. It runs on the thread that owns the snapshot.
 #pragma once
 
 #include <functional>
@@ -9,12 +10,12 @@
 
 namespace crema::actors {
 
-/// One of backlog_kinds.
+/// Returns the kind of a backlog entry, such as "call" or "timer". The result is one of backlog_kinds.
 std::string_view backlog_kind_of(const system_declaration& system, const storage::stored_message& m, storage::dead_letter_kind was = {});
-/// The failed attempts of a message in this run of the node.
+/// Returns the failed attempts of a message since the shard started on this node.
 failed_attempts::entry failures_of(const services& shared, const storage::outbox_ref& ref);
 
-/// A visitor returns whether it wants more.
+/// Each function passes the matching entries to a visitor, which returns false to stop the scan.
 class backlog_scan {
  public:
   using message_visitor = std::function<bool(stored_message_ptr)>;
@@ -22,11 +23,12 @@ class backlog_scan {
   backlog_scan(const services& shared, const storage::snapshot& now, const backlog_filter& filter)
       : shared_(shared), now_(now), filter_(filter) {}
 
-  /// Oldest first.
+  /// Visits the dead letters, oldest first.
   void dead_letters(const std::function<bool(std::uint64_t sequence, const storage::dead_letter&)>& visit) const;
-  /// Lane by lane, oldest first. If the visitor wants no more, the scan continues with the next lane.
+  /// Visits the messages of one outbox queue after another, oldest first. If the visitor returns false, the scan skips to the next outbox
+  /// queue.
   void messages(backlog of, const message_visitor& visit) const;
-  /// Those that have not fired, earliest due time first.
+  /// Visits the timers that have not fired, earliest due time first.
   void timers(const message_visitor& visit) const;
 
  private:

@@ -1,7 +1,8 @@
-// A shard's answers to the probes of a barrier (core/queries/barrier.hpp).
+// Answers the probes of a barrier for one shard. A barrier is a request that waits until all acknowledged changes have had their effects
+// (core/queries/barrier.hpp).
 #include <algorithm>
 
-#include "actors/background/duty_names.hpp"
+#include "actors/background/job_names.hpp"
 #include "actors/dispatch/inbox.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
@@ -13,7 +14,7 @@ namespace crema::actors {
 
 namespace {
 
-// Returns false if the list is full. Two traces with the same key are awaited together, which is safe.
+// Adds a hash of the trace id to `to`. Returns false if the list is full. A hash collision is safe: the barrier then waits for both traces.
 bool add_trace(const trace_context& trace, std::vector<std::uint64_t>& to, barrier_report& report) {
   if (to.size() == barrier_report::traces_max) return report.lists_all_traces = false;
   to.push_back(storage::checksum(storage::as_bytes(trace.trace_id), 0));
@@ -22,7 +23,7 @@ bool add_trace(const trace_context& trace, std::vector<std::uint64_t>& to, barri
 
 void add_outbox(const services& shared, const storage::snapshot& now, barrier_report& report) {
   const auto at = now.open(storage::table::outbox);
-  storage::lane blocked{UINT16_MAX, 0};
+  storage::outbox_queue blocked{UINT16_MAX, 0};
   for (bool there = at->seek({}); there; there = at->next()) {
     const auto ref = storage::parse_outbox_key(at->key(), shared.types);
     if (ref.is_open_record()) {
@@ -31,7 +32,7 @@ void add_outbox(const services& shared, const storage::snapshot& now, barrier_re
       if (!add_trace(record ? record->trace : trace_context(), report.waiting, report)) return;
       continue;
     }
-    if (ref.where == blocked) continue;  // a stopped context may have a million messages
+    if (ref.where == blocked) continue;  // skip the rest of a blocked queue: a stopped context may have a million messages
     auto message = decode_waiting(at->value(), shared.types);
     message.ref = ref;
     const auto trace = message.trace;
@@ -76,8 +77,9 @@ barrier_report probe_followers(services& shared, const storage::snapshot& now, c
   const auto builds = storage::unfinished_builds(now);
   for (const auto& b : builds) {
     if (b.phase == storage::build_phase::removing) continue;
-    // The projection may have been corrected since the failure was stored. So the build is blocked only if it also fails on this leader.
-    auto error = b.failed ? shared.duties.report(duty_names::view(b.name), shared.time.steady_ms(), {}).last_error : std::string();
+    // A stored failure may be from before the view's projection was corrected. So the build counts as blocked only if it has also failed on
+    // this leader.
+    auto error = b.failed ? shared.jobs.report(job_names::view(b.name), shared.time.steady_ms(), {}).last_error : std::string();
     const bool is_blocked = !error.empty();
     report.pending.insert({"build", b.name, is_blocked ? "failed" : "in progress", std::move(error), is_blocked});
   }
@@ -98,7 +100,8 @@ barrier_report probe_followers(services& shared, const storage::snapshot& now, c
         !storage::journal_follower::has_reached(shared.global_views[view.index].get().positions, goal))
       add_view(view);
 
-  if (!shared.system.books.empty() && !shared.books.has_counted(goal[in.shard])) report.pending.insert({"books", {}, "behind"});
+  if (!shared.system.invariants.empty() && !shared.invariants.has_counted(goal[in.shard]))
+    report.pending.insert({"invariants", {}, "behind"});
   return report;
 }
 

@@ -10,8 +10,8 @@
 
 namespace crema::actors {
 
-/// Counts the stored dead letters of each context. Probes ask often, so it reads only the new ones, and all again after a removal.
-/// Thread-safe.
+/// Counts the stored dead letters of each context. Health checks need these counts often, so an update reads only the new dead letters. All
+/// dead letters are read again only after some were removed. Thread-safe.
 class dead_letter_counts {
  public:
   struct count {
@@ -20,12 +20,13 @@ class dead_letter_counts {
   };
   struct key {
     std::uint16_t context = 0;
-    bool is_message = false;  ///< false: a request or an ask, whose caller has had an answer
+    bool is_message = false;  ///< false for a request or an ask, whose caller has already received an error
 
     auto operator<=>(const key&) const = default;
   };
 
-  /// Reads a limited number of letters. Of very many, the first calls count only the oldest. Throws storage_error.
+  /// Returns the counts. One call reads a limited number of dead letters, so if there are very many, the first calls count only the oldest.
+  /// Throws storage_error.
   std::map<key, count> update(const storage::snapshot& now, const type_catalog& types);
 
  private:

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "actors/background/duty_names.hpp"
+#include "actors/background/job_names.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/encoding/json.hpp"
@@ -20,17 +20,17 @@ std::set<std::string> obstacles_of(const storage::erasure& e) {
 
 }  // namespace
 
-telemetry::duty erasures_duty(const storage::snapshot& stored, timestamp now) {
+telemetry::background_job erasures_job(const storage::snapshot& stored, timestamp now) {
   using namespace std::chrono_literals;
   constexpr std::chrono::milliseconds blocked_time_max = 1min, time_max = 1h;
-  auto most_urgent = telemetry::duty_with_age(duty_names::erasures, 0ms, time_max);
+  auto most_urgent = telemetry::job_with_age(job_names::erasures, 0ms, time_max);
   for (const auto& [id, e] : storage::read_erasures(stored)) {
     if (e.is_dry_run || e.phase() == storage::erasure_phase::complete) continue;
     const auto obstacles = obstacles_of(e);
-    auto d = telemetry::duty_with_age(duty_names::erasures, std::chrono::milliseconds(now.ms - e.requested_at.ms),
-                                      obstacles.empty() ? time_max : blocked_time_max);
+    auto d = telemetry::job_with_age(job_names::erasures, std::chrono::milliseconds(now.ms - e.requested_at.ms),
+                                     obstacles.empty() ? time_max : blocked_time_max);
     for (const auto& obstacle : obstacles)
-      d.last_error.append(d.last_error.empty() ? "The erasure " + id + " waits. " : " ").append(obstacle);
+      d.last_error.append(d.last_error.empty() ? "The erasure " + id + " is delayed. " : " ").append(obstacle);
     if (d.time_left < most_urgent.time_left) most_urgent = std::move(d);
   }
   return most_urgent;
@@ -38,7 +38,8 @@ telemetry::duty erasures_duty(const storage::snapshot& stored, timestamp now) {
 
 nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e, std::set<std::string> waits) {
   waits.merge(obstacles_of(e));
-  std::set<std::pair<stored_id, std::uint64_t>> aggregates;  // each shard has dated them
+  // A set, because several shards may list the same aggregate with different dates.
+  std::set<std::pair<stored_id, std::uint64_t>> aggregates;
   for (const auto& a : e.aggregates) aggregates.emplace(a.context, a.id);
   nlohmann::json report{{"id", e.id},
                         {"requestedAt", to_iso_text(e.requested_at)},
@@ -61,7 +62,8 @@ nlohmann::json erasures_report(const services& shared, const storage::snapshot& 
   auto fields = nlohmann::json::array(), erasures = nlohmann::json::array();
   for (const auto& field : storage::personal_fields_of(system)) fields.push_back(field.first);
   std::set<std::string> waits;
-  for (const auto& [shard, waited] : shared.shards_awaited_by(duty_names::erasures)) waits.insert(describe_silence(shared, shard));
+  for (const auto& [shard, waited] : shared.shards_awaited_by(job_names::erasures))
+    waits.insert(describe_unresponsive_shard(shared, shard));
   for (const auto& [id, e] : storage::read_erasures(now))
     erasures.push_back(erasure_report(system, e, e.phase() == storage::erasure_phase::complete ? std::set<std::string>() : waits));
   std::sort(erasures.begin(), erasures.end(), [](const auto& a, const auto& b) { return b.at("requestedAt") < a.at("requestedAt"); });

@@ -1,4 +1,5 @@
-// The health of one shard, at its leader: facts for the probe's components, and conditions (core/queries/condition.hpp).
+// Reports the health of one shard on its leader: the details of the components in /actuator/health, and the shard's current problems, which
+// are called conditions (core/queries/condition.hpp).
 #include <algorithm>
 #include <chrono>
 
@@ -20,7 +21,7 @@ namespace {
 void add_journal_health(health_report& to, const journal& j) {
   constexpr std::chrono::seconds blocked_after{3};
   to.details["journal"] = {{"queue", j.depth()}};
-  if (j.failed()) to.conditions.push_back({condition_type::journal_blocked, {}, "A write has failed."});
+  if (j.failed()) to.conditions.push_back({condition_type::journal_blocked, {}, "A write to the journal has failed."});
   if (j.commit_age() >= blocked_after)
     to.conditions.push_back({condition_type::journal_blocked, {}, "A commit has been blocked for over 3 s, and all changes wait for it."});
 }
@@ -38,29 +39,34 @@ void add_storage_health(health_report& to, const services& shared) {
   if (!shared.store.has_capacity())
     to.conditions.push_back({condition_type::disk_full,
                              {},
-                             missing == storage::shortage::disk ? "The disk is full, and writes are refused."
-                                                                : "The data file has reached data.mapBytesMax, and writes are refused."});
-  if (usage.slows_commits) to.conditions.push_back({condition_type::disk_slow, {}, "Commits are slowed down until flushes catch up."});
+                             missing == storage::shortage::disk ? "The disk is full, and writes are rejected."
+                                                                : "The data file has reached data.mapBytesMax, and writes are rejected."});
+  if (usage.slows_commits)
+    to.conditions.push_back({condition_type::disk_slow,
+                             {},
+                             "Commits are being throttled, because changes arrive faster than they can be flushed to the data file."});
   if (damaged > 0)
     to.conditions.push_back(
         {condition_type::data_damaged, {}, "The scrub has found " + count_of(damaged, "damaged value") + ". Intact data is still served."});
 }
 
 void add_clock_health(health_report& to, const services& shared, const guarded_clock& clock) {
-  const auto now = clock.look();
+  const auto now = clock.snapshot();
   auto& j = to.details["clock"] = {{"jumps", now.jumps}};
   if (now.jumps > 0) j["lastJump"] = {{"at", to_iso_text(now.last_jump_at)}, {"byMs", now.last_jump_ms}};
   if (now.system_clock_offset_ms != 0) {
     j["machineOffsetMs"] = now.system_clock_offset_ms;
-    to.conditions.push_back({condition_type::wrong_clock, {}, "The clock has jumped, and the node waits to see whether that lasts."});
+    to.conditions.push_back(
+        {condition_type::wrong_clock, {}, "The machine's clock has jumped. The node adopts the new time only if the jump persists."});
   }
   if (const auto ahead = shared.records.last().ms - clock.wall().ms; ahead > shared.settings.clock_jump_min.count()) {
     j["recordsAheadMs"] = ahead;
-    to.conditions.push_back({condition_type::wrong_clock, {}, "The newest records are ahead of the clock."});
+    to.conditions.push_back(
+        {condition_type::wrong_clock, {}, "The newest records have timestamps in the future, according to the node's clock."});
   }
 }
 
-// What this shard has for a context that another microservice runs.
+// Reports the messages that this shard cannot send to `receiver`, because the microservice that runs that context is down.
 void add_waiting_messages(health_report& to, const services& shared, const context_declaration& receiver) {
   const auto& leaving = shared.contexts[receiver.index].leaving;
   for (shard_id shard = 0; shard < leaving.size(); ++shard) {
@@ -83,11 +89,13 @@ void add_context_health(health_report& to, const services& shared, const context
   add_waiting_messages(to, shared, c);
   if (!shared.dispatcher.has_capacity(c.index)) {
     to.details["outbox"]["full"].push_back(c.name);
-    to.conditions.push_back({condition_type::outbox_full, c.name, "Requests that would add to them are refused."});
+    to.conditions.push_back({condition_type::outbox_full, c.name, "Requests that would send more messages to this context are rejected."});
   }
   if (s.bulkhead.state != circuit_state::closed)
-    to.conditions.push_back(
-        {condition_type::circuit_open, c.name, c.service ? "Its calls wait." : "Requests that need it get 503.", outages});
+    to.conditions.push_back({condition_type::circuit_open, c.name,
+                             c.service ? "Calls to this service are delayed until the circuit closes."
+                                       : "Requests that need this context are rejected with 503.",
+                             outages});
   if (c.service) return;
   auto& notifications = to.details["notifications"];
   notifications["failingReceivers"] = notifications.value("failingReceivers", 0U) + s.failing_receivers;
@@ -103,24 +111,26 @@ void add_states_health(health_report& to, const services& shared) {
     for (const auto& e : found.examples) examples.append(examples.empty() ? ", such as " : ", ").append(aggregate_name(c.name, e.id));
     to.conditions.push_back({condition_type::states_differ, c.name,
                              std::to_string(found.total()) + " of " + std::to_string(found.compared) + " checked states differ" + examples +
-                                 ". The next version is .version(" + std::to_string(c.version + 1) + ")."});
+                                 ". To rebuild them, declare the context with .version(" + std::to_string(c.version + 1) + ")."});
   }
 }
 
-// A book is out of balance while a context that counts in it does no work, or has not handled a message.
-void add_books_health(health_report& to, services& shared) {
-  const auto counted_books = shared.books.look(shared.time.wall(), shared.settings.books_pending, 1).books;
-  for (std::size_t i = 0; i < counted_books.size(); ++i) {
-    const auto& book = shared.system.books[i];
-    const auto& sums = counted_books[i].sums;
-    if (sums.broken + sums.groups_broken == 0) continue;
-    auto& c = to.conditions.emplace_back(condition{book.compared_by.empty() ? condition_type::book_broken : condition_type::book_differs,
-                                                   book.name, "It says: " + book.invariant_text});
+// Reports the violated invariants. A violation may be only a symptom of a context that is down, is stopped or has dead letters. Each
+// reported problem lists these possible causes.
+void add_invariants_health(health_report& to, services& shared) {
+  const auto counted_invariants = shared.invariants.snapshot_sums(shared.time.wall(), shared.settings.invariants_pending, 1).invariants;
+  for (std::size_t i = 0; i < counted_invariants.size(); ++i) {
+    const auto& invariant = shared.system.invariants[i];
+    const auto& sums = counted_invariants[i].sums;
+    if (sums.violated + sums.groups_violated == 0) continue;
+    auto& c = to.conditions.emplace_back(
+        condition{invariant.compared_by.empty() ? condition_type::invariant_violated : condition_type::invariant_differs, invariant.name,
+                  "The invariant requires: " + invariant.statement});
     if (!sums.oldest.empty()) c.since = sums.oldest.front().since;
-    if (c.type == condition_type::book_differs) continue;
-    c.waiting.books = {book.name};
+    if (c.type == condition_type::invariant_differs) continue;
+    c.waiting.invariants = {invariant.name};
     c.causes = {{condition_type::open_losses}};
-    for (const auto& entry : book.entries) {
+    for (const auto& entry : invariant.entries) {
       const auto& recorder = *shared.system.recorder_of(*entry.event);
       std::ranges::move(outages_of(shared.system, recorder.index), std::back_inserter(c.causes));
       c.causes.push_back({condition_type::dead_letters, recorder.name});
@@ -135,25 +145,26 @@ void add_shards_health(health_report& to, const services& shared) {
     to.details["asks"]["openCircuits"].push_back(shard);
     const auto microservice = microservice_of(shared.system, {shard, shards});
     const auto name = microservice ? microservice_name(shared.system, *microservice) : std::string();
-    to.conditions.push_back({condition_type::shard_silent,
+    to.conditions.push_back({condition_type::shard_unresponsive,
                              microservice ? name : describe_shard(shared.system, {shard, shards}),
-                             "Requests that need it get 503.",
+                             "Requests that need this shard or microservice are rejected with 503.",
                              {{condition_type::microservice_down, name}, {condition_type::no_leader, name}}});
   }
   if (shared.partners && shared.partners->is_recovering()) {
     auto& awaited = to.details["recovery"]["waitsFor"] = shared.partners->awaited_names();
     for (const auto& name : awaited)
-      to.conditions.push_back({condition_type::recovering, {}, "It waits for " + name.get<std::string>() + "."});
+      to.conditions.push_back({condition_type::recovering, {}, "The recovery is waiting for " + name.get<std::string>() + "."});
   }
   for (auto& problem : shared.unreadable.problems()) to.conditions.push_back({condition_type::unreadable_input, {}, std::move(problem)});
 }
 
-// The scrub reports what cannot be read.
+// Reports dead letters and open items (inconsistencies that an operator must settle). Read errors are ignored here, because the background
+// scrub reports unreadable data.
 void add_stored_health(health_report& to, const services& shared, dead_letter_counts& letters) try {
   const auto now = shared.store.read();
   if (storage::has_open_items(*now)) to.conditions.push_back({condition_type::open_losses});
   for (const auto& [of, count] : letters.update(*now, shared.types))
-    to.conditions.push_back({.type = of.is_message ? condition_type::dead_letters : condition_type::requests_given_up,
+    to.conditions.push_back({.type = of.is_message ? condition_type::dead_letters : condition_type::requests_dead_lettered,
                              .subject = shared.system.contexts[of.context].name,
                              .waiting = {count.letters},
                              .since = count.oldest});
@@ -161,7 +172,8 @@ void add_stored_health(health_report& to, const services& shared, dead_letter_co
 
 }  // namespace
 
-// One that has failed is an overdue duty.
+// Reports the unfinished builds of views and indexes. A failed build is not listed as a problem here, because it is reported as an overdue
+// background job.
 void add_builds_health(health_report& to, const std::vector<storage::build_state>& builds) {
   for (const auto& b : builds) {
     to.details["builds"]["unfinished"].push_back(show_build(b));
@@ -186,11 +198,11 @@ health_report shard_health(services& shared, const guarded_clock& time, bool rec
   add_services_health(report, shared);
   add_builds_health(report, readable_builds(shared.store));
   add_states_health(report, shared);
-  add_books_health(report, shared);
+  add_invariants_health(report, shared);
   add_shards_health(report, shared);
   add_stored_health(report, shared, letters);
-  for (const auto& [duty, causes, view] : duties_report(shared))
-    report.add_duty(duty, shared.time.wall(), causes, view.empty() ? waiting_work() : waiting_work{.views = {view}});
+  for (const auto& [job, causes, view] : background_jobs_report(shared))
+    report.add_job(job, shared.time.wall(), causes, view.empty() ? waiting_work() : waiting_work{.views = {view}});
   return report;
 }
 

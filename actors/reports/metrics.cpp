@@ -1,5 +1,5 @@
-// Metrics that are sampled at scrape time. Event counters are created where the events occur. The gauges are destroyed with the sampler, so
-// a node that has lost the leadership of a shard no longer reports them.
+// The metrics that are sampled when Prometheus scrapes the node. Counters of events are created in the code where the events occur. The
+// gauges are destroyed together with the sampler, so a node stops reporting them when it loses the leadership of the shard.
 #include <algorithm>
 #include <chrono>
 #include <functional>
@@ -14,7 +14,8 @@
 
 namespace crema::actors {
 
-std::function<void()> metrics_sampler(services& shared, const guarded_clock& time, std::function<std::vector<telemetry::duty>()> duties) {
+std::function<void()> metrics_sampler(services& shared, const guarded_clock& time,
+                                      std::function<std::vector<telemetry::background_job>()> jobs) {
   std::vector<std::function<void()>> samplers;
   const auto gauge = [&](const char* name, const char* help, std::function<double()> read, const telemetry::labels& of = {}) {
     samplers.emplace_back([metric = shared.metrics.make_scoped_gauge(name, help, of), read] { metric->set(read()); });
@@ -45,53 +46,59 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     if (context.service) {
       const auto is_misconfigured = [&] { return !missing_setting(shared, context).empty() || !c.service.unauthorized.get().empty(); };
       const auto age_s = [&] { return std::chrono::duration<double>(oldest_call_age(shared, context).value_or(milliseconds(0))).count(); };
-      gauge("crema_service_paused", "1: the calls to an external service are paused after a restore", value_of(c.service.paused), of);
-      gauge("crema_service_misconfigured", "1: a setting of an external service is missing, or it refuses the credentials",
-            is_misconfigured, of);
-      const auto is_refusing = [&c] { return !c.service.refusal.get().empty(); };
-      gauge("crema_service_refusing", "1: an external service has refused several calls in a row", is_refusing, of);
+      gauge("crema_service_paused", "1 if the calls to an external service are paused after a restore, otherwise 0",
+            value_of(c.service.paused), of);
+      gauge("crema_service_misconfigured",
+            "1 if a setting of an external service is missing, or the service rejects the credentials, otherwise 0", is_misconfigured, of);
+      const auto is_rejecting = [&c] { return !c.service.rejection_reason.get().empty(); };
+      gauge("crema_service_rejecting", "1 if an external service has rejected several consecutive calls of one type, otherwise 0",
+            is_rejecting, of);
       gauge("crema_call_oldest_age_seconds", "Age of the oldest call that has no result yet", age_s, of);
     } else {
-      gauge("crema_notification_receivers_failing", "Recipients with a failing notification, once per subject",
+      gauge("crema_notification_receivers_failing", "Recipients whose next notification has failed, counted once for each subject",
             value_of(c.failing_receivers), of);
-      gauge("crema_notifications_waiting", "Notifications that wait for a retry, or behind one", value_of(c.waiting_for_receivers), of);
+      gauge("crema_notifications_waiting", "Notifications that are waiting for a retry, or are queued behind such a notification",
+            value_of(c.waiting_for_receivers), of);
     }
-    gauge("crema_bulkhead_state", "0 closed, 1 open, 2 half open", value_of(c.bulkhead.state), of);
-    gauge("crema_bulkhead_in_flight", "Slots in use", value_of(c.bulkhead.in_flight), of);
+    gauge("crema_bulkhead_state", "State of the circuit breaker: 0 closed, 1 open, 2 half open", value_of(c.bulkhead.state), of);
+    gauge("crema_bulkhead_in_flight", "Slots of the bulkhead that are in use", value_of(c.bulkhead.in_flight), of);
     gauge("crema_bulkhead_queued", "Asks queued in the bulkhead", value_of(c.bulkhead.queued), of);
   }
   const auto in = shared.settings.place;
   for (const auto& context : shared.system.contexts) {
     const auto& c = shared.contexts[context.index];
-    std::set<const context_declaration*> partners;
+    std::set<const context_declaration*> participants;
     for (const auto* const command : context.asks)
-      if (const auto* const partner = shared.system.receiver_of(*command); in.shards > 1 && partners.insert(partner).second)
-        counter("crema_cross_shard_asks_total", "Asks to a partner in another shard", value_of(c.asks_to_other_shards[partner->index]),
-                {{"asker", context.name}, {"partner", partner->name}});
+      if (const auto* const participant = shared.system.receiver_of(*command); in.shards > 1 && participants.insert(participant).second)
+        counter("crema_cross_shard_asks_total", "Asks to a participant in another shard",
+                value_of(c.asks_to_other_shards[participant->index]), {{"caller", context.name}, {"participant", participant->name}});
   }
   samplers.emplace_back(
-      [duties = std::move(duties), monitor = std::make_shared<telemetry::duty_monitor>(shared.metrics)] { monitor->update(duties()); });
+      [jobs = std::move(jobs), monitor = std::make_shared<telemetry::job_monitor>(shared.metrics)] { monitor->update(jobs()); });
   gauge("crema_active_aggregates", "Aggregates in memory", value_of(shared.active));
   gauge("crema_journal_queue", "Steps waiting for the journal", [&shared] { return shared.journal.depth(); });
   gauge("crema_requests_in_flight", "Requests being handled", value_of(shared.requests.in_flight));
   gauge("crema_requests_queued", "Requests in the admission queue", value_of(shared.requests.queued));
-  const auto usage = std::make_shared<storage::store_usage>();  // read once for all samplers: it asks the file system
+  // Read once per scrape for all samplers, because it queries the file system.
+  const auto usage = std::make_shared<storage::store_usage>();
   gauge("crema_store_memory_bytes", "Memory used by changes that are in the log but not yet in the data file",
         [usage] { return usage->memory_bytes; });
   counter("crema_scrubbed_bytes_total", "Stored bytes verified against their checksums", value_of(shared.scrub.bytes));
   counter("crema_scrub_rounds_total", "Completed scrubs of the store", value_of(shared.scrub.rounds));
-  // This gauge outlives the sampler: the damage is on this node's disk, whichever node leads.
+  // This gauge outlives the sampler, because the damage stays on this node's disk when another node becomes the leader.
   const auto damaged = shared.metrics.make_gauge("crema_damaged_values", "Stored values that the last scrub found damaged");
   samplers.emplace_back([damaged, read = value_of(shared.scrub.damaged)] { damaged.set(read()); });
-  counter("crema_clock_jumps_total", "System clock jumps that the node accepted", [&time] { return time.look().jumps; });
+  counter("crema_clock_jumps_total", "System clock jumps that the node accepted", [&time] { return time.snapshot().jumps; });
   counter("crema_store_commits_waited_seconds_total", "Time that commits were throttled because flushes could not keep up",
           [usage] { return std::chrono::duration<double>(usage->commits_waited).count(); });
-  std::vector<std::shared_ptr<const telemetry::gauge>> broken;  // by book
-  for (const auto& b : shared.system.books)
-    broken.push_back(shared.metrics.make_scoped_gauge(
-        "crema_books_broken", "Numbers for which the book has been out of balance for longer than a saga takes", {{"book", b.name}}));
+  std::vector<std::shared_ptr<const telemetry::gauge>> violated;  // by invariant
+  for (const auto& b : shared.system.invariants)
+    violated.push_back(shared.metrics.make_scoped_gauge(
+        "crema_invariant_violations",
+        "Aggregates for which the two sides of the invariant have differed for longer than invariants.pendingSeconds",
+        {{"invariant", b.name}}));
 
-  // Only the builds that are known at the start.
+  // Only the builds that exist when the shard starts get a progress gauge.
   std::vector<std::pair<storage::derived_ref, std::shared_ptr<const telemetry::gauge>>> progress;
   for (const auto& b : readable_builds(shared.store))
     if (b.phase != storage::build_phase::removing)
@@ -107,14 +114,15 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
     }
   });
 
-  return [&shared, usage, samplers, broken] {
+  return [&shared, usage, samplers, violated] {
     try {
       *usage = shared.store.usage();
-    } catch (const storage::storage_error&) {  // health says what is wrong with the disk
+    } catch (const storage::storage_error&) {  // the health report shows what is wrong with the disk
     }
     for (const auto& sample : samplers) sample();
-    const auto books = shared.books.look(shared.time.wall(), shared.settings.books_pending).books;
-    for (std::size_t i = 0; i < broken.size(); ++i) broken[i]->set(static_cast<double>(books[i].sums.broken + books[i].sums.groups_broken));
+    const auto invariants = shared.invariants.snapshot_sums(shared.time.wall(), shared.settings.invariants_pending).invariants;
+    for (std::size_t i = 0; i < violated.size(); ++i)
+      violated[i]->set(static_cast<double>(invariants[i].sums.violated + invariants[i].sums.groups_violated));
   };
 }
 

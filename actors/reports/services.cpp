@@ -23,10 +23,11 @@ void add_conditions(health_report& to, const reports::external_service& service)
   to.details.emplace("services", json::object());
   for (const auto* const reason : {&service.missing_setting, &service.unauthorized})
     if (*reason) to.conditions.push_back({condition_type::calls_blocked, name, "Calls wait: " + **reason + "."});
-  if (service.refusal) to.conditions.push_back({condition_type::calls_refused, name, capitalized(*service.refusal)});
+  if (service.rejection_reason) to.conditions.push_back({condition_type::calls_rejected, name, capitalized(*service.rejection_reason)});
   if (service.state == "paused") to.conditions.push_back({condition_type::calls_paused, name});
   if (milliseconds(service.oldest_age_ms.value_or(0)) < long_wait) return;
-  auto& waiting = to.conditions.emplace_back(condition{condition_type::calls_waiting, name, "The oldest has waited for over 15 minutes."});
+  auto& waiting = to.conditions.emplace_back(
+      condition{condition_type::calls_waiting, name, "The oldest call has been waiting for more than 15 minutes."});
   waiting.waiting.messages = static_cast<std::uint64_t>(service.waiting);
   for (const auto cause : {condition_type::calls_blocked, condition_type::calls_paused, condition_type::circuit_open})
     waiting.causes.push_back({cause, name});
@@ -35,14 +36,15 @@ void add_conditions(health_report& to, const reports::external_service& service)
 
 bool is_paused_in(const storage::store& replica, const context_declaration& service) try {
   return replica.read()->get(storage::table::meta, storage::paused_key(service)).has_value();
-} catch (const std::exception&) { return false; }  // it is being replaced, or the scrub reports damage
+} catch (const std::exception&) { return false; }  // the replica is being replaced, or has damage that the scrub reports
 
-// The declaration's function knows no setting's name.
-std::string refused_credentials(const context_declaration& service, const std::string& reason) {
+// Returns `reason` together with the names of the service's credential settings. The application code that produced `reason` does not know
+// these names.
+std::string rejected_credentials(const context_declaration& service, const std::string& reason) {
   std::string settings;
   for (const auto& secret : service.service->secrets)
     if (secret.is_for_calls) settings += (settings.empty() ? "" : ", ") + service.name + "." + secret.name + "File";
-  return "the service refuses the credentials" + (settings.empty() ? "" : " of " + settings) + " (" + reason + ")";
+  return "the service rejects the credentials" + (settings.empty() ? "" : " of " + settings) + " (" + reason + ")";
 }
 
 }  // namespace
@@ -54,16 +56,17 @@ bool is_shown(const services& shared, const context_declaration& context) {
 }
 
 std::string missing_setting(const services& shared, const context_declaration& service) {
-  if (!service.is_used(shared.settings.system) && !oldest_call_age(shared, service)) return {};  // a sweep needs no key
+  // An unused service needs no credentials unless a call is pending. Other messages in its outbox queue do not count.
+  if (!service.is_used(shared.settings.system) && !oldest_call_age(shared, service)) return {};
   return shared.transport ? shared.transport->missing_setting(service) : std::string();
 }
 
 std::optional<milliseconds> oldest_call_age(const services& shared, const context_declaration& service) try {
   if (shared.contexts[service.index].outbox <= 0) return std::nullopt;
   const auto now = shared.store.read();
-  const auto lane = storage::lane_prefix({service.index, storage::call_partition}, shared.types);
-  const auto at = storage::open_lane(*now, lane);
-  if (!at->seek(lane) || !at->key().starts_with(lane)) return std::nullopt;
+  const auto queue_start = storage::queue_prefix({service.index, storage::call_partition}, shared.types);
+  const auto at = storage::open_queue(*now, queue_start);
+  if (!at->seek(queue_start) || !at->key().starts_with(queue_start)) return std::nullopt;
   const auto call = decode_waiting(at->value(), shared.types).call;
   return call ? std::optional(milliseconds(std::max<std::int64_t>(0, shared.time.wall().ms - call->recorded_at.ms))) : std::nullopt;
 } catch (const std::exception&) { return std::nullopt; }  // the scrub reports damage
@@ -78,8 +81,9 @@ std::vector<reports::external_service> services_report(const services& shared, s
         all.emplace_back(reports::external_service{c.name, state, std::string(name_of(s.bulkhead.state.load())), s.all_waiting()});
     if (const auto age = oldest_call_age(shared, c)) shown.oldest_age_ms = age->count();
     if (const auto missing = missing_setting(shared, c); !missing.empty()) shown.missing_setting = missing;
-    if (const auto reason = s.service.unauthorized.get(); !reason.empty()) shown.unauthorized = refused_credentials(c, reason);
-    if (const auto reason = s.service.refusal.get(); !reason.empty()) shown.refusal = "the service keeps refusing " + reason;
+    if (const auto reason = s.service.unauthorized.get(); !reason.empty()) shown.unauthorized = rejected_credentials(c, reason);
+    if (const auto reason = s.service.rejection_reason.get(); !reason.empty())
+      shown.rejection_reason = "the service keeps rejecting " + reason;
   }
   return all;
 }

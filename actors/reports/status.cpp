@@ -1,4 +1,4 @@
-// Status reports: circuit breakers, the supervision tree, contexts, books and losses.
+// Status reports: circuit breakers, the supervision tree, contexts, invariants and losses.
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -13,9 +13,9 @@
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/health_report.hpp"
-#include "core/reports/books.hpp"
 #include "core/reports/circuit_breakers.hpp"
 #include "core/reports/context.hpp"
+#include "core/reports/invariants.hpp"
 #include "core/reports/supervision_tree.hpp"
 #include "recovery/tables/open_items.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -45,10 +45,11 @@ void add_strategy(supervision_tree& to, const std::vector<std::int64_t>& failure
   to.restarts_in_period = std::count_if(failures_ms.begin(), failures_ms.end(), recent);
 }
 
-// The registry's paths are those of the fault targets, which do not show that the bulkhead is the parent of the partitions.
+// Returns the children of a context's supervisor. The actors' paths are flat, so this function nests the partitions under their parent, the
+// bulkhead.
 //
-// A shard also has actors for the contexts of other microservices, such as relays. It lists only those that have failed, because the others
-// would make a context look healthy whose own process is dead.
+// A shard also runs helper actors, such as relays, for the contexts of other microservices. These helpers are listed only if they have
+// failed. Listing healthy helpers would make a context look healthy while its own process is down.
 std::vector<supervision_tree> children_of(const context_declaration& c, const std::map<std::string, supervision_registry::entry>& board,
                                           const services& shared) {
   constexpr std::string_view partition = "partition-";
@@ -66,7 +67,7 @@ std::vector<supervision_tree> children_of(const context_declaration& c, const st
     const auto name = path.substr(prefix.size());
     if (name.starts_with(partition)) continue;
     auto& actor = children.emplace_back(supervised_actor(name, child));
-    // A service has no bulkhead actor: its call dispatcher has the circuit and the slots.
+    // An external service has no bulkhead actor. Its call dispatcher owns the circuit breaker and the slots.
     if (is_foreign || name != (c.service ? "calls" : "bulkhead")) continue;
     actor.circuit = name_of(s.bulkhead.state.load());
     actor.slots =
@@ -78,44 +79,46 @@ std::vector<supervision_tree> children_of(const context_declaration& c, const st
   return children;
 }
 
-const char* status_of(bool balanced, bool broken) { return balanced ? "balanced" : broken ? "broken" : "pending"; }
+const char* status_of(bool satisfied, bool violated) { return satisfied ? "satisfied" : violated ? "violated" : "pending"; }
 
-reports::book report_of(const book_declaration& book, const counted_books::book& counted, const std::string& context) {
-  const auto& [s, broken_before, is_up_to_date] = counted;
-  reports::book shown{.name = book.name,
-                      .says = book.invariant_text,
-                      .status = status_of(s.balanced() && is_up_to_date, s.broken + s.groups_broken > 0),
-                      .left = {book.left, s.left},
-                      .right = {book.right, s.right},
-                      .open = s.open,
-                      .broken = s.broken};
+reports::invariant report_of(const invariant_declaration& invariant, const counted_invariants::invariant& counted,
+                             const std::string& context) {
+  const auto& [s, violated_before, is_up_to_date] = counted;
+  reports::invariant shown{.name = invariant.name,
+                           .says = invariant.statement,
+                           .status = status_of(s.satisfied() && is_up_to_date, s.violated + s.groups_violated > 0),
+                           .left = {invariant.left, s.left},
+                           .right = {invariant.right, s.right},
+                           .open = s.open,
+                           .violated = s.violated};
   for (const auto& d : s.oldest)
-    shown.differences.push_back(json{{"of", aggregate_name(context, d.number)},
+    shown.differences.push_back(json{{"of", aggregate_name(context, d.id)},
                                      {"left", d.left},
                                      {"right", d.right},
                                      {"since", to_iso_text(d.since)},
-                                     {"status", status_of(false, d.since.ms < broken_before.ms)}});
+                                     {"status", status_of(false, d.since.ms < violated_before.ms)}});
   if (s.groups > 0) shown.groups = s.groups;
-  if (s.written_off > 0) shown.written_off = reports::book::write_offs{s.written_off, s.written_off_amount};
+  if (s.written_off > 0) shown.written_off = reports::invariant::write_offs{s.written_off, s.written_off_amount};
   return shown;
 }
 
-void add_comparison(reports::book& book, const telemetry::duty& comparison, timestamp now) {
-  if (comparison.age) book.compared_until = to_iso_text({now.ms - comparison.age->count()});
+void add_comparison(reports::invariant& invariant, const telemetry::background_job& comparison, timestamp now) {
+  if (comparison.age) invariant.compared_until = to_iso_text({now.ms - comparison.age->count()});
   if (!comparison.is_overdue()) return;
-  book.overdue = describe_overdue(comparison, now);
-  if (book.status == "balanced") book.status = "pending";
+  invariant.overdue = describe_overdue(comparison, now);
+  if (invariant.status == "satisfied") invariant.status = "pending";
 }
 
-// Whether the book belongs to an unused context and has counted no event.
-bool is_idle(const services& shared, const book_declaration& book, const book_sums::summary& s) {
-  const auto is_unused = [&](const book_entry& e) { return !shared.system.recorder_of(*e.event)->is_used(shared.settings.system); };
-  return s.balanced() && s.left == 0 && s.right == 0 && std::ranges::any_of(book.entries, is_unused);
+// Whether the invariant belongs to an unused context and has counted no event.
+bool is_idle(const services& shared, const invariant_declaration& invariant, const invariant_sums::summary& s) {
+  const auto is_unused = [&](const invariant_entry& e) { return !shared.system.recorder_of(*e.event)->is_used(shared.settings.system); };
+  return s.satisfied() && s.left == 0 && s.right == 0 && std::ranges::any_of(invariant.entries, is_unused);
 }
 
 constexpr std::chrono::seconds rate_period{5};
 
-// The first offset whose record is not older than `since_ms`. The search starts at the end, so an idle journal costs one read.
+// Returns the first offset whose record is not older than `since_ms`. The search starts at the end of the journal, so an idle journal costs
+// one read.
 std::uint64_t first_offset_since(const storage::snapshot& now, const type_catalog& types, std::int64_t since_ms) {
   const auto is_recent = [&](std::uint64_t offset) {
     storage::journal_reader reader(now, offset);
@@ -131,15 +134,15 @@ std::uint64_t first_offset_since(const storage::snapshot& now, const type_catalo
 
 using link_rate = std::optional<double> reports::context::link::*;
 
-// What a shard has sent per second during the last `rate_period`. It is read from the journal, so it costs nothing until it is asked for,
-// and the rates of all shards add up.
+// The messages and events per second that a shard has produced during the last `rate_period`. They are read from the journal, so measuring
+// them costs nothing until a report is requested. The rates of all shards can be added up.
 struct recent_traffic {
   std::map<std::pair<std::uint16_t, std::uint16_t>, reports::context::link> sent;  // by sender and receiver
   std::map<const record_type*, double> events;
 
   void add(const storage::journal_record& r, double rate) {
     for (const auto& event : r.events) events[&event.type()] += rate;
-    if (r.arrived_from) return;  // the sender's shard counts them
+    if (r.arrived_from) return;  // messages from another shard are counted in the sender's shard
     for (const auto& m : r.messages) {
       auto& link = sent[{m.from.context, m.to.context}];
       auto& of_kind = m.payload.as<notification>() != nullptr ? link.notifications : m.call ? link.calls : link.messages;
@@ -148,8 +151,8 @@ struct recent_traffic {
   }
 };
 
-// Divides the period's offsets into slices. The first records of a slice stand for all of it. Empty if the journal is unreadable; the
-// scrub reports that error.
+// Estimates the traffic by sampling: it divides the period's offsets into slices, and extrapolates from the first records of each slice.
+// Returns no traffic if the journal cannot be read; the scrub reports that error.
 recent_traffic sample_traffic(const services& shared) try {
   constexpr std::uint64_t slices = 16, slice_records_max = 32;
   const auto now = shared.store.read();
@@ -171,7 +174,8 @@ recent_traffic sample_traffic(const services& shared) try {
   return traffic;
 } catch (const std::exception&) { return {}; }
 
-// The other contexts that this one is declared to reach. Every shard lists them all, so none is lost with a missing shard.
+// Returns the links from `c` to the other contexts that it is declared to send to. Every shard lists all links, so the merged report is
+// complete even if a shard is missing.
 std::vector<reports::context::link> links_of(const services& shared, const context_declaration& c, const recent_traffic& traffic) {
   const auto& system = shared.system;
   using link = reports::context::link;
@@ -181,10 +185,10 @@ std::vector<reports::context::link> links_of(const services& shared, const conte
     links[to].*kind = found == traffic.sent.end() ? 0.0 : (found->second.*kind).value_or(0.0);
   };
   for (const auto* const command : c.asks)
-    if (const auto* const partner = system.receiver_of(*command)) links[partner->index].asks = true;
+    if (const auto* const participant = system.receiver_of(*command)) links[participant->index].asks = true;
   for (const auto& p : system.policies)
     if (c.evolver_of(*p.event) != nullptr) add(p.receiver, &link::messages);
-  for (const auto& s : system.sweeps)
+  for (const auto& s : system.fan_outs)
     if (c.evolver_of(*s.event) != nullptr) add(s.receiver, &link::messages);
   for (const auto& n : system.notifications) {
     if (c.evolver_of(*n.event) == nullptr) continue;
@@ -192,7 +196,7 @@ std::vector<reports::context::link> links_of(const services& shared, const conte
     if (const auto* const service = system.find_context(shared.settings.notification_service)) add(service->index, &link::notifications);
   }
   for (const auto& to : system.contexts) {
-    // A context does not declare its calls, but it handles their results.
+    // A context does not declare which external services it calls. So it counts as a caller if it handles the results of a service's calls.
     const auto is_caller = [&](const call_declaration& call) { return call.unknown_type && c.handler_of(*call.unknown_type); };
     if (to.service && std::ranges::any_of(to.service->calls, is_caller)) add(to.index, &link::calls);
     for (const auto& event : c.events) {
@@ -235,7 +239,7 @@ static json json_of_items(const std::vector<storage::loss_item>& items, const sy
                    {"aggregates", item.aggregates},
                    {"fenced", fenced},
                    {"events", std::move(events)},
-                   {"numbers", item.numbers}});
+                   {"aggregateIds", item.ids}});
     const auto& settled = item.settlement;
     if (!settled) continue;
     all.back()["settlement"] = {{"how", settled->is_written_off ? "writtenOff" : "resolved"},
@@ -258,12 +262,12 @@ json losses_report(const system_declaration& system, const storage::snapshot& no
   return report;
 }
 
-// The first shard of the context for which this holds.
+// Returns the first shard of the context that satisfies `predicate`.
 static std::optional<shard_id> find_shard(const services& shared, const context_declaration& c,
-                                          const std::function<bool(shard_id)>& holds) {
+                                          const std::function<bool(shard_id)>& predicate) {
   const auto shards = shared.locations.shards_of(c);
   for (auto shard = shards.first; !c.service && shard < shards.end(); ++shard)
-    if (holds(shard)) return shard;
+    if (predicate(shard)) return shard;
   return std::nullopt;
 }
 
@@ -271,14 +275,15 @@ static bool is_circuit_open(const services& shared, shard_id to) {
   return (shared.open_circuits >> to & 1U) != 0 || shared.is_shard_down(to);
 }
 
-// Of a context that this shard may ask.
-static std::optional<shard_id> unreachable_shard(const services& shared, const context_declaration& partner) {
-  const auto asks_it = [&](const context_declaration& asker) {
-    return !shared.locations.is_foreign(asker) &&
-           std::ranges::any_of(asker.asks, [&](const record_type* command) { return partner.handler_of(*command) != nullptr; });
+// Returns an unreachable shard that runs the context `participant`. Returns nullopt if all are reachable, or if no context of this shard
+// sends requests to `participant`.
+static std::optional<shard_id> unreachable_shard(const services& shared, const context_declaration& participant) {
+  const auto asks_it = [&](const context_declaration& caller) {
+    return !shared.locations.is_foreign(caller) &&
+           std::ranges::any_of(caller.asks, [&](const record_type* command) { return participant.handler_of(*command) != nullptr; });
   };
-  if (partner.microservice.count == 1 || std::ranges::none_of(shared.system.contexts, asks_it)) return std::nullopt;
-  return find_shard(shared, partner, std::bind_front(is_circuit_open, std::cref(shared)));
+  if (participant.microservice.count == 1 || std::ranges::none_of(shared.system.contexts, asks_it)) return std::nullopt;
+  return find_shard(shared, participant, std::bind_front(is_circuit_open, std::cref(shared)));
 }
 
 json circuit_breakers_report(const services& shared) {
@@ -292,7 +297,7 @@ json circuit_breakers_report(const services& shared) {
     shown.in_flight = b.in_flight.load();
     shown.queued = b.queued.load();
     shown.window = {b.calls.load(), b.window_failed.load(), b.window_slow.load()};
-    shown.total = {b.passed.load(), b.refused.load(), b.timed_out.load(), b.failed.load()};
+    shown.total = {b.passed.load(), b.rejected.load(), b.timed_out.load(), b.failed.load()};
     shown.limits = {{"maxConcurrent", s.concurrent_max},
                     {"maxQueued", s.queued_max},
                     {"callTimeoutMs", s.call_timeout.count()},
@@ -300,7 +305,7 @@ json circuit_breakers_report(const services& shared) {
                     {"openMs", s.open_time.count()}};
     if (const auto shard = unreachable_shard(shared, c)) {
       shown.state = "OPEN";
-      shown.unreachable = describe_silence(shared, *shard);
+      shown.unreachable = describe_unresponsive_shard(shared, *shard);
     }
     if (const auto o = b.opening.get()) {
       auto& opened = shown.opened.emplace();
@@ -346,7 +351,7 @@ json contexts_report(const services& shared) {
     const auto& s = shared.contexts[c.index];
     auto& shown = all.emplace_back();
     shown.name = c.name;
-    shown.state = !s.running ? "stopped" : s.lanes_closed > 0 ? "starting" : "running";
+    shown.state = !s.running ? "stopped" : s.partitions_closed > 0 ? "starting" : "running";
     if (c.service) shown.kind = "service";
     shown.active = s.active.load();
     shown.outbox = s.all_waiting();
@@ -362,29 +367,30 @@ json contexts_report(const services& shared) {
   return reports::write(all);
 }
 
-json books_report(services& shared) {
+json invariants_report(services& shared) {
   constexpr std::size_t differences_listed_max = 20;
-  const auto seen = shared.books.look(shared.time.wall(), shared.settings.books_pending, differences_listed_max);
-  reports::books report;
+  const auto seen = shared.invariants.snapshot_sums(shared.time.wall(), shared.settings.invariants_pending, differences_listed_max);
+  reports::invariants report;
   const auto comparisons = scheduled_work_report(shared);
-  bool balanced = true, broken = false;
-  for (std::size_t i = 0; i < seen.books.size(); ++i) {
-    const auto& book = shared.system.books[i];
-    const auto& counted = seen.books[i];
-    if (is_idle(shared, book, counted.sums)) continue;
-    auto& shown = report.all.emplace_back(report_of(book, counted, shared.system.contexts[book.context].name));
-    if (const auto by = std::ranges::find(comparisons, book.compared_by, &telemetry::duty::name); by != comparisons.end())
+  bool satisfied = true, violated = false;
+  for (std::size_t i = 0; i < seen.invariants.size(); ++i) {
+    const auto& invariant = shared.system.invariants[i];
+    const auto& counted = seen.invariants[i];
+    if (is_idle(shared, invariant, counted.sums)) continue;
+    auto& shown = report.all.emplace_back(report_of(invariant, counted, shared.system.contexts[invariant.context].name));
+    if (const auto by = std::ranges::find(comparisons, invariant.compared_by, &telemetry::background_job::name); by != comparisons.end())
       add_comparison(shown, *by, shared.time.wall());
-    balanced = balanced && shown.status == "balanced";
-    broken = broken || counted.sums.broken + counted.sums.groups_broken > 0;
+    satisfied = satisfied && shown.status == "satisfied";
+    violated = violated || counted.sums.violated + counted.sums.groups_violated > 0;
   }
   const auto committed = shared.journal.durable();
-  const auto position = shared.system.books.empty() ? std::max(committed, seen.position) : seen.position;  // nothing to count
-  report.status = status_of(balanced, broken);
+  // Without invariants there is nothing to count, so the checker is never behind.
+  const auto position = shared.system.invariants.empty() ? std::max(committed, seen.position) : seen.position;
+  report.status = status_of(satisfied, violated);
   report.up_to = position - 1;
   report.behind = storage::journal_follower::lag(position, committed);
   if (seen.at.ms != 0) report.at = to_iso_text(seen.at);
-  report.pending_seconds = shared.settings.books_pending.count();
+  report.pending_seconds = shared.settings.invariants_pending.count();
   return reports::write(report);
 }
 

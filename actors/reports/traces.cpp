@@ -1,4 +1,5 @@
-// Trace reports: recent spans, and an aggregate's causal tree from the journal, with the marks of its spans.
+// Trace reports: the recent spans, and the causal tree of an aggregate. The tree is read from the journal, and is annotated with marks:
+// spans that record a wait or a failure.
 #include <algorithm>
 #include <array>
 #include <limits>
@@ -26,9 +27,10 @@ using telemetry::span;
 using telemetry::span_excerpt;
 using span_id = std::array<std::uint8_t, 8>;
 
-// The journal's times are whole milliseconds.
+// Two times that are at most this far apart count as the same moment, because the journal stores only whole milliseconds.
 constexpr std::int64_t same_moment_us = 2000;
-// Of a call's attempts, a step's refused asks and an aggregate's refused requests, only the last ones are listed.
+// How many entries are listed of a call's attempts, of a step's rejected asks, and of an aggregate's rejected requests. The latest entries
+// are kept.
 constexpr std::size_t recent_max = 20;
 
 std::int64_t end_of(const span& s) { return s.start_us + s.duration_us; }
@@ -37,11 +39,12 @@ void keep_last(json& list) {
   if (list.size() > recent_max) list.erase(list.begin(), list.end() - recent_max);
 }
 
-// Identifies the spans of one delivery: its wait, its attempts and its marks.
+// Identifies the spans of one delivery of a message: its time in the queue, its attempts, and its marks (spans that record a wait or a
+// failure).
 struct delivery_key {
   trace_context sender;
-  std::string_view where, what;  // `what` may be unknown
-  std::uint64_t id = 0;          // 0: addressed by a key that was not resolved yet
+  std::string_view where, what;  // the receiving context and the message's name; `what` is empty if unknown
+  std::uint64_t id = 0;          // 0 if the aggregate was addressed by a key that was not resolved yet
 
   static delivery_key of(const span& s) {
     delivery_key key{s.context, s.where, s.what, s.id};
@@ -54,7 +57,7 @@ struct delivery_key {
   }
 };
 
-// Visits each point in time of the steps and their descendants.
+// Calls `visit` for each timestamp in the steps and their descendants.
 template <class Visit>
 void for_each_time(json& steps, const Visit& visit) {
   for (auto& step : steps) {
@@ -67,8 +70,8 @@ void for_each_time(json& steps, const Visit& visit) {
 
 void sort_by_end(std::vector<span>& spans) { std::ranges::stable_sort(spans, {}, end_of); }
 
-// The refused requests and asks to the aggregate of the query, oldest first.
-std::vector<span> refusals_in(std::span<const span_excerpt> excerpts, const telemetry::span_query& of) {
+// The rejected requests and asks to the aggregate of the query, oldest first.
+std::vector<span> rejections_in(std::span<const span_excerpt> excerpts, const telemetry::span_query& of) {
   std::vector<span> all;
   for (const auto& e : excerpts)
     for (const auto& s : e.spans)
@@ -83,8 +86,8 @@ struct tree_setting {
   milliseconds ask_time_limit;
 };
 
-// Writes the journal's steps, and adds what the nodes still have: sub-millisecond times, marks, and the steps that left no record. Points
-// in time are µs of the wall clock, until make_times_relative() converts them.
+// Converts the journal's steps to JSON, and adds what the nodes still have in memory: sub-millisecond times, marks, and the steps that left
+// no record. Timestamps are microseconds of the wall clock, until make_times_relative() converts them.
 class tree_writer {
  public:
   tree_writer(const tree_setting& shared, std::span<const span_excerpt> excerpts) : shared_(shared), excerpts_(excerpts) {
@@ -100,17 +103,18 @@ class tree_writer {
     return j;
   }
 
-  /// The refused requests and asks to this aggregate that are in none of the conversations written so far.
-  json refusals(const telemetry::span_query& asked, bool& complete) {
-    auto found = refusals_in(excerpts_, asked);
+  /// Returns the rejected requests and asks to this aggregate, except those that already appear in the causal tree.
+  json rejections(const telemetry::span_query& asked, bool& complete) {
+    auto found = rejections_in(excerpts_, asked);
     std::erase_if(found, [&](const span& s) { return shown_.contains(s.context.span_id); });
     complete = complete && found.size() <= recent_max;
-    std::erase_if(found, [&](const span& s) { return !asked.traces.contains(s.context.trace_id); });  // old, or later than the query
+    // Leave out rejections whose traces were not fetched, because they are too old or newer than the query.
+    std::erase_if(found, [&](const span& s) { return !asked.traces.contains(s.context.trace_id); });
     json all = json::array();
-    for (const auto& refusal : std::span(found).last(std::min(found.size(), recent_max))) {
-      const auto* const ask = find_span(refusal.context, "ask", refusal.parent);
+    for (const auto& rejection_mark : std::span(found).last(std::min(found.size(), recent_max))) {
+      const auto* const ask = find_span(rejection_mark.context, "ask", rejection_mark.parent);
       has_all_marks_ = true;
-      auto j = write_unrecorded(delivery_key::of(refusal), ask != nullptr ? *ask : refusal, false);
+      auto j = write_unrecorded(delivery_key::of(rejection_mark), ask != nullptr ? *ask : rejection_mark, false);
       j["marksComplete"] = has_all_marks_;
       all.push_back(std::move(j));
     }
@@ -118,7 +122,7 @@ class tree_writer {
   }
 
  private:
-  // A step's trace and time, or those of its cause.
+  // The trace and the time of a step, or of the step that caused it.
   struct origin {
     telemetry::trace_id_bytes trace{};
     std::int64_t at_us = 0;
@@ -132,8 +136,8 @@ class tree_writer {
     return at == all.end() ? nullptr : &*at;
   }
 
-  // The shard's periods at the nodes that have answered, and have evicted no mark of the step. The marks of a request or an ask precede its
-  // end by no more than its time limit.
+  // Returns the periods in which a node led the shard and still has all marks (spans of waits and failures) of the step. Only nodes that
+  // have responded count. The marks of a request begin at most one request timeout before its end.
   std::vector<telemetry::leader_period> known_periods(shard_id shard, const origin& of) const {
     std::vector<telemetry::leader_period> known;
     for (const auto& e : excerpts_)
@@ -142,7 +146,7 @@ class tree_writer {
     return known;
   }
 
-  // Whether they include each leader that the shard has had from one sequence to the other.
+  // Whether the known periods include every leader that the shard had from the sequence `first` to the sequence `last`.
   bool covers(shard_id shard, std::uint64_t first, std::uint64_t last, const origin& of) const {
     auto known = known_periods(shard, of);
     std::ranges::sort(known, {}, &telemetry::leader_period::first_sequence);
@@ -154,16 +158,17 @@ class tree_writer {
   bool has_all_marks(const causal_step& s, const origin& of) const {
     constexpr auto until_now = std::numeric_limits<std::uint64_t>::max() - 1;
     if (!s.record) return !s.stored_at || covers(s.shard, *s.stored_at, until_now, of);
-    // A partner whose shard is down is not among the steps.
+    // The participants are checked by their references, because a participant whose shard is down is missing from the steps.
     const auto is_covered = [&](const storage::record_ref& r) { return covers(r.shard, r.sequence, r.sequence, of); };
     return covers(s.shard, s.stored_at.value_or(s.record->sequence), s.record->sequence, of) &&
-           std::ranges::all_of(s.record->partners, is_covered);
+           std::ranges::all_of(s.record->participant_steps, is_covered);
   }
 
-  // A step that left no record may have been in any shard of its context.
+  // Whether all marks (spans of waits and failures) are known for a step that left no record. The step may have run in any shard of its
+  // context, so the marks of all these shards are needed.
   bool has_all_marks(std::string_view context, const origin& of) const {
     const auto* const declared = shared_.system.find_context(context);
-    if (declared == nullptr) return false;  // of a later version
+    if (declared == nullptr) return false;  // only a newer version declares this context
     const auto includes_it = [&](const auto& p) { return p.began_us <= of.at_us && of.at_us <= p.ended_us; };
     const auto range = declared->microservice.shards(shared_.shards);
     for (auto shard = range.first; shard < range.end(); ++shard)
@@ -202,13 +207,14 @@ class tree_writer {
       key = add_delivery(j, s);
     json recorded = json::array();
     for (const auto& next : s.steps) recorded.push_back(write(next, from));
-    // After the recorded steps have taken their marks.
+    // Write the steps without a record after the recorded steps, because each mark (a span of a wait or failure) is shown only at the first
+    // step that it matches.
     auto& steps = j["steps"] = key ? unrecorded_asks(*key, s.record ? s.record->trace.span_id : span_id{}) : json::array();
     for (auto& next : recorded) steps.push_back(std::move(next));
     return j;
   }
 
-  // Adds the times and marks of the delivery that caused the step.
+  // Adds the times, waits and failures of the delivery of the message that caused the step.
   std::optional<delivery_key> add_delivery(json& j, const causal_step& s) {
     if (!s.record && !s.sender) return std::nullopt;
     const bool is_dead = s.record && s.record->dead_lettered;
@@ -217,9 +223,9 @@ class tree_writer {
       key = delivery_key::of(*handled);
       add_times(j, s, *handled);
     } else if (!s.sender && !is_dead) {  // a dead letter's record has its sender's span
-      key.sender.span_id = {};           // unknown: it matches no span
+      key.sender.span_id = {};           // the sender's span is unknown, so match no span
     }
-    // A dead letter and its replay have the same sender.
+    // A dead letter and its replay have the same sender, so their spans are told apart by time.
     const auto until_us = is_dead && !s.steps.empty() ? s.record->at.ms * 1000 + same_moment_us : std::numeric_limits<std::int64_t>::max();
     add_marks(j, key.sender, [&](const span& mark) { return key.has(mark) && mark.start_us <= until_us; });
     return key;
@@ -232,13 +238,14 @@ class tree_writer {
       if (s.kind == "commit" && s.parent == handled.context.span_id) j["committedMs"] = end_of(s);
       if (key.has(s)) queued_us = std::min(queued_us, s.start_us);
     }
-    // The wait span restarts when a message is read from disk. The journal's time is then more accurate.
+    // The span of the wait begins again when a message is read from disk. In that case, the time in the journal is more accurate.
     if (!step.queued || queued_us - step.queued->ms * 1000 <= same_moment_us) j["queuedMs"] = queued_us;
     j["handledMs"] = end_of(handled);
     if (!handled.note.empty()) j["notes"].push_back(handled.note);
   }
 
-  // Equal marks become one, with a count. No mark is shown twice.
+  // Adds the marks (spans of waits and failures) that `belongs` selects. Equal marks are merged into one mark with a count. No mark is
+  // shown twice.
   template <class Belongs>
   void add_marks(json& j, const trace_context& t, const Belongs& belongs) {
     json marks = json::array();
@@ -257,10 +264,11 @@ class tree_writer {
     if (!marks.empty()) j["marks"] = std::move(marks);
   }
 
-  // The asks that have marks but no record, of any attempt of this delivery. `recorded` is the attempt that succeeded, if that is known.
+  // Returns the asks that left spans but no journal record, from any attempt of this delivery. `recorded` is the span of the attempt that
+  // succeeded, if that is known.
   json unrecorded_asks(const delivery_key& of, const span_id& recorded, bool has_failed = false) {
     const auto& all = spans_of(of.sender);
-    std::map<span_id, bool> attempts{{recorded, false}};  // whether each has failed
+    std::map<span_id, bool> attempts{{recorded, false}};  // whether each attempt has failed, by its span
     for (const auto& s : all)
       if (s.kind == "handle" && of.has(s)) attempts[s.context.span_id] |= has_failed || !s.note.empty();
     json asks = json::array();
@@ -273,22 +281,23 @@ class tree_writer {
     return asks;
   }
 
-  // `outcome` is the ask's span, or the refusal of a request.
+  // Writes a step that left no journal record. `outcome` is the span of the ask, or the span that records the request's rejection.
   json write_unrecorded(const delivery_key& key, const span& outcome, bool is_dropped) {
     has_all_marks_ = has_all_marks_ && has_all_marks(key.where, {key.sender.trace_id, outcome.start_us});
-    const bool is_refused = !outcome.note.empty() || outcome.failed;
-    json j{{"aggregate", aggregate_name(key.where, key.id)},
-           {"cause", storage::name_of(outcome.kind == "ask" ? storage::step_cause::ask : storage::step_cause::request)},
-           {"state", is_refused ? "refused" : storage::name_of(is_dropped ? storage::step_state::dropped : storage::step_state::recorded)},
-           {"message", key.what},
-           {"traceId", trace_id_text(key.sender)},
-           {"handledMs", end_of(outcome)}};
+    const bool is_rejected = !outcome.note.empty() || outcome.failed;
+    json j{
+        {"aggregate", aggregate_name(key.where, key.id)},
+        {"cause", storage::name_of(outcome.kind == "ask" ? storage::step_cause::ask : storage::step_cause::request)},
+        {"state", is_rejected ? "rejected" : storage::name_of(is_dropped ? storage::step_state::dropped : storage::step_state::recorded)},
+        {"message", key.what},
+        {"traceId", trace_id_text(key.sender)},
+        {"handledMs", end_of(outcome)}};
     auto queued_us = outcome.start_us;
     for (const auto& s : spans_of(key.sender))
       if (key.has(s)) queued_us = std::min(queued_us, s.start_us);
     j["queuedMs"] = queued_us;
     add_marks(j, key.sender, [&](const span& mark) { return key.has(mark); });
-    if (j.contains("marks")) j["steps"] = unrecorded_asks(key, {}, is_refused || is_dropped);
+    if (j.contains("marks")) j["steps"] = unrecorded_asks(key, {}, is_rejected || is_dropped);
     return j;
   }
 
@@ -347,11 +356,11 @@ class tree_writer {
   const tree_setting& shared_;
   const std::span<const span_excerpt> excerpts_;
   std::map<telemetry::trace_id_bytes, std::vector<span>> by_trace_;
-  std::set<span_id> shown_;    // marks
-  bool has_all_marks_ = true;  // of the current conversation
+  std::set<span_id> shown_;    // the spans of waits and failures that are already in the output
+  bool has_all_marks_ = true;  // no span of a wait or failure is missing from the subtree being written
 };
 
-// Converts the steps' times to ms since the earliest, and sets the tree's own.
+// Converts the times of the steps to milliseconds since the earliest time, and sets the start time and the duration of the tree.
 void make_times_relative(json& tree) {
   std::int64_t first_us = std::numeric_limits<std::int64_t>::max(), last_us = 0;
   for_each_time(tree["steps"], [&](const json& at) {
@@ -372,18 +381,18 @@ class tree_draft final : public causal_tree_draft {
       : setting_{shared.system, shared.settings.place.shards, shared.settings.ask_time_limit},
         ring_(shared.traces),
         forest_(std::move(forest)),
-        wanted_{{}, std::string(name_of(mark_kind::refusal)), shared.system.contexts[context].name, id} {
+        wanted_{{}, std::string(name_of(mark_kind::rejection)), shared.system.contexts[context].name, id} {
     for (const auto& root : forest_.roots) want_traces_of(root);
     excerpts_.push_back(ring_.excerpt(wanted_));
-    want_refused_traces();
+    want_rejected_traces();
   }
 
-  const telemetry::span_query& wanted() const noexcept override { return wanted_; }
+  const telemetry::span_query& query_for_other_nodes() const noexcept override { return wanted_; }
 
-  bool take(std::vector<span_excerpt> of_others) override {
+  bool set_remote_spans(std::vector<span_excerpt> of_others) override {
     excerpts_.resize(1);
     std::ranges::move(of_others, std::back_inserter(excerpts_));
-    return !std::exchange(has_taken_, true) && want_refused_traces();
+    return !std::exchange(has_taken_, true) && want_rejected_traces();
   }
 
   json write() const override {
@@ -391,9 +400,9 @@ class tree_draft final : public causal_tree_draft {
     json roots = json::array();
     for (const auto& root : forest_.roots) roots.push_back(writer.conversation(root));
     bool complete = forest_.complete;
-    for (auto& refused : writer.refusals(wanted_, complete)) {
-      const auto is_later = [&](const json& root) { return root.value("handledMs", json()) > refused["handledMs"]; };
-      roots.insert(std::find_if(roots.begin(), roots.end(), is_later), std::move(refused));
+    for (auto& rejected : writer.rejections(wanted_, complete)) {
+      const auto is_later = [&](const json& root) { return root.value("handledMs", json()) > rejected["handledMs"]; };
+      roots.insert(std::find_if(roots.begin(), roots.end(), is_later), std::move(rejected));
     }
     if (roots.empty()) return {};
     json tree{{"aggregate", wanted_.context + "/" + std::to_string(wanted_.id)}, {"complete", complete}, {"steps", std::move(roots)}};
@@ -408,12 +417,13 @@ class tree_draft final : public causal_tree_draft {
     for (const auto& next : s.steps) want_traces_of(next);
   }
 
-  // A refused request is in no journal, so only its mark names its trace. Returns whether there are new ones.
-  bool want_refused_traces() {
-    auto refusals = refusals_in(excerpts_, wanted_);
-    std::erase_if(refusals, [&](const span& s) { return wanted_.traces.contains(s.context.trace_id); });
-    if (refusals.empty()) return false;
-    for (const auto& s : std::span(refusals).last(std::min(refusals.size(), recent_max))) wanted_.traces.insert(s.context.trace_id);
+  // Adds the traces of rejected requests to the query, and returns true if any trace was new. A rejected request is in no journal, so its
+  // trace is found only through the span of its rejection.
+  bool want_rejected_traces() {
+    auto rejections = rejections_in(excerpts_, wanted_);
+    std::erase_if(rejections, [&](const span& s) { return wanted_.traces.contains(s.context.trace_id); });
+    if (rejections.empty()) return false;
+    for (const auto& s : std::span(rejections).last(std::min(rejections.size(), recent_max))) wanted_.traces.insert(s.context.trace_id);
     excerpts_.front() = ring_.excerpt(wanted_);
     return true;
   }
@@ -422,7 +432,7 @@ class tree_draft final : public causal_tree_draft {
   const telemetry::trace_ring& ring_;
   const storage::causal_forest forest_;
   telemetry::span_query wanted_;
-  std::vector<span_excerpt> excerpts_;  // the first is this node's
+  std::vector<span_excerpt> excerpts_;  // the first excerpt is from this node
   bool has_taken_ = false;
 };
 

@@ -1,4 +1,4 @@
-// Reports pending steps, unconsumed durable messages and dead letters, with reasons and ages.
+// Reports locks, unconsumed durable messages and dead letters, with reasons and ages.
 //
 // Reads one short-lived snapshot. Uncommitted entries are omitted, since they have not waited yet.
 #include <algorithm>
@@ -24,7 +24,7 @@ namespace {
 
 constexpr std::size_t listed_max = 100;
 
-/// In report order: problems first.
+/// The reason why a message is waiting. The report lists messages in this order, so that problems come first.
 enum class reason : std::uint8_t { failing, receiver_down, context_stopped, paused, circuit_open, queued, in_transit, not_due };
 
 std::string_view name_of(reason r) noexcept { return reports::waiting_states[static_cast<std::size_t>(r)]; }
@@ -36,15 +36,16 @@ struct waiting {
   stored_message_ptr message = nullptr;
 };
 
-bool goes_first(const waiting& a, const waiting& b) { return std::tie(a.why, a.ref.id) < std::tie(b.why, b.ref.id); }
+bool sorts_before(const waiting& a, const waiting& b) { return std::tie(a.why, a.ref.id) < std::tie(b.why, b.ref.id); }
 
 // Sorts the entries, and truncates them to the report's limit.
 void choose(std::vector<waiting>& all) {
-  std::sort(all.begin(), all.end(), goes_first);
+  std::sort(all.begin(), all.end(), sorts_before);
   if (all.size() > listed_max) all.resize(listed_max);
 }
 
-// The unit of ordered delivery: an aggregate, a notification's recipient, or one aggregate's calls to a service.
+// Returns the key within which messages are delivered in order: the receiving aggregate, the recipient of a notification, or the aggregate
+// that calls a service.
 std::string receiver_of(const storage::stored_message& m) {
   const auto* n = m.payload.as<notification>();
   if (n != nullptr ? n->to.empty() : m.call != nullptr)
@@ -66,7 +67,7 @@ class lister {
  public:
   lister(const services& shared, const storage::snapshot& now) : shared_(shared), now_(now) {}
 
-  waiting look_at(stored_message_ptr message) const {
+  waiting classify(stored_message_ptr message) const {
     const auto ref = message->ref;
     waiting w{reason::in_transit, ref, failures_of(shared_, ref), std::move(message)};
     const auto& context = shared_.contexts[ref.where.context];
@@ -85,27 +86,28 @@ class lister {
     std::int64_t more = 0;
   };
 
-  // Counters know the size of a context's backlog, so only the head of each lane is read. Any other filter needs a full scan.
+  // Selects the entries to list. Counters already have the size of each context's backlog, so only the head of each outbox queue is read. A
+  // filter by anything other than the context needs a full scan.
   selection select(backlog of, const backlog_filter& filter) const {
     const bool scans_all = filter != backlog_filter{filter.context};
     const backlog_scan scan(shared_, now_, filter);
     std::vector<waiting> all;
-    std::map<storage::lane, std::size_t> in_lane;
+    std::map<storage::outbox_queue, std::size_t> in_queue;
     std::int64_t matches = 0;
     scan.messages(of, [&](stored_message_ptr m) {
       ++matches;
-      if (++in_lane[m->ref.where] > listed_max) return scans_all;
-      all.push_back(look_at(std::move(m)));
+      if (++in_queue[m->ref.where] > listed_max) return scans_all;
+      all.push_back(classify(std::move(m)));
       return true;
     });
     choose(all);
     mark_queued(all);
-    std::sort(all.begin(), all.end(), goes_first);
+    std::sort(all.begin(), all.end(), sorts_before);
     if (of == backlog::outbox)
       scan.timers([&](const stored_message_ptr& m) {
         ++matches;
         if (all.size() == listed_max) return scans_all;
-        // A timer that is due counts as a message: if it remains, it is stuck.
+        // A timer that is already due is listed like a message in transit. If it stays in the list, it is stuck.
         all.push_back({m->due_ms > shared_.time.wall().ms ? reason::not_due : reason::in_transit, m->ref, {}, m});
         return true;
       });
@@ -114,7 +116,7 @@ class lister {
     return {std::move(all), more};
   }
 
-  /// Without its fields and its request, which may be personal.
+  /// Describes a call. Its fields and its request are left out, because they may contain personal data.
   json shown_call(const waiting& w) const {
     const auto& m = *w.message;
     auto j = common_fields(w);
@@ -202,8 +204,8 @@ json json_of(const services& shared, std::uint64_t id, const storage::dead_lette
 
 }  // namespace
 
-json holds_report(services& shared, std::optional<std::uint16_t> context) {
-  auto all = shared.transactions.holds();
+json locks_report(services& shared, std::optional<std::uint16_t> context) {
+  auto all = shared.transactions.held_locks();
   std::erase_if(all, [&](const auto& h) { return context && h.subject.context != *context; });
   std::ranges::sort(all, {}, [](const auto& h) { return std::tuple(h.since, h.by->id, h.subject.context, h.subject.id); });
   const auto name = [&](const storage::address& a) { return aggregate_name(shared.system.contexts[a.context].name, a.id); };
@@ -211,14 +213,14 @@ json holds_report(services& shared, std::optional<std::uint16_t> context) {
   for (const auto& h : std::span(all).first(std::min(all.size(), listed_max))) {
     const bool is_remote = h.by->id.shard != shared.settings.place.shard;
     auto& row = rows.emplace_back(json{{"aggregate", name(h.subject)},
-                                       {"state", is_remote ? "waiting for another shard" : "chain in progress"},
-                                       {"root", name(h.by->root)},
+                                       {"state", is_remote ? "waiting for another shard" : "transaction in progress"},
+                                       {"coordinator", name(h.by->coordinator)},
                                        {"since", to_iso_text(h.since)},
                                        {"waiting", h.waiting}});
-    if (is_remote && has_several_shards(shared.system, shared.settings.place.shards)) row["rootShard"] = h.by->id.shard;
-    if (h.oldest_waiter) row["oldestWaiter"] = name(h.oldest_waiter->root);
+    if (is_remote && has_several_shards(shared.system, shared.settings.place.shards)) row["coordinatorShard"] = h.by->id.shard;
+    if (h.oldest_waiter) row["oldestWaiter"] = name(h.oldest_waiter->coordinator);
   }
-  return reports::write(reports::holds{rows, all.size() - rows.size()});
+  return reports::write(reports::locks{rows, all.size() - rows.size()});
 }
 
 json outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
@@ -230,7 +232,7 @@ json outbox_report(const services& shared, const storage::snapshot& now, const b
 }
 
 pending_effect pending_effect_of(const services& shared, const storage::snapshot& now, storage::stored_message message) {
-  const auto w = lister(shared, now).look_at(std::make_shared<storage::stored_message>(std::move(message)));
+  const auto w = lister(shared, now).classify(std::make_shared<storage::stored_message>(std::move(message)));
   const auto* const kind = w.message->call ? "call" : w.message->is_outbound() ? "notification" : "message";
   return {kind, shared.system.contexts[w.ref.where.context].name, std::string(name_of(w.why)), w.failed.last_error,
           w.why == reason::context_stopped || w.why == reason::paused};
@@ -246,7 +248,8 @@ json calls_report(const services& shared, const storage::snapshot& now, const ba
 
 namespace {
 
-// A restore that reshards may separate two requests with one key. The key goes with the later one.
+// Whether the dead letter's idempotency key now belongs to another shard. This happens if two requests had the same key, and a restore with
+// a new number of shards has separated them. The key stays with the later request.
 bool has_lost_its_key(const services& shared, const storage::dead_letter& letter) {
   const auto& context = shared.system.contexts[letter.message.to.context];
   if (shared.settings.place.shards == 1 || !letter.creates || context.key_of || (context.placement_hash && !context.parent)) return false;
@@ -258,12 +261,14 @@ bool has_lost_its_key(const services& shared, const storage::dead_letter& letter
 // Replaying a request or an ask may duplicate an effect, because its caller may have retried it since.
 std::optional<std::string> why_not_replayable(const services& shared, std::uint64_t id, const storage::dead_letter& letter) {
   if (letter.was == storage::dead_letter_kind::message) return std::nullopt;
-  if (letter.was == storage::dead_letter_kind::ask) return "it is an ask; its caller already has a reply, and its chain has failed.";
+  if (letter.was == storage::dead_letter_kind::ask)
+    return "it is an ask, and its transaction has already been aborted. The caller has received an error.";
   if (!letter.idempotency) return "it is a request without an Idempotency-Key, so its caller may already have retried it.";
   const auto now = shared.store.read();
-  if (shared.ages.has_expired(letter.at, id) || storage::key_may_be_forgotten(*now, id))
+  if (shared.ages.has_expired(letter.at, id) || storage::key_may_have_expired(*now, id))
     return "its Idempotency-Key is older than runtime.idempotencyHours, so its caller may already have retried it.";
-  if (has_lost_its_key(shared, letter)) return "its caller has retried it with the same Idempotency-Key in another shard.";
+  if (has_lost_its_key(shared, letter))
+    return "the caller has already retried the request with the same Idempotency-Key, and that retry is in another shard.";
   try {
     if (now->get(storage::table::idempotency, stored_key(*letter.idempotency))) return key_answered;
   } catch (const std::exception& e) { return std::string("the stored response for its Idempotency-Key cannot be read: ") + e.what(); }

@@ -16,7 +16,7 @@
 #include "actors/messaging/circuit_breaker.hpp"
 #include "actors/messaging/fair_queue.hpp"
 #include "actors/supervision/supervisor.hpp"
-#include "actors/transactions/chain.hpp"
+#include "actors/transactions/transaction.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/messages/admission_control.hpp"
 
@@ -36,12 +36,13 @@ class bulkhead : public supervisor {
  public:
   bulkhead(caf::actor_config& cfg, services& shared, const context_declaration& context)
       : supervisor(cfg, shared, context.name + "/bulkhead/", context.name + "/"), context_(context) {
-    ++shared_.contexts[context_.index].lanes_closed;
+    ++shared_.contexts[context_.index].partitions_closed;
   }
 
   ~bulkhead() override { report_slots(0); }
 
-  // one_for_one, because each partition has its own fence and reloads from disk.
+  // A failed partition is restarted alone (one_for_one in OTP), because each partition reloads its own data from disk, and has its own
+  // fencing token for the journal.
   caf::behavior make_behavior() override {
     start_partitions();
     return supervising([this](delivery_ptr& d) { receive(std::move(d)); }, [this](ask_reply_ptr& r) { on_reply(std::move(r)); },
@@ -60,14 +61,15 @@ class bulkhead : public supervisor {
     calls_.clear();
     slots_.clear();
     report_slots(0);
-    refuse_all(context.stopped ? stopped : rejection::overloaded(restarted));
+    reject_all(context.stopped ? stopped : rejection::overloaded(restarted));
     if (!owns_partitions_) {
-      --context.lanes_closed;
+      --context.partitions_closed;
       return;
     }
     for (std::size_t p = 0; p < children().size(); ++p) {
       stop(p);
-      shared_.journal.set_epoch(lane_of(p), shared_.random.next());  // its leftover actors can no longer write
+      // With a new epoch, the journal rejects appends from the partition's remaining actors.
+      shared_.journal.set_epoch(queue_of(p), shared_.random.next());
     }
     supervisor::on_exit();
     publish();
@@ -78,27 +80,32 @@ class bulkhead : public supervisor {
 
  private:
   struct call {
-    caf::actor asker;       // empty once it was told of the timeout
-    std::uint64_t ask = 0;  // the asker's own number
+    caf::actor asker;       // the actor that made the ask; empty once it has been sent a timeout
+    std::uint64_t ask = 0;  // the number by which the asking actor identifies the ask
     std::uint64_t aggregate = 0, origin = 0;
     std::int64_t began_us = 0;
-    std::int64_t deadline_ms = 0;  // the asker's, and after that the partner's
+    // When the call is checked next. At first, this is the deadline of the asking actor. After that actor has been sent a timeout, it is
+    // the end of the participant's own time limit.
+    std::int64_t deadline_ms = 0;
     std::shared_ptr<const std::atomic<std::int64_t>> own_time_since_us;
     process::sender_id sender;
-    std::optional<call_health> verdict = {};  // set when the partner's time has ended
+    // Set if the call has timed out and has already been reported to the circuit breaker.
+    std::optional<call_health> reported_health = {};
     bool has_slot = true;
-    caf::actor entity = {};  // that decides it, if it is a batch
+    caf::actor entity = {};  // the entity that decides the call, if the call is a batch
   };
   struct slot {
     std::uint32_t calls = 0, overdue = 0;
-    std::int64_t since_us = 0;  // when it was taken, or its last call ended
-    std::uint64_t chain = 0;    // the tag of all its calls; 0: they differ
+    std::int64_t since_us = 0;  // when the slot was taken, or when its last call ended
+    // Identifies the transaction to which all calls in this slot belong (see transaction_tag()), or is 0 if they belong to different
+    // transactions.
+    std::uint64_t transaction = 0;
   };
   struct queued_ask {
     delivery_ptr ask;
     std::int64_t since_us = 0;
     bool has_waited = false;
-    bool came_alone = false;  // see is_alone()
+    bool came_alone = false;  // true if, when the ask arrived, its own transaction was the only user of the bulkhead
   };
   using ask_queue = fair_queue<queued_ask>;
   struct pending_restart {
@@ -108,25 +115,26 @@ class bulkhead : public supervisor {
 
   // Supervision
 
-  // A predecessor outlives its own supervisor for a moment, and then fences off the partitions. Only after that may new ones start.
+  // After a restart of the context supervisor, the previous bulkhead still runs for a moment, and fences off its partitions when it exits.
+  // The new partitions may start only after that, so this function retries until the previous bulkhead is gone.
   void start_partitions() {
     if (status_.has_owner.exchange(true)) return send_after(this, take_over_every, take_over{});
     owns_partitions_ = true;
     std::vector<child> all;
     for (std::size_t p = 0; context_.state != nullptr && p < shared_.settings.partitions; ++p)
-      all.push_back({"partition-" + std::to_string(p), &shared_.directory.partition(lane_of(p))});
+      all.push_back({"partition-" + std::to_string(p), &shared_.directory.partition(queue_of(p))});
     supervise(std::move(all));
     for (std::size_t p = 0; p < children().size(); ++p) start(p);
     publish();
-    --shared_.contexts[context_.index].lanes_closed;
+    --shared_.contexts[context_.index].partitions_closed;
   }
 
-  storage::lane lane_of(std::size_t partition) const { return {context_.index, static_cast<std::uint16_t>(partition)}; }
+  storage::outbox_queue queue_of(std::size_t partition) const { return {context_.index, static_cast<std::uint16_t>(partition)}; }
 
   caf::actor spawn_child(std::size_t p) override {
     assert_that(owns_partitions_, "partitions start only after their predecessors are fenced off");
     auto& s = shared_;
-    const fence guard{lane_of(p), s.random.next()};
+    const fence guard{queue_of(p), s.random.next()};
     s.journal.set_epoch(guard.where, guard.epoch);
     return spawn_partition_supervisor(
         *this, {s, s.random, s.records, s.contexts, s.failed, s.active, s.dispatcher, s.directory, s.for_entities}, context_, guard);
@@ -149,7 +157,8 @@ class bulkhead : public supervisor {
 
   // Admission
 
-  // What the other shards of the node leave. One at least, because only the end of its own calls wakes this bulkhead.
+  // How many slots this shard may use: the node's limit, minus the slots that the node's other shards are using. The result is at least 1.
+  // A bulkhead without any call would never be woken by a reply, so its queue would never move.
   std::size_t slots_max() const {
     const auto elsewhere = busy_slots_ ? (*busy_slots_)[context_index_].load(std::memory_order_relaxed) - reported_slots_ : 0;
     return settings_.concurrent_max - std::min(elsewhere, settings_.concurrent_max - 1);
@@ -163,23 +172,24 @@ class bulkhead : public supervisor {
 
   void receive(delivery_ptr d) {
     const auto now_us = shared_.time.steady_us();
-    if (busy_slots_ && !(continued_.empty() && new_.empty())) start_queued(now_us);  // another shard may have left a slot
+    if (busy_slots_ && !(continued_.empty() && new_.empty())) start_queued(now_us);  // another shard may have freed a slot
     if (d->is_batch() && !takes_batches()) return shared_.dispatcher.reply(*d, {});
     d->deadline_ms = std::min(d->deadline_ms, now_us / 1000 + settings_.call_timeout.count());
     admit({std::move(d), now_us}, now_us);
   }
 
-  // A batch never waits. If anything is amiss, it returns undecided, and its asks are queued or refused one by one.
+  // A batch is never queued. Unless it can start at once, it is returned undecided, and its asks are then queued or rejected one by one.
   bool takes_batches() const {
     return breaker_.state() == circuit_state::closed && slots_.size() < slots_max() && restarts_.empty() &&
-           shared_.contexts[context_.index].lanes_closed == 0;
+           shared_.contexts[context_.index].partitions_closed == 0;
   }
 
   void admit(queued_ask q, std::int64_t now_us) {
-    if (breaker_.open_for_ms(now_us / 1000) > 0) return refuse(q, circuit_is_open(now_us));
+    if (breaker_.open_for_ms(now_us / 1000) > 0) return reject(q, circuit_is_open(now_us));
     if (q.ask->is_batch() || slots_.size() < slots_max()) {
-      // The mean, because an idle slot costs nothing. A partner that is not called for a while gets a new chance.
-      if (q.ask->deadline_ms * 1000 - now_us < admission_.recent_mean_us(now_us)) return refuse(q, too_little_time());
+      // A slot is free, so the ask is rejected only if it has less time left than recent calls took on average. That average expires after
+      // a while, so a participant that was slow is eventually tried again.
+      if (q.ask->deadline_ms * 1000 - now_us < admission_.recent_mean_us(now_us)) return reject(q, too_little_time());
       note_admitted(*q.ask);
       return start_call(std::move(q), now_us);
     }
@@ -190,10 +200,10 @@ class bulkhead : public supervisor {
     const bool has_room = continued_.size() + (continues_work ? 0 : new_.size()) < room;
     auto& queue = continues_work ? continued_ : new_;
     if (!was_admitted(*q.ask) && (!has_room || queued() >= settings_.queued_max)) {
-      admission_.on_refused(now_us, queued());
+      admission_.on_rejected(now_us, queued());
       auto displaced = (has_room && !new_.empty() ? new_ : queue).displace_for(q.ask->sender);
       if (displaced) displaced->came_alone = false;
-      refuse_for_lack_of_slots(displaced ? *displaced : q, now_us);
+      reject_for_lack_of_slots(displaced ? *displaced : q, now_us);
       if (!displaced) return;
     }
     q.came_alone = is_alone(*q.ask);
@@ -201,20 +211,21 @@ class bulkhead : public supervisor {
     add_to_queue(queue, std::move(q), now_us);
   }
 
-  std::uint64_t& admitted_entry(std::uint64_t chain) { return admitted_[chain % admitted_.size()]; }
-  void note_admitted(const delivery& ask) { admitted_entry(chain_tag(ask)) = chain_tag(ask); }
-  bool was_admitted(const delivery& ask) { return ask.chain() && admitted_entry(chain_tag(ask)) == chain_tag(ask); }
+  std::uint64_t& admitted_entry(std::uint64_t transaction) { return admitted_[transaction % admitted_.size()]; }
+  void note_admitted(const delivery& ask) { admitted_entry(transaction_tag(ask)) = transaction_tag(ask); }
+  bool was_admitted(const delivery& ask) { return ask.transaction() && admitted_entry(transaction_tag(ask)) == transaction_tag(ask); }
 
   bool has_only_slots_of(const delivery& ask) const {
-    return std::all_of(slots_.begin(), slots_.end(), [own = chain_tag(ask)](const auto& s) { return s.second.chain == own; });
+    return std::all_of(slots_.begin(), slots_.end(), [own = transaction_tag(ask)](const auto& s) { return s.second.transaction == own; });
   }
-  // Whether only the asks of its own chain have slots or wait for one, also in the other shards of the node.
+  // Whether the transaction of `ask` has filled the bulkhead by itself: it has taken all slots of the node, and no ask of another
+  // transaction is queued.
   bool is_alone(const delivery& ask) const {
-    const auto is_own = [own = chain_tag(ask)](const queued_ask& q) { return chain_tag(*q.ask) == own; };
-    return ask.chain() && slots_.size() >= settings_.concurrent_max && has_only_slots_of(ask) && continued_.all_of(is_own) &&
+    const auto is_own = [own = transaction_tag(ask)](const queued_ask& q) { return transaction_tag(*q.ask) == own; };
+    return ask.transaction() && slots_.size() >= settings_.concurrent_max && has_only_slots_of(ask) && continued_.all_of(is_own) &&
            new_.all_of(is_own);
   }
-  bool waits_for_own_chain(const queued_ask& q) const { return q.came_alone && has_only_slots_of(*q.ask); }
+  bool waits_for_own_transaction(const queued_ask& q) const { return q.came_alone && has_only_slots_of(*q.ask); }
 
   void add_to_queue(ask_queue& queue, queued_ask q, std::int64_t now_us) {
     queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q, now_us) / 1000 + 1);
@@ -224,23 +235,23 @@ class bulkhead : public supervisor {
     arm();
   }
 
-  // Holds the ask if the partition will be back in time.
+  // Queues an ask whose partition has crashed, if the partition will restart in time for it. Otherwise rejects the ask.
   void await_restart(queued_ask q, std::size_t p, std::int64_t now_us) {
     auto& restart = restarts_[p];
     if (restart.at_ms * 1000 < latest_start_us(q, now_us) && queued() < settings_.queued_max)
       return add_to_queue(restart.waiting, std::move(q), now_us);
-    refuse(q, rejection::overloaded("'" + context_.name + "/" + children()[p].name + "' has crashed, and waits to be restarted.",
+    reject(q, rejection::overloaded("'" + context_.name + "/" + children()[p].name + "' has crashed, and waits to be restarted.",
                                     std::max<std::int64_t>(1, restart.at_ms - now_us / 1000)));
   }
 
   void start_queued(std::int64_t now_us) {
-    if (breaker_.open_for_ms(now_us / 1000) > 0) refuse_all(circuit_is_open(now_us));
+    if (breaker_.open_for_ms(now_us / 1000) > 0) reject_all(circuit_is_open(now_us));
     while (slots_.size() < slots_max() && !(continued_.empty() && new_.empty())) {
       auto q = (continued_.empty() ? new_ : continued_).pop();
       if (latest_start_us(q, now_us) < now_us)
-        refuse(q, no_slot_for(q));
+        reject(q, no_slot_for(q));
       else if (q.ask->is_abandoned())
-        refuse(q, caller_has_gone());
+        reject(q, caller_disconnected());
       else
         start_call(std::move(q), now_us);
     }
@@ -269,10 +280,11 @@ class bulkhead : public supervisor {
   void start_call(queued_ask q, std::int64_t now_us) {
     auto& d = *q.ask;
     if (!restarts_.empty())
-      if (const auto p = shared_.locations.lane_of(d.to).partition; restarts_.contains(p)) return await_restart(std::move(q), p, now_us);
-    const bool continues_probe = breaker_.state() == circuit_state::half_open && d.chain() && chain_tag(d) == last_started_chain_;
-    if (!breaker_.admit(now_us / 1000) && !continues_probe) return refuse(q, circuit_is_open(now_us));
-    last_started_chain_ = chain_tag(d);
+      if (const auto p = shared_.locations.queue_of(d.to).partition; restarts_.contains(p)) return await_restart(std::move(q), p, now_us);
+    const bool continues_probe =
+        breaker_.state() == circuit_state::half_open && d.transaction() && transaction_tag(d) == last_started_transaction_;
+    if (!breaker_.admit(now_us / 1000) && !continues_probe) return reject(q, circuit_is_open(now_us));
+    last_started_transaction_ = transaction_tag(d);
     if (q.has_waited) shared_.spans.record_queue(d, q.since_us, now_us, false);
     admission_.on_started(now_us);
     const auto number = ++numbers_;
@@ -281,9 +293,9 @@ class bulkhead : public supervisor {
     ask.own_time_since_us = std::make_shared<std::atomic<std::int64_t>>(now_us);
     calls_.emplace(number, call{std::exchange(ask.reply_to, this), std::exchange(ask.number, number), aggregate, ask.origin, now_us,
                                 d.deadline_ms, ask.own_time_since_us, circuit_breaker::sender_of(d.principal, d.sender)});
-    auto& taken = slots_.try_emplace(aggregate, slot{.since_us = now_us, .chain = chain_tag(d)}).first->second;
+    auto& taken = slots_.try_emplace(aggregate, slot{.since_us = now_us, .transaction = transaction_tag(d)}).first->second;
     ++taken.calls;
-    if (taken.chain != chain_tag(d)) taken.chain = 0;
+    if (taken.transaction != transaction_tag(d)) taken.transaction = 0;
     deadlines_.emplace(d.deadline_ms, number);
     assert_that(slots_.size() <= settings_.concurrent_max && deadlines_.size() <= calls_.size(), "each open ask has a slot");
     publish();
@@ -300,13 +312,14 @@ class bulkhead : public supervisor {
     return last;
   }
 
-  // Each decided entry counts like a call of its own, so a batch does not change the circuit's failure rate.
+  // Handles the reply to a batch of asks. Each decided ask is reported to the circuit breaker as a separate call, so that batching does not
+  // change the failure rate.
   void on_batch_reply(call& c, ask_reply_ptr reply, std::int64_t now_us) {
     std::uint64_t decided = 0;
     for (const auto& e : reply->batch->entries) {
       if (!e.reply) continue;
       ++decided;
-      if (!c.verdict) judge(c, result_of(*e.reply, c, now_us), now_us, {});
+      if (!c.reported_health) report_health(c, result_of(*e.reply, c, now_us), now_us, {});
     }
     status_.passed += decided;
     if (reply->batch->has_reached_entity && idle_entities_.size() < idle_entities_max)
@@ -322,16 +335,16 @@ class bulkhead : public supervisor {
 
   void on_reply(ask_reply_ptr reply) {
     const auto at = calls_.find(reply->ask);
-    if (at == calls_.end()) return;  // a predecessor's
+    if (at == calls_.end()) return;  // the reply to a call that the previous bulkhead made
     auto c = std::move(at->second);
     const auto now_us = shared_.time.steady_us();
-    if (!c.verdict) deadlines_.erase({c.deadline_ms, at->first});
+    if (!c.reported_health) deadlines_.erase({c.deadline_ms, at->first});
     calls_.erase(at);
     if (reply->batch) return on_batch_reply(c, std::move(reply), now_us);
-    const auto result = c.verdict ? *c.verdict : result_of(*reply, c, now_us);
+    const auto result = c.reported_health ? *c.reported_health : result_of(*reply, c, now_us);
     const bool has_worked =
-        result == call_health::success || (reply->refused && reply->refused->kind == rejection_kind::timed_out && own_time_ms(c, now_us));
-    if (!c.verdict) judge(c, result, now_us, result == call_health::failure ? reply->refused->detail : std::string_view());
+        result == call_health::success || (reply->rejected && reply->rejected->kind == rejection_kind::timed_out && own_time_ms(c, now_us));
+    if (!c.reported_health) report_health(c, result, now_us, result == call_health::failure ? reply->rejected->detail : std::string_view());
     if (c.asker) {
       if (result == call_health::failure) ++status_.failed;
       (result == call_health::failure ? failed_counter_ : answered_counter_).add();
@@ -342,7 +355,7 @@ class bulkhead : public supervisor {
     start_queued(now_us);
   }
 
-  // The chain that it waits for may need its slot.
+  // Frees the slot of a call that waits for a lock, because the transaction that holds the lock may need that slot to finish.
   void on_wait(std::uint64_t number) {
     const auto at = calls_.find(number);
     if (at == calls_.end()) return;
@@ -355,15 +368,16 @@ class bulkhead : public supervisor {
     return since_us == 0 ? std::nullopt : std::optional(now_us / 1000 - since_us / 1000);
   }
 
-  // A partner does not handle an ask whose deadline has passed. That is no failure of its own unless it has had its whole time.
+  // Classifies a reply for the circuit breaker. A timeout counts as a failure only if the participant itself has used its whole time limit.
+  // An ask that has spent its time waiting elsewhere says nothing about the participant.
   call_health result_of(const ask_reply& r, const call& c, std::int64_t now_us) const {
-    if (!r.refused || !is_operational_error(r.refused->kind)) return call_health::success;
+    if (!r.rejected || !is_operational_error(r.rejected->kind)) return call_health::success;
     const auto own_ms = own_time_ms(c, now_us);
-    const bool was_too_slow = r.refused->kind == rejection_kind::timed_out && own_ms >= partner_time_.count();
-    return own_ms && (r.refused->kind == rejection_kind::failed || was_too_slow) ? call_health::failure : call_health::neutral;
+    const bool was_too_slow = r.rejected->kind == rejection_kind::timed_out && own_ms >= participant_time_.count();
+    return own_ms && (r.rejected->kind == rejection_kind::failed || was_too_slow) ? call_health::failure : call_health::neutral;
   }
 
-  void judge(const call& c, call_health result, std::int64_t now_us, std::string_view error) {
+  void report_health(const call& c, call_health result, std::int64_t now_us, std::string_view error) {
     if (result == call_health::failure) last_error_ = error;
     breaker_.report(now_us / 1000, result, own_time_ms(c, now_us).value_or(0), {{c.aggregate, c.began_us / 1000, c.origin, c.sender}});
   }
@@ -373,8 +387,9 @@ class bulkhead : public supervisor {
     const auto at = slots_.find(c.aggregate);
     auto& s = at->second;
     if (is_sample) admission_.on_finished(now_us, now_us - s.since_us);
-    if (is_sample || c.verdict || own_time_ms(c, now_us)) s.since_us = now_us;  // unless the mailbox has refused it
-    if (c.verdict == call_health::failure && --s.overdue == 0) --overdue_slots_;
+    // Restart the slot's timer, unless the call was rejected before the aggregate worked on it.
+    if (is_sample || c.reported_health || own_time_ms(c, now_us)) s.since_us = now_us;
+    if (c.reported_health == call_health::failure && --s.overdue == 0) --overdue_slots_;
     if (--s.calls == 0) slots_.erase(at);
     if (continued_.empty() && new_.empty()) admission_.on_idle();
   }
@@ -391,24 +406,24 @@ class bulkhead : public supervisor {
 
   void time_out(std::uint64_t number, std::int64_t now_us) {
     auto& c = calls_.at(number);
-    assert_that(!c.verdict, "an ask with a verdict has no deadline");
+    assert_that(!c.reported_health, "an ask that has been judged has no deadline");
     const auto late = "'" + context_.name + "' did not answer in time.";
     if (const auto asker = std::exchange(c.asker, nullptr)) {
       ++status_.timed_out;
       timed_out_counter_.add();
       const auto& queue = continued_.empty() ? new_ : continued_;
-      const bool blocks_own_chain = c.has_slot && !queue.empty() && waits_for_own_chain(queue.front());
-      send_reply(asker, {c.ask, blocks_own_chain ? chain_does_not_fit() : rejection::timed_out(late)});
+      const bool blocks_own_transaction = c.has_slot && !queue.empty() && waits_for_own_transaction(queue.front());
+      send_reply(asker, {c.ask, blocks_own_transaction ? transaction_does_not_fit() : rejection::timed_out(late)});
     }
     deadlines_.erase({c.deadline_ms, number});
     const auto own_ms = own_time_ms(c, now_us);
-    if (own_ms && *own_ms < partner_time_.count()) {
-      c.deadline_ms = now_us / 1000 + partner_time_.count() - *own_ms;
+    if (own_ms && *own_ms < participant_time_.count()) {
+      c.deadline_ms = now_us / 1000 + participant_time_.count() - *own_ms;
       deadlines_.emplace(c.deadline_ms, number);
       return;
     }
-    c.verdict = own_ms ? call_health::failure : call_health::neutral;
-    judge(c, *c.verdict, now_us, late);
+    c.reported_health = own_ms ? call_health::failure : call_health::neutral;
+    report_health(c, *c.reported_health, now_us, late);
     if (own_ms && c.has_slot && slots_.at(c.aggregate).overdue++ == 0) ++overdue_slots_;
   }
 
@@ -417,7 +432,7 @@ class bulkhead : public supervisor {
     for_each_queue([&](ask_queue& queue) {
       for (auto& q : queue.pop_all()) {
         if (latest_start_us(q, now_us) < now_us) {
-          refuse_for_lack_of_slots(q, now_us);
+          reject_for_lack_of_slots(q, now_us);
         } else {
           queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q, now_us) / 1000 + 1);
           queue.push(q.ask->sender, std::move(q));
@@ -435,48 +450,53 @@ class bulkhead : public supervisor {
     send_after(this, milliseconds(std::max<std::int64_t>(next - shared_.time.steady_ms(), 1)), check_deadlines{next});
   }
 
-  // Refusals and status
+  // Rejections and status
 
   rejection no_slot_for(const queued_ask& q) const {
-    return waits_for_own_chain(q) ? chain_does_not_fit() : rejection::overloaded("Too many requests wait for '" + context_.name + "'.");
+    return waits_for_own_transaction(q) ? transaction_does_not_fit()
+                                        : rejection::overloaded("Too many requests wait for '" + context_.name + "'.");
   }
-  rejection chain_does_not_fit() const {
-    return rejection::timed_out("This chain alone asks more aggregates of '" + context_.name +
-                                "' than its bulkhead can serve in time. Raise " + context_.bulkhead + ".bulkhead.maxConcurrent, which is " +
-                                std::to_string(settings_.concurrent_max) + ".");
+  rejection transaction_does_not_fit() const {
+    return rejection::timed_out("This transaction by itself sends more asks to the context '" + context_.name +
+                                "' than the context's bulkhead can serve in time. Raise " + context_.bulkhead +
+                                ".bulkhead.maxConcurrent, which is " + std::to_string(settings_.concurrent_max) + ".");
   }
   rejection too_little_time() const {
-    return rejection::overloaded("The request has less time left than '" + context_.name + "' recently needed.");
+    return rejection::overloaded("The request could not finish in time: recent asks to '" + context_.name +
+                                 "' took longer than the time that this request has left. Try again later.");
   }
   rejection circuit_is_open(std::int64_t now_us) const {
-    return rejection::overloaded("The circuit of '" + context_.name + "' is open: too many recent calls failed.",
+    return rejection::overloaded("The circuit of '" + context_.name + "' is open: too many recent calls failed. Try again later.",
                                  std::max<std::int64_t>(breaker_.open_for_ms(now_us / 1000), 1));
   }
 
-  void refuse(const queued_ask& q, rejection why) {
+  void reject(const queued_ask& q, rejection why) {
     if (q.has_waited) shared_.spans.record_queue(*q.ask, q.since_us, shared_.time.steady_us(), true);
-    ++status_.refused;
-    refused_counter_.add();
-    shared_.dispatcher.refuse(*q.ask, std::move(why));
+    ++status_.rejected;
+    rejected_counter_.add();
+    shared_.dispatcher.reject(*q.ask, std::move(why));
   }
 
-  // No call can reach a partner whose slots are all stuck, so none could fail and open the circuit.
-  void refuse_for_lack_of_slots(const queued_ask& q, std::int64_t now_us) {
-    refuse(q, no_slot_for(q));
+  // If every slot is taken by a call that has timed out, no new call reaches the participant, so no call could fail and open the circuit.
+  // In that case, the rejection itself is reported as a failed call.
+  void reject_for_lack_of_slots(const queued_ask& q, std::int64_t now_us) {
+    reject(q, no_slot_for(q));
     if (overdue_slots_ < std::max(slots_.size(), slots_max()) || !breaker_.admit(now_us / 1000)) return;
     breaker_.report(now_us / 1000, call_health::failure, 0,
                     {{0, now_us / 1000, 0, circuit_breaker::sender_of(q.ask->principal, q.ask->sender)}});
     publish();
   }
 
-  void refuse_all(const rejection& why) {
+  void reject_all(const rejection& why) {
     for_each_queue([&](ask_queue& queue) {
-      for (const auto& q : queue.pop_all()) refuse(q, why);
+      for (const auto& q : queue.pop_all()) reject(q, why);
     });
   }
 
   telemetry::counter counter_of(const char* result) const {
-    return shared_.metrics.make_counter("crema_bulkhead_calls_total", "Asks, by result", {{"context", context_.name}, {"result", result}});
+    return shared_.metrics.make_counter("crema_bulkhead_calls_total",
+                                        "Asks to the context, by result: answered, rejected, timed_out or failed",
+                                        {{"context", context_.name}, {"result", result}});
   }
 
   void publish() {
@@ -490,31 +510,36 @@ class bulkhead : public supervisor {
 
   const context_declaration& context_;
   const bulkhead_settings settings_ = shared_.contexts[context_.index].settings.bulkhead;
-  const milliseconds partner_time_ = std::min(settings_.call_timeout, shared_.settings.ask_time_limit);  // the most that an ask can have
+  // The longest time that a participant may take for one ask.
+  const milliseconds participant_time_ = std::min(settings_.call_timeout, shared_.settings.ask_time_limit);
   bulkhead_status& status_ = shared_.contexts[context_.index].bulkhead;
-  const std::shared_ptr<node_slots> busy_slots_ = shared_.busy_slots;  // the destructor uses these three, and nothing that is shared
+  // The destructor may use only this member and the next two. It must not use the shard's shared services.
+  const std::shared_ptr<node_slots> busy_slots_ = shared_.busy_slots;
   const std::uint16_t context_index_ = context_.index;
   std::uint32_t reported_slots_ = 0;
   bool owns_partitions_ = false;
-  std::map<std::size_t, pending_restart> restarts_;  // by partition
+  std::map<std::size_t, pending_restart> restarts_;  // the partitions that wait for a restart
 
   circuit_breaker breaker_{settings_};
-  std::string last_error_;  // of a call that failed
-  admission_control admission_{partner_time_.count() * 1000, settings_.queued_max};
-  ask_queue continued_, new_;  // asks that continue work are served first
-  // The tags of the latest chains that got a slot or a place in a queue. One that is forgotten only competes again.
+  std::string last_error_;  // the error of the last failed call
+  admission_control admission_{participant_time_.count() * 1000, settings_.queued_max};
+  // The asks that continue earlier work of their transaction, which are served first, and the asks that begin new work.
+  ask_queue continued_, new_;
+  // A small hash table of the tags of the transactions that were admitted most recently. If an entry is overwritten, the only effect is
+  // that the further asks of that transaction must pass admission again.
   std::array<std::uint64_t, 251> admitted_{};
-  std::uint64_t last_started_chain_ = 0;  // its tag
+  std::uint64_t last_started_transaction_ = 0;  // the transaction_tag() of the last call that was started
 
   boost::unordered_flat_map<std::uint64_t, call> calls_;
-  boost::unordered_flat_map<std::uint64_t, slot> slots_;  // by aggregate
-  std::vector<caf::actor> idle_entities_;                 // for batches
+  boost::unordered_flat_map<std::uint64_t, slot> slots_;  // the slots in use, by aggregate
+  std::vector<caf::actor> idle_entities_;                 // the pool of entities that decide batches
   std::uint32_t overdue_slots_ = 0;
   std::uint64_t numbers_ = 0;
-  std::set<std::pair<std::int64_t, std::uint64_t>> deadlines_;  // of the calls
-  std::int64_t queue_deadline_ms_ = never_ms;                   // when the first queued ask can no longer finish
+  std::set<std::pair<std::int64_t, std::uint64_t>> deadlines_;  // the deadline and the number of each call
+  // The earliest time at which a queued ask becomes unable to finish by its deadline.
+  std::int64_t queue_deadline_ms_ = never_ms;
   std::int64_t armed_for_ms_ = never_ms;
-  const telemetry::counter answered_counter_ = counter_of("answered"), refused_counter_ = counter_of("refused"),
+  const telemetry::counter answered_counter_ = counter_of("answered"), rejected_counter_ = counter_of("rejected"),
                            timed_out_counter_ = counter_of("timed_out"), failed_counter_ = counter_of("failed");
 };
 

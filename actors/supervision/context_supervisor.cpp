@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/background/fan_out_sender.hpp"
 #include "actors/background/projector.hpp"
-#include "actors/background/sweeper.hpp"
 #include "actors/calls/call_dispatcher.hpp"
 #include "actors/messaging/relay.hpp"
 #include "actors/supervision/bulkhead.hpp"
@@ -26,33 +26,36 @@ struct drop_after_barrier {
   waiting_change change;
   std::uint64_t generation = 0;
 };
-struct look_whether_open {};
-constexpr milliseconds look_whether_open_every{2};
-constexpr std::uint16_t first_global_view_partition = 0xE000;  // like storage::view_partition, plus the view's index; never stored
+struct check_started {};
+constexpr milliseconds start_check_interval{2};
+// The journal has one fencing epoch for each partition number. The projector of a view that spans shards has no real partition, so it uses
+// this number plus the view's index. The number is never stored.
+constexpr std::uint16_t first_global_view_partition = 0xE000;
 
-// One context's part of the supervision tree: its bulkhead with the partitions, its projector, its call dispatcher, its sweeper and its
-// relays. Starts and stops the context.
+// One context's part of the supervision tree: its bulkhead with the partitions, its projector, its call dispatcher, its fan-out sender and
+// its relays. Starts and stops the context.
 class context_supervisor : public supervisor {
  public:
   context_supervisor(caf::actor_config& cfg, services& shared, const context_declaration& context, bool running)
       : supervisor(cfg, shared, context.name + "/", context.name + "/"), context_(context), running_(running) {}
 
-  // one_for_one, because the children share no state. The bulkhead answers its callers when it terminates, and the projector and call
-  // dispatcher resume from their stored positions.
+  // The restart strategy is one_for_one, because the children share no state. The bulkhead answers its callers when it terminates, and the
+  // projector and the call dispatcher resume from their stored positions.
   caf::behavior make_behavior() override {
     supervise(children_of_context());
     if (running_)
       start_context();
     else
-      telemetry::log(telemetry::level::warn, with_program_name("a context stays stopped; see: crema context start"),
+      telemetry::log(telemetry::level::warn,
+                     with_program_name("a context stays stopped because an operator has stopped it; to start it, run: crema context start"),
                      {{"context", context_.name}});
     return supervising([this](const context_switch& r) { switch_to(r); }, [this](faults_changed) { notify_of_faults(); },
                        [this](waiting_change& m) { drop_while_stopped(std::move(m), std::nullopt); },
                        [this](drop_after_barrier& m) { drop_while_stopped(std::move(m.change), m.generation); },
-                       [this](look_whether_open) {
+                       [this](check_started) {
                          if (!running_ || is_stopping()) return;
-                         if (shared_.contexts[context_.index].lanes_closed.load() > 0)
-                           send_after(this, look_whether_open_every, look_whether_open{});
+                         if (shared_.contexts[context_.index].partitions_closed.load() > 0)
+                           send_after(this, start_check_interval, check_started{});
                          else
                            finish_switch();
                        });
@@ -68,7 +71,7 @@ class context_supervisor : public supervisor {
   const char* name() const override { return "crema.context"; }
 
  private:
-  enum class role : std::uint8_t { bulkhead, projector, global_projector, calls, sweeper, relay };
+  enum class role : std::uint8_t { bulkhead, projector, global_projector, calls, fan_out_sender, relay };
   struct part {
     role is = role::bulkhead;
     std::uint16_t partition = 0;
@@ -92,16 +95,17 @@ class context_supervisor : public supervisor {
         add(role::global_projector, static_cast<std::uint16_t>(first_global_view_partition + v.index), "projector-" + v.name,
             &slots.global_projector(v.index));
     if (shared_.system.sends_calls(context_)) add(role::calls, storage::call_partition, "calls", &slots.calls(own));
-    if (std::ranges::count(shared_.system.sweeps, own, &sweep_declaration::receiver) > 0)
-      add(role::sweeper, storage::sweep_partition, "sweeper", &slots.sweeper(own));
+    if (std::ranges::count(shared_.system.fan_outs, own, &fan_out_declaration::receiver) > 0)
+      add(role::fan_out_sender, storage::fan_out_partition, "fan-out", &slots.fan_out_sender(own));
     const auto shards = shared_.locations.shards_of(context_);
     for (auto to = shards.first; to < shards.end() && shared_.system.receives_cross_shard(context_); ++to)
-      if (const auto lane = storage::lane_to_shard(own, to); to != here.shard)
-        add(role::relay, lane.partition, "relay-" + std::to_string(to), &slots.relay(lane));
+      if (const auto queue = storage::queue_to_shard(own, to); to != here.shard)
+        add(role::relay, queue.partition, "relay-" + std::to_string(to), &slots.relay(queue));
     return all;
   }
 
-  // The child's leftover actors can no longer write. Deliveries in flight return, and are rejected or wait on disk.
+  // Gives the child's partition a new epoch, so that the journal rejects appends from the child's remaining actors. Deliveries in flight
+  // come back: requests and asks are then rejected, and durable messages wait on disk.
   void fence_off(std::size_t i) {
     unregister(i);
     if (parts_[i].is != role::bulkhead) shared_.journal.set_epoch({context_.index, parts_[i].partition}, shared_.random.next());
@@ -114,12 +118,12 @@ class context_supervisor : public supervisor {
     switch (parts_[i].is) {
       case role::bulkhead: return spawn_bulkhead(*this, s, context_);
       case role::projector:
-        return spawn_projector(*this, {s, s.faults, s.spans, s.directory, s.contexts[context_.index], s.duties}, context_, guard);
+        return spawn_projector(*this, {s, s.faults, s.spans, s.directory, s.contexts[context_.index], s.jobs}, context_, guard);
       case role::global_projector: {
         const auto& view = s.system.views[guard.where.partition - first_global_view_partition];
         return spawn_global_projector(*this,
                                       {s, s.records, s.faults, s.spans, s.directory, s.partners->network(), s.global_views[view.index],
-                                       s.types_to_follow, s.unreadable, s.duties, s.admission},
+                                       s.types_to_follow, s.unreadable, s.jobs, s.admission},
                                       view, guard);
       }
       case role::calls:
@@ -127,8 +131,9 @@ class context_supervisor : public supervisor {
                                      {s, s.metrics, s.random, s.spans, s.records, s.first_sequence, s.contexts, s.failed, s.directory,
                                       s.locations, s.dispatcher, s.sink, s.transport},
                                      context_, guard);
-      case role::sweeper:
-        return spawn_sweeper(*this, {s, s.records, s.contexts, s.locations, s.dispatcher, s.transactions, s.directory, s.duties}, guard);
+      case role::fan_out_sender:
+        return spawn_fan_out_sender(*this, {s, s.records, s.contexts, s.locations, s.dispatcher, s.transactions, s.directory, s.jobs},
+                                    guard);
       case role::relay: return spawn_relay(*this, {s, s.records, s.partners->network(), s.directory}, guard);
     }
     return {};
@@ -144,7 +149,7 @@ class context_supervisor : public supervisor {
   bool may_start(std::size_t) const override { return running_ && !is_stopping(); }
   void on_child_failed(std::size_t, milliseconds) override { ++shared_.contexts[context_.index].restarts; }
 
-  // A projector that cannot read the store never terminates its context.
+  // If a projector fails because it cannot read the store, it is restarted without limit, and the failure never terminates its context.
   bool is_isolated(std::size_t i, const caf::error& reason) const override {
     return (parts_[i].is == role::projector || parts_[i].is == role::global_projector) && reason == caf::sec::runtime_error;
   }
@@ -153,14 +158,15 @@ class context_supervisor : public supervisor {
     switched_.push_back(r.done);
     if (r.running == running_ && !is_stopping()) return finish_switch();
     running_ = r.running;
-    if (is_stopping()) return;  // its children are already terminating
+    if (is_stopping()) return;  // all_stopped() continues once the children have terminated
     if (running_)
       start_context();
     else
       stop_context();
   }
 
-  // No actor holds the messages of a stopped context. After a barrier, the outbox shows which of them are left.
+  // Drops messages of a stopped context at an operator's request. No actor holds these messages, so this supervisor drops them itself. It
+  // first waits until all earlier appends are durable, so that the stored outbox shows which messages are still waiting.
   void drop_while_stopped(waiting_change change, std::optional<std::uint64_t> generation_at_barrier) {
     if (running_ || is_stopping() || shared_.contexts[context_.index].bulkhead.has_owner) return change.skip_all(context_in_transition());
     if (generation_at_barrier != generation_)
@@ -181,10 +187,10 @@ class context_supervisor : public supervisor {
       if (!children()[i].handle) start(i);
     shared_.contexts[context_.index].running = true;
     if (!shared_.locations.is_foreign(context_)) telemetry::log(telemetry::level::info, "a context started", {{"context", context_.name}});
-    send_after(this, look_whether_open_every, look_whether_open{});
+    send_after(this, start_check_interval, check_started{});
   }
 
-  // In reverse order of their start.
+  // Stops the children in the reverse order of their start.
   void stop_context() {
     shared_.contexts[context_.index].running = false;
     for (auto i = children().size(); i-- > 0;) {
@@ -203,13 +209,15 @@ class context_supervisor : public supervisor {
   }
 
   void finish_switch() {
-    for (const auto& tell : std::exchange(switched_, {})) tell();
+    for (const auto& notify : std::exchange(switched_, {})) notify();
   }
 
   const context_declaration& context_;
-  std::vector<part> parts_;  // by child
+  std::vector<part> parts_;  // the role of each child, at the child's index
   bool running_;
-  std::uint64_t generation_ = 0;  // counts starts and drops, either of which may consume messages
+  // Counts the starts of the context and the drops of messages, both of which may remove messages from the outbox. If the count changes
+  // while a drop waits for the journal, the drop must wait again before it can trust the stored outbox.
+  std::uint64_t generation_ = 0;
   std::vector<std::function<void()>> switched_;
 };
 

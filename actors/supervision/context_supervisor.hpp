@@ -9,15 +9,15 @@
 
 namespace crema::actors {
 
-/// Starts or stops a context. Sent to the root, which forwards it. `done` is called when the context accepts messages, or has fully
-/// stopped.
+/// A request to start or stop a context. It is sent to the root supervisor, which forwards it to the context's supervisor. `done` is called
+/// when the context accepts messages, or has stopped completely.
 struct context_switch {
   std::uint16_t context = 0;
   bool running = false;
   std::function<void()> done;
 };
 
-/// `parent` monitors it. `running`: false where an operator has stopped the context.
+/// Spawns the supervisor of a context, monitored by `parent`. `running` is false if an operator has stopped the context.
 caf::actor spawn_context_supervisor(base_actor& parent, services& shared, const context_declaration& context, bool running);
 
 }  // namespace crema::actors

@@ -6,7 +6,7 @@
 
 namespace crema::actors {
 
-/// By context: the bulkhead slots that are in use in all shards that a node leads.
+/// For each context, the number of bulkhead slots that are in use, summed over all shards that this node leads.
 using node_slots = std::vector<std::atomic<std::uint32_t>>;
 
 }  // namespace crema::actors

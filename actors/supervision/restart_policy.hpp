@@ -10,7 +10,8 @@
 
 namespace crema::actors {
 
-/// Restart intensity and backoff. Pure: time and jitter are passed in.
+/// Decides whether and when a supervisor restarts a failed child. As in OTP, the intensity is the number of failures that are tolerated
+/// within one period. The class reads no clock and no random source: the caller passes in both values.
 class restart_policy {
  public:
   restart_policy(std::uint32_t intensity, milliseconds period, milliseconds backoff_min, milliseconds backoff_max)
@@ -18,8 +19,8 @@ class restart_policy {
   explicit restart_policy(const runtime_settings& s)
       : restart_policy(s.restart_intensity, s.restart_period, s.backoff_min, s.backoff_max) {}
 
-  /// Returns the delay before restarting a failed child. It doubles with each failure in the period, with jitter from `random`. Returns
-  /// nullopt if the intensity is exceeded and the failure must be escalated.
+  /// Returns the delay before a failed child is restarted. The delay doubles with each failure in the period, and `random` adds jitter.
+  /// Returns nullopt if there were more failures than the intensity allows, in which case the supervisor must escalate.
   std::optional<milliseconds> on_failure(std::int64_t now_ms, std::uint64_t random) {
     while (!failures_.empty() && now_ms - failures_.front() >= period_ms_) failures_.pop_front();
     failures_.push_back(now_ms);
@@ -27,7 +28,7 @@ class restart_policy {
     return process::backoff(static_cast<std::uint32_t>(failures_.size()), backoff_min_, backoff_max_, random);
   }
 
-  /// The times of the failures in the period, as of the last count.
+  /// The times of the failures that were within the period when on_failure() was last called.
   const std::deque<std::int64_t>& times_ms() const noexcept { return failures_; }
 
  private:

@@ -1,4 +1,4 @@
-// The root of the supervision tree. It takes context_switch and faults_changed.
+// The root of a shard's supervision tree. It receives context_switch, faults_changed and waiting_change, and forwards them to its children.
 #pragma once
 
 #include <functional>
@@ -8,7 +8,7 @@
 
 namespace crema::actors {
 
-/// `give_up` receives the reason why the node cannot continue.
-caf::actor spawn_root_supervisor(caf::actor_system& actors, services& shared, std::function<void(const std::string&)> give_up);
+/// Spawns the root supervisor. If the node cannot continue, `on_fatal` is called with the reason.
+caf::actor spawn_root_supervisor(caf::actor_system& actors, services& shared, std::function<void(const std::string&)> on_fatal);
 
 }  // namespace crema::actors

@@ -1,7 +1,7 @@
 #include "actors/supervision/services.hpp"
 
-#include "actors/background/duty_names.hpp"
-#include "actors/network/silent_shards.hpp"
+#include "actors/background/job_names.hpp"
+#include "actors/network/unresponsive_shards.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "recovery/tables/restore_marks.hpp"
@@ -31,13 +31,14 @@ services::services(const system_declaration& declared, const runtime_settings& s
       faults(f),
       random(s.seed + s.place.shard),
       first_sequence(j.durable()),
-      history(storage::history_of(st)),
+      timeline(storage::timeline_of(st)),
       keeps_creation_times(storage::keeps_creation_times(*st.read())),
       ages(t, *st.read(), s.idempotency_ttl),
       records(t, s.clock_jump_min, last_record_time(*st.read(), types)),
       locations{declared, s, shard_map},
       contexts(declared.contexts.size()),
-      books(locations, types_to_follow, st, [this](shard_id shard) { return shards_awaited_by(duty_names::books).contains(shard); }),
+      invariants(locations, types_to_follow, st,
+                 [this](shard_id shard) { return shards_awaited_by(job_names::invariants).contains(shard); }),
       global_views(declared.views.size()),
       directory(declared.contexts.size(), s.partitions, s.place.shards, declared.views.size()) {
   const auto now = st.read();
@@ -53,7 +54,8 @@ services::services(const system_declaration& declared, const runtime_settings& s
     status.service.paused = c.service && now->get(storage::table::meta, storage::paused_key(c));
     if (status.service.paused) {
       status.service.restored_at = storage::read_restore_mark(*now).value_or(storage::restore_mark{}).at;
-      telemetry::log(telemetry::level::warn, with_program_name("calls are paused after a restore; see: crema calls list"),
+      telemetry::log(telemetry::level::warn,
+                     with_program_name("calls to an external service are paused after a restore; see: crema calls list"),
                      {{"service", c.name}});
     }
     status.recorded.add_all_up_to(status.last_id);
@@ -66,8 +68,8 @@ services::services(const system_declaration& declared, const runtime_settings& s
   }
 }
 
-std::map<shard_id, milliseconds> services::shards_awaited_by(std::string_view duty) const {
-  return partners ? silent_shards(partners->network(), duty) : std::map<shard_id, milliseconds>();
+std::map<shard_id, milliseconds> services::shards_awaited_by(std::string_view job) const {
+  return partners ? unresponsive_shards(partners->network(), job) : std::map<shard_id, milliseconds>();
 }
 
 }  // namespace crema::actors

@@ -1,6 +1,8 @@
-// Owns the parts that the actors of a node share. One per node, alive until all actors are gone; thread-safe.
+// Owns the components that the actors of a shard share. There is one instance per shard, which exists until all actors have terminated.
+// Thread-safe.
 //
-// Only the node, its reports and the supervisors see all of it. A supervisor gives each child the parts that the child's header names.
+// Only the shard, its reports and the supervisors have access to the whole object. A supervisor passes each child only the components that
+// the child's header lists as its dependencies.
 #pragma once
 
 #include <atomic>
@@ -15,7 +17,6 @@
 #include <crema/record.hpp>
 #include "actors/background/global_projector.hpp"
 #include "actors/background/housekeeper.hpp"
-#include "actors/books/counted_books.hpp"
 #include "actors/dispatch/context_status.hpp"
 #include "actors/dispatch/directory.hpp"
 #include "actors/dispatch/failed_attempts.hpp"
@@ -24,6 +25,7 @@
 #include "actors/dispatch/span_recorder.hpp"
 #include "actors/entity/entity_dependencies.hpp"
 #include "actors/faults/faults.hpp"
+#include "actors/invariants/counted_invariants.hpp"
 #include "actors/journal/record_ages.hpp"
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
@@ -33,7 +35,7 @@
 #include "actors/reference/reference_data.hpp"
 #include "actors/supervision/node_slots.hpp"
 #include "actors/supervision/supervision_registry.hpp"
-#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/background_job.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/ports/notification_sink.hpp"
 #include "core/ports/service_transport.hpp"
@@ -47,22 +49,26 @@ struct services : shard_dependencies {
 
   /// Whether the shard's microservice is known to be down.
   bool is_shard_down(shard_id shard) const { return partners && partners->network().is_down(shard); }
-  /// The shards that a duty waits for, and for how long (actors/network/silent_shards.hpp).
-  std::map<shard_id, milliseconds> shards_awaited_by(std::string_view duty) const;
+  /// The shards that a background job waits for, and for how long (actors/network/unresponsive_shards.hpp).
+  std::map<shard_id, milliseconds> shards_awaited_by(std::string_view job) const;
 
-  const type_catalog catalog;                                                              ///< what `types` refers to
-  const type_catalog types_to_follow = system.catalog(newer_data::skip_fields_and_types);  ///< for the journals of other shards
+  /// The catalog of the system's types. The member `types` of the base class refers to it.
+  const type_catalog catalog;
+  /// The type catalog for decoding the journals of other shards. It skips the fields and types that only a newer version of the program
+  /// knows.
+  const type_catalog types_to_follow = system.catalog(newer_data::skip_fields_and_types);
   telemetry::metrics& metrics;
   telemetry::trace_ring& traces;
   fault_registry& faults;
   alignas(64) random_source random;
-  std::shared_ptr<notification_sink> sink;  ///< set before any actor runs, like the next three
+  /// This member and the next three are set before any actor runs.
+  std::shared_ptr<notification_sink> sink;
   std::shared_ptr<service_transport> transport;
   purge_check unpurged_copy;
   std::shared_ptr<reference_data> references;
-  std::shared_ptr<node_slots> busy_slots;  ///< as in shard_environment
-  const std::uint64_t first_sequence;      ///< where this run of the node began in the journal
-  const std::string history;               ///< id of the history that the journal continues
+  std::shared_ptr<node_slots> busy_slots;  ///< the bulkhead slots that are in use in all shards of this node (see shard_environment)
+  const std::uint64_t first_sequence;      ///< the first sequence in the journal since this shard's actors started
+  const std::string timeline;              ///< the id of the journal's current timeline
   const bool keeps_creation_times;
   record_ages ages;
   record_clock records;
@@ -73,24 +79,27 @@ struct services : shard_dependencies {
   supervision_registry board;
   failed_attempts failed;
   scrub_status scrub;
-  telemetry::duty_progress duties{time.steady_ms()};
-  counted_books books;
-  std::vector<synchronized<global_view_status>> global_views;  ///< by view
-  std::atomic<std::uint64_t> open_circuits{0};                 ///< a bit for each shard to which asks are refused
+  telemetry::job_progress jobs{time.steady_ms()};
+  counted_invariants invariants;
+  std::vector<synchronized<global_view_status>> global_views;  ///< the status of each view
+  /// One bit for each shard, which is set while that shard does not respond and asks to it are rejected.
+  std::atomic<std::uint64_t> open_circuits{0};
   unreadable_input unreadable{system, settings.place.shards};
-  std::optional<partner_shards> partners;  ///< only with several shards; set before any actor runs
+  /// This shard's connection to the other shards. It is set before any actor runs, and stays empty if the system has only one shard.
+  std::optional<partner_shards> partners;
   open_item_guard open_items{system, *store.read()};
   std::atomic<bool> closing{false};
-  // Counters that every order writes have their own cache lines.
+  // Every request writes these counters, so each counter has its own cache line, to avoid false sharing.
   alignas(64) std::atomic<std::int64_t> active{0};
   alignas(64) request_counts requests{settings.queue_above};
   alignas(64) const admission_policy admission{{*this, partners, requests}};
 
-  // Declared last: deliveries destroyed with these members still update the counters above.
+  // These members are declared last, so that they are destroyed first. Destroying them destroys deliveries, which update the counters
+  // above.
   alignas(64) message_dispatcher dispatcher{{*this, faults, spans, locations, contexts, failed, closing, directory}};
   actors::directory directory;
   const entity_dependencies for_entities{
-      {*this, records, locations, references, keeps_creation_times, contexts, dispatcher, directory, history, spans, open_items},
+      {*this, records, locations, references, keeps_creation_times, contexts, dispatcher, directory, timeline, spans, open_items},
       faults,
       random,
       transactions,

@@ -10,17 +10,17 @@
 
 namespace crema::actors {
 
-/// A registry of the current supervision tree, by path ("payment/partition-3"). Changes when an actor starts, fails or stops, which is
-/// rare.
+/// The current state of each supervised actor, by its path in the supervision tree, such as "payment/partition-3". Supervisors update it
+/// when an actor starts, fails or stops, and reports for operators read it. Thread-safe.
 class supervision_registry {
  public:
   struct entry {
     std::string state;
     std::uint64_t restarts = 0;
     std::string last_failure = {};
-    std::int64_t waits_ms = 0;  ///< restarting: the back-off
+    std::int64_t waits_ms = 0;  ///< while the actor is restarting: the backoff before the restart
   };
-  void show(const std::string& path, entry e) {
+  void publish_state(const std::string& path, entry e) {
     const lock_guard lock(mutex_);
     entries_[path] = std::move(e);
   }
@@ -28,8 +28,9 @@ class supervision_registry {
     const lock_guard lock(mutex_);
     return entries_;
   }
-  /// Publishes the recent failure times of a supervisor's children. `path`: "" for the root, "payment/", "payment/bulkhead/".
-  void show_failures(const std::string& path, std::vector<std::int64_t> at_ms) {
+  /// Publishes when a supervisor's children have recently failed. `path` is "" for the root supervisor, and otherwise ends with a slash, as
+  /// in "payment/" or "payment/bulkhead/".
+  void publish_failures(const std::string& path, std::vector<std::int64_t> at_ms) {
     const lock_guard lock(mutex_);
     failures_[path] = std::move(at_ms);
   }

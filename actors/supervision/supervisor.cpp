@@ -20,11 +20,12 @@ supervisor::supervisor(caf::actor_config& cfg, services& shared, std::string own
 
 void supervisor::supervise(std::vector<child> children) {
   children_ = std::move(children);
-  shared_.board.show_failures(own_path_, {});
+  shared_.board.publish_failures(own_path_, {});
   set_down_handler([this](caf::down_msg& m) { on_down(m); });
 }
 
-// No supervisor is left to await the children, so they are killed in reverse start order.
+// This supervisor is terminating, and cannot wait for an orderly stop of its children. It therefore kills them, in the reverse order of
+// their start.
 void supervisor::on_exit() {
   for (auto i = children_.size(); i-- > 0;) {
     unregister(i);
@@ -37,13 +38,13 @@ void supervisor::start(std::size_t i) {
   auto& c = children_[i];
   c.handle = spawn_child(i);
   if (c.slot != nullptr) c.slot->set(c.handle);
-  show(c, "running");
+  publish_state(c, "running");
   fire_fault(i);
 }
 
 void supervisor::stop(std::size_t i) {
   auto& c = children_[i];
-  show(c, "stopped");
+  publish_state(c, "stopped");
   unregister(i);
   if (!c.handle) return;
   if (!std::exchange(c.stopping, true)) ++stopping_;
@@ -54,8 +55,8 @@ void supervisor::unregister(std::size_t i) {
   if (children_[i].slot != nullptr) children_[i].slot->set({});
 }
 
-void supervisor::show(const child& c, const std::string& state, milliseconds waits) {
-  shared_.board.show(path_ + c.name, {state, c.restarts, c.last_failure, waits.count()});
+void supervisor::publish_state(const child& c, const std::string& state, milliseconds waits) {
+  shared_.board.publish_state(path_ + c.name, {state, c.restarts, c.last_failure, waits.count()});
 }
 
 void supervisor::fire_fault(std::size_t i) {
@@ -82,11 +83,11 @@ void supervisor::on_failed(std::size_t i, const caf::error& reason) {
   const auto now = shared_.time.steady_ms();
   auto& counted = is_isolated(i, reason) ? isolated_failures_ : failures_;
   const auto wait = counted.on_failure(now, shared_.random.next());
-  shared_.board.show_failures(own_path_, {failures_.times_ms().begin(), failures_.times_ms().end()});
+  shared_.board.publish_failures(own_path_, {failures_.times_ms().begin(), failures_.times_ms().end()});
   c.last_failure = to_string(reason);
   ++c.restarts;
   on_child_failed(i, wait.value_or(milliseconds(0)));
-  show(c, "restarting", wait.value_or(milliseconds(0)));
+  publish_state(c, "restarting", wait.value_or(milliseconds(0)));
   if (!wait) {
     telemetry::log(telemetry::level::error, "too many restarts; escalating to the parent supervisor",
                    {{"child", path_ + c.name}, {"reason", c.last_failure}});

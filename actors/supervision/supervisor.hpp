@@ -11,12 +11,14 @@
 
 namespace crema::actors {
 
-/// Starts its children in order, restarts a failed child after a backoff, and stops them in reverse order. Publishes their status, and
-/// escalates after too many failures. In OTP terms: one_for_one, with permanent children.
+/// Starts its children in order, restarts a failed child after a backoff, and stops the children in reverse order. It publishes the status
+/// of the children, and escalates to its own supervisor after too many failures. In OTP terms, the strategy is one_for_one, with permanent
+/// children.
 class supervisor : public base_actor {
  public:
-  /// `own_path` and `path` are prefixes in the registry: of this supervisor's failure counts, and of its children. They differ only for a
-  /// bulkhead ("payment/bulkhead/"), whose partitions are named after their context ("payment/").
+  /// Both paths are prefixes of names in the supervision_registry. The times of recent failures are published under `own_path`, and the
+  /// states of the children under `path`. The two are equal except in a bulkhead, where they are for example "payment/bulkhead/" and
+  /// "payment/".
   supervisor(caf::actor_config& cfg, services& shared, std::string own_path, std::string path);
 
   void on_exit() override;
@@ -24,16 +26,16 @@ class supervisor : public base_actor {
  protected:
   struct child {
     std::string name;
-    handle_slot* slot = nullptr;  ///< its entry in the directory, or null if it has none
+    handle_slot* slot = nullptr;  ///< the child's entry in the directory, or null if it has no entry
     caf::actor handle = {};
     std::uint64_t restarts = 0;
     std::string last_failure = {};
     bool stopping = false;
   };
 
-  /// Once, before the first start.
+  /// Sets the list of children. Call this once, before the first child is started.
   void supervise(std::vector<child> children);
-  /// Like handle(), with the common supervisor handlers after `own`.
+  /// Like handle(), but also installs the handlers that all supervisors have. They are tried after the handlers in `own`.
   template <class... Handler>
   caf::behavior supervising(Handler... own) {
     return handle(
@@ -47,29 +49,31 @@ class supervisor : public base_actor {
           for (std::size_t i = 0; i < children_.size(); ++i) fire_fault(i);
         });
   }
-  /// Starts the child unless it is running.
+  /// Spawns the child with index `i`, and registers it in the directory.
   void start(std::size_t i);
-  /// Asks the child to stop. all_stopped() is called when the last such child has terminated.
+  /// Asks a child to stop. all_stopped() is called when all children that were asked to stop have terminated.
   void stop(std::size_t i);
   /// Removes a stopping or terminated child from the directory, so that it gets no more messages.
   void unregister(std::size_t i);
   bool is_stopping() const noexcept { return stopping_ > 0; }
   const std::vector<child>& children() const noexcept { return children_; }
-  /// Applies an injected crash: kills the child now and after each restart, up to the fault's count.
+  /// Kills the child if an injected crash fault targets it. This is also called after each restart, so the child is killed as often as the
+  /// fault's count says.
   void fire_fault(std::size_t i);
 
   virtual caf::actor spawn_child(std::size_t i) = 0;
-  /// Called when a failed child's backoff ends.
+  /// Called when the backoff of a failed child ends. If it returns false, the child is not restarted.
   virtual bool may_start(std::size_t) const { return true; }
-  /// An isolated failure always restarts the child, and does not count toward any restart intensity.
+  /// Whether this failure of a child is exempt from the restart intensity (the limit on failures per period). If so, the child is always
+  /// restarted, and the failure is never escalated.
   virtual bool is_isolated(std::size_t, const caf::error&) const { return false; }
-  /// Called with the time until the restart.
+  /// Called when a child has failed, with the time until its restart.
   virtual void on_child_failed(std::size_t, milliseconds) {}
   virtual void on_child_restarted(std::size_t) {}
   virtual void all_stopped() {}
   /// Called when this child's failure exceeds the restart intensity.
   virtual void escalate(std::size_t) { quit(caf::exit_reason::unhandled_exception); }
-  /// The child's name as a fault target.
+  /// The name under which an injected fault can target the child.
   virtual std::string fault_target(std::size_t i) const { return path_ + children_[i].name; }
 
   services& shared_;
@@ -79,12 +83,12 @@ class supervisor : public base_actor {
     std::size_t which = 0;
   };
 
-  void show(const child& c, const std::string& state, milliseconds waits = milliseconds(0));
+  void publish_state(const child& c, const std::string& state, milliseconds waits = milliseconds(0));
   void on_down(const caf::down_msg& m);
   void on_failed(std::size_t i, const caf::error& reason);
 
   const std::string own_path_, path_;
-  std::vector<child> children_;  // in the order of their start
+  std::vector<child> children_;  // in the order in which they are started
   restart_policy failures_, isolated_failures_;
   std::size_t stopping_ = 0;
 };

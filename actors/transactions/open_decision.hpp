@@ -11,48 +11,54 @@
 
 namespace crema::actors {
 
-/// A decision that waits for its participants. It holds the update lock of its aggregate, so the state does not change under it. If it is
-/// the coordinator's, its transaction aborts unless it has committed when this ends. Used only by the aggregate's entity.
+/// A decision that waits for the replies of its participants. It holds the update lock of its aggregate, so the state cannot change
+/// meanwhile. Destroying the coordinator's open decision aborts the transaction, unless the transaction has committed. Only the aggregate's
+/// entity uses this object.
 struct open_decision {
-  /// What the asks that it waits for are about.
+  /// The purpose of the current round of asks.
   enum class round : std::uint8_t {
-    rule,        ///< the author's rule has made them, and gets their replies
-    lookup,      ///< lock_collection
-    validation,  ///< validate_reads. This is the coordinator's last round
+    rule,        ///< the application's rule made the asks, and gets their replies
+    lookup,      ///< one ask that locks and reads a collection, because the rule has looked something up in it
+    validation,  ///< asks that confirm the transaction's read locks in other shards; always the last round before the commit
   };
-  struct question {
-    std::uint64_t ask = 0;  ///< 0: answered
+  struct pending_ask {
+    std::uint64_t ask = 0;  ///< the ask's number; reset to 0 when the reply arrives
     std::array<std::uint8_t, 8> span_id{};
     std::string_view what;
     std::uint16_t context = 0;
-    std::uint64_t id = 0;  ///< 0: not known yet
+    std::uint64_t id = 0;  ///< the participant's id; 0 if it is not known yet
     std::int64_t began_us = 0;
   };
 
-  open_decision(chain_ptr of, transaction_manager* if_root, decision_path at)
-      : chain(std::move(of)), root_of(if_root), path(std::make_shared<const decision_path>(std::move(at))) {}
+  open_decision(transaction_ptr of, transaction_manager* if_coordinator, decision_path at)
+      : transaction(std::move(of)), coordinator_of(if_coordinator), path(std::make_shared<const decision_path>(std::move(at))) {}
   open_decision(const open_decision&) = delete;
   open_decision& operator=(const open_decision&) = delete;
   ~open_decision() { abort(); }
 
   void abort() const {
-    if (root_of != nullptr) root_of->abort(*chain);
+    if (coordinator_of != nullptr) coordinator_of->abort(*transaction);
   }
-  /// Whether its transaction may have released shared locks. It must then take no further lock, or it would not be two-phase.
+  /// Whether the transaction is in the shrinking phase of two-phase locking: it may have released shared locks, and must therefore take no
+  /// further lock.
   bool is_shrinking() const noexcept { return present == round::validation; }
 
-  const chain_ptr chain;
-  transaction_manager* const root_of;
+  const transaction_ptr transaction;
+  transaction_manager* const coordinator_of;
   const std::shared_ptr<const decision_path> path;
   delivery_ptr cause;
   round present = round::rule;
   lookup_results lookups;
   std::vector<value> if_rejected;
-  std::vector<value> replies;         ///< of all of the rule's rounds
-  std::vector<question> questions;    ///< of the present round. If it is the rule's, their replies are the last ones
-  std::uint64_t first_ask = 0;        ///< of the present round, whose asks have consecutive numbers
-  std::size_t answered = 0;           ///< the questions before this one have their replies
-  std::optional<rejection> rejected;  ///< by the partner after the last of the rule's questions; the later ones no longer count
+  std::vector<value> replies;  ///< the replies from all rounds of the rule
+  /// The asks of the current round. If the rule made them, their replies go to the last elements of `replies`.
+  std::vector<pending_ask> pending_asks;
+  /// The number of the first ask of the current round. The asks of a round have consecutive numbers.
+  std::uint64_t first_ask = 0;
+  std::size_t answered = 0;  ///< all of pending_asks before this index have their replies
+  /// The earliest rejection so far by a participant's rule. `pending_asks` is cut off before the rejected ask, because the replies to later
+  /// asks no longer matter.
+  std::optional<rejection> rejected;
 };
 
 }  // namespace crema::actors

@@ -1,22 +1,26 @@
-// Makes each chain a transaction (docs/adr/0001). Start here.
+// The transaction manager makes a command and all its asks one transaction (docs/adr/0001). Start reading here.
 //
-// A partner's step is an intent on the lock of its aggregate. If the root is in this shard, an intent exists only in memory, and the root's
-// commit appends all steps at once. Otherwise the intent is stored before its reply leaves, and stays until the root's shard sends a
-// verdict. Only the root ends a chain.
+// A participant's step first becomes an intent, which is attached to the lock of the participant's aggregate. If the coordinator is in this
+// shard, the intent exists only in memory, and the coordinator's commit appends all steps at once. Otherwise the intent is stored before
+// the reply is sent, and stays until the coordinator's shard sends the commit decision. Only the coordinator decides whether a transaction
+// commits.
 //
-// Why a chain is whole or absent after any crash, and whatever messages are lost:
-// - The root's record is the only commit point. It is appended only after every partner in another shard has voted, and a vote says that
-//   its intents are durable. So each step of a committed chain can still be recorded.
-// - The verdict is part of that record. It leaves only when that is durable, and is repeated until each partner has confirmed it.
-// - An abort needs no record: a chain that its root's shard does not know has not committed, or was confirmed by all. Its id has the epoch
-//   of its leader, so no later chain is taken for it. Only a leader that has committed since that epoch answers (ask_client.cpp).
-// - A partner never drops a stored intent by itself, and recovers its locks before it takes any command.
+// Transactions are atomic after any crash, and whichever messages are lost, for these reasons:
+// - The coordinator's record is the only commit point. It is appended only after every participant in another shard has voted, and a vote
+//   means that the participant's intents are durable. Every step of a committed transaction can therefore still be recorded.
+// - The commit decision is part of the coordinator's record. It is sent only when that record is durable, and is resent until each
+//   participant has confirmed it.
+// - An abort needs no record (presumed abort). If the coordinator's shard does not know a transaction, then either the transaction has not
+//   committed, or all participants have already confirmed its commit. A transaction's id contains the epoch of its leader, so it is never
+//   confused with a later transaction. A leader answers inquiries only after it has committed a record since that epoch (ask_client.cpp).
+// - A participant never drops a stored intent on its own. After a restart, it recovers its locks before it accepts any command.
 //
-// Why chains are serializable: they use two-phase locking. An intent or a read lock lasts until its chain has all the locks that it needs,
-// and different chains share an aggregate only where their order cannot matter (locks/lock_rules.hpp). A step whose state has changed since
-// its decision is decided again before it is recorded. A read lock is never stored, so the root validates those in other shards.
+// Transactions are serializable because they use two-phase locking. An intent or a read lock is kept until its transaction has acquired all
+// the locks that it needs. Different transactions share an aggregate only where their order cannot matter (locks/lock_rules.hpp). If an
+// aggregate's state has changed since a step was decided, the step is decided again before it is recorded. Read locks are never stored, so
+// the coordinator validates the read locks in other shards before it commits.
 //
-// One per shard; thread-safe, and outlives all actors. It holds no mutex while it runs an author's code.
+// There is one transaction manager per shard. It is thread-safe, and outlives all actors. It holds no mutex while it runs application code.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -29,195 +33,222 @@
 #include <vector>
 
 #include "actors/dispatch/request_counts.hpp"
-#include "actors/transactions/chain.hpp"
 #include "actors/transactions/locks/lock_cache.hpp"
 #include "actors/transactions/remote/ask_message.hpp"
+#include "actors/transactions/transaction.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
 
 namespace crema::actors {
 
-/// To an entity: a chain has ended that waits there, or makes others wait there.
+/// Tells an entity that a transaction has ended, so that the entity must check its waiting commands again. The transaction was either
+/// waiting at that entity, or blocking other commands there.
 struct locks_changed {};
-/// To the ask client: send this to the ask servers of these shards, once.
-struct chain_notice {
+/// Tells the ask client to send `item` once to the ask server of each shard whose bit is set in `shards`.
+struct transaction_notice {
   std::uint64_t shards = 0;
   ask_message::item item;
 };
-/// To the ask client: send all earlier notices now, and then set the flag.
+/// Tells the ask client to send all earlier notices now, and then to set the flag `is_done`.
 struct flush_notices {
   std::shared_ptr<std::atomic<bool>> is_done;
 };
-/// To the ask client: the record of this chain's root is durable.
-struct chain_committed {
-  storage::chain_id id;
+/// Tells the ask client that the coordinator's record of this transaction is durable, so the commit decision can be sent.
+struct transaction_committed {
+  storage::transaction_id id;
 };
-/// To the ask server: the root of this chain must learn that it waits.
-struct chain_waits {
-  chain_ptr which;
+/// Tells the ask server to report to the coordinator's shard that this transaction is waiting for a lock.
+struct transaction_waits {
+  transaction_ptr which;
 };
 
 class transaction_manager {
  public:
   transaction_manager(const step_dependencies& shared, request_counts& requests, telemetry::metrics& metrics);
-  /// Once, before any actor runs: takes over the intents and verdicts of earlier runs.
+  /// Loads the stored intents and the unconfirmed commit decisions. Call this once, before any actor runs.
   void recover();
-  /// Before any chain has begun here: its id will differ from those of all chains that were lost with the journal's end.
+  /// Chooses a new epoch, which is a part of each transaction id. After a loss of data, new ids then differ from the ids of the lost
+  /// transactions. Call this before any transaction has begun in this shard.
   void begin_epoch() noexcept { epoch_ = shared_.journal.durable(); }
-  /// Once, after all actors have terminated.
+  /// Releases all transactions and cached locks. Call this once, after all actors have terminated.
   void clear();
 
   // Locks (transaction_manager_locking.cpp)
 
-  /// Null if the aggregate has none. One with a key is found by that.
+  /// Returns the aggregate's lock, or null if it has no lock. If the address has a key, the lock is found by the key instead of the id.
   lock_ptr find_lock(const storage::address& a);
-  /// Whether a context declares asks to this one. Each of its aggregates then has a lock whenever its state is in memory. So the store has
-  /// the latest state of an aggregate without a lock, and the entity of a batch may load that state.
+  /// Whether any context declares asks to this context. If so, each aggregate of this context has a lock whenever its state is in memory.
+  /// An aggregate without a lock then has its latest state in the store, so any entity may load it from there to decide a batch of asks.
   bool is_asked(std::uint16_t context) const noexcept { return collections_[context].is_asked; }
-  /// Returns the aggregate's lock, and makes one if there is none. A new lock gets the state `committed`, which may be empty. Null if the
-  /// partition of `guard` has been replaced.
+  /// Returns the aggregate's lock, and creates it if it does not exist. A new lock gets the state `committed`, which may be empty. Returns
+  /// null if the partition that `guard` names has been restarted since, so that the caller is obsolete.
   lock_ptr make_lock(const storage::address& a, const aggregate_state& committed, const fence& guard);
-  /// The same for the entity of a batch. Null if evictions() has changed, because an erasure may then have given the key another number.
+  /// Like make_lock(), for an entity that decides a batch of asks. Pass the value that evictions() had before the aggregate's id was looked
+  /// up. Returns null if that value has changed, because an erasure may then have given the aggregate's key to another id.
   lock_ptr make_lock_unless_evicted(const storage::address& a, std::uint64_t evictions);
-  /// Does nothing if the lock is loaded. The caller must have had the lock since before it read `committed` from the store.
+  /// Sets the lock's committed state, unless it is already loaded. The caller must have obtained the lock before it read `committed` from
+  /// the store; otherwise that state could be stale.
   void set_loaded_state(aggregate_lock& lock, const aggregate_state& committed);
-  /// Keeps the lock in the shard's cache, which holds runtime_settings::cached_max of them.
+  /// Keeps the lock in the shard's cache, which holds up to runtime_settings::cached_max locks.
   void keep(const lock_ptr& lock) { cache_.keep(lock, shared_.settings.cached_max); }
-  /// Call it periodically. It frees the cache once that has been unused for runtime_settings::idle.
-  void sweep_cache() { cache_.drop_if_idle(shared_.time.steady_ms(), shared_.settings.idle.count()); }
-  /// Drops those of the aggregates that belong to the lane from the cache. They are given by context and number. Returns false while one of
-  /// them still has a lock.
-  bool evict(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where);
-  /// Drops all aggregates of the lane from the cache.
-  void evict_all(storage::lane where);
+  /// Empties the cache if it has not been used for the time runtime_settings::idle. Call this periodically.
+  void drop_idle_cache() { cache_.drop_if_idle(shared_.time.steady_ms(), shared_.settings.idle.count()); }
+  /// Drops from the cache those of `aggregates` (pairs of context and id) that belong to the partition `where`. Returns false if one of
+  /// these aggregates still has a lock, because something else refers to it.
+  bool evict(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::outbox_queue where);
+  /// Drops all aggregates of the partition `where` from the cache.
+  void evict_all(storage::outbox_queue where);
   /// Counts the calls of evict().
   std::uint64_t evictions() const noexcept { return evictions_; }
-  /// Sets `committed`. `own` may be null. The lock must be loaded.
-  lock_view look(aggregate_lock& lock, const chain* own, aggregate_state& committed);
-  /// The state with all intents applied. Propagates what the author's code throws.
+  /// Returns a snapshot of the lock as the transaction `own` sees it, and copies the committed state to `committed`. `own` may be null. The
+  /// lock's state must be loaded.
+  lock_view snapshot(aggregate_lock& lock, const transaction* own, aggregate_state& committed);
+  /// Returns the aggregate's state with all intents applied. Passes on any exception from the application's code.
   aggregate_state pending_state(aggregate_lock& lock);
   struct intermediate_state {
     aggregate_state state;
-    chain_ptr after;  ///< the owner of the last intent in it; null if that has committed meanwhile
+    /// The transaction of the last intent that `state` includes. Null if that transaction has committed meanwhile.
+    transaction_ptr after;
   };
-  /// The states on the way to the pending state, which comes last. Propagates what the author's code throws.
+  /// Returns the state after each intent, in order, so the last element is the pending state. Passes on any exception from the
+  /// application's code.
   std::vector<intermediate_state> pending_states(aggregate_lock& lock);
-  /// The chains other than `own` that have intents there.
-  std::vector<chain_ptr> writers_of(const aggregate_lock& lock, const chain* own);
-  /// The read locks of the chains other than `own`.
-  std::vector<read_lock_ptr> readers_of(const aggregate_lock& lock, const chain* own);
-  /// Returns false if its owner has ended, or `by` has lost the latch.
+  /// The transactions other than `own` that have intents on this lock.
+  std::vector<transaction_ptr> writers_of(const aggregate_lock& lock, const transaction* own);
+  /// The read locks of the transactions other than `own`.
+  std::vector<read_lock_ptr> readers_of(const aggregate_lock& lock, const transaction* own);
+  /// Adds a read lock. Returns false if its transaction has ended, or if another entity has taken over the aggregate from the entity `by`
+  /// (see decision_latch).
   bool add_read(read_lock_ptr read, decision_latch::holder by);
 
-  /// Gives the chain the lock on this shard's part of a collection, unless another chain has it. No step may then change the collection
-  /// (changes_collection()). Returns the chains that must end first: that other one, or those whose intents change the collection.
-  std::vector<chain_ptr> lock_collection(const chain_ptr& c, std::uint16_t context);
+  /// Locks this shard's part of a collection for the transaction, unless another transaction has locked it. No step of another transaction
+  /// may then change the collection (see changes_collection()). Returns the transactions that must end before the collection can be read:
+  /// either the holder of the lock, or the transactions whose intents change the collection.
+  std::vector<transaction_ptr> lock_collection(const transaction_ptr& c, std::uint16_t context);
   bool is_collection_locked(std::uint16_t context) const noexcept { return collections_[context].is_locked; }
-  /// Null if no chain other than `own` has locked the collection.
-  chain_ptr locker_of(std::uint16_t context, const chain* own);
-  /// The sequence of the last record of this run that has changed the collection; 0: none has.
+  /// The transaction that has locked the context's collection. Null if the collection is not locked, or if `own` has locked it.
+  transaction_ptr locker_of(std::uint16_t context, const transaction* own);
+  /// The sequence of the last record that changed the context's collection, or 0 if no record has changed it since the shard started.
   std::uint64_t last_change_of(std::uint16_t context) const noexcept { return collections_[context].last_change; }
 
-  // Waits and deadlocks (likewise)
+  // Waits and deadlocks (transaction_manager_locking.cpp)
 
-  /// Adds the waits to the wait-for graph, and aborts the victims of the deadlocks that they complete. `entity` gets locks_changed whenever
-  /// one of their chains ends. `waiting` is for reports.
+  /// Adds the waits to the wait-for graph, and aborts a victim of each deadlock that they cause. `entity` receives locks_changed whenever
+  /// one of the waiting or blocking transactions ends. `waiting` is stored for reports.
   void await(aggregate_lock& lock, const caf::actor& entity, std::span<const changed_wait> waits, aggregate_lock::queue waiting);
   /// Counts a command of this context that has begun to wait.
   void note_wait(std::uint16_t context) const { waits_[context].add(); }
-  /// An ask of the chain waits for one of its own decisions. The chain fails if it can never go on.
-  void await_own_decision(const chain_ptr& c, const decision_waits& waits);
-  decision_waits own_waits_of(const chain& c);
-  /// A search for deadlocks has reached this chain in the shard `from`.
-  void continue_search(const storage::chain_id& at, const deadlock_probe& probe, shard_id from);
-  /// For a chain with its root here, which another shard has found in a deadlock.
-  void abort_victim(const storage::chain_id& id);
+  /// Reports that an ask is blocked by its own transaction, because the receiver is still waiting for replies within that transaction. If
+  /// these waits form a cycle, the transaction fails.
+  void await_own_decision(const transaction_ptr& c, const decision_waits& waits);
+  decision_waits own_waits_of(const transaction& c);
+  /// Continues a search for deadlocks that has reached the transaction `at` in the shard `from`.
+  void continue_search(const storage::transaction_id& at, const deadlock_probe& probe, shard_id from);
+  /// Aborts a transaction that another shard has chosen as the victim of a deadlock. The coordinator, which is in this shard, runs it
+  /// again.
+  void abort_victim(const storage::transaction_id& id);
 
-  // Chains
+  // Transactions
 
-  /// Later than all before it.
-  chain_age next_age() noexcept;
-  /// The caller must end it, by commit() or abort().
-  chain_ptr begin(const storage::address& root, chain_age age, caf::actor entity);
-  /// Returns false if the chain has ended, or the step must be decided again.
-  bool add(chain& to, intent&& step, const lock_view& seen, decision_latch::holder by);
+  /// Returns the age for a command that begins a transaction or a wait now. It is younger than the ages that were returned before.
+  transaction_age next_age() noexcept;
+  /// Begins a transaction whose coordinator is in this shard. The caller must end it with commit() or abort().
+  transaction_ptr begin(const storage::address& coordinator, transaction_age age, caf::actor entity);
+  /// Adds an intent to a transaction. Returns false if the transaction has ended, or if the step must be decided again because the lock has
+  /// changed since the snapshot `seen`.
+  bool add(transaction& to, intent&& step, const lock_view& seen, decision_latch::holder by);
 
   struct commit_result {
-    bool is_outdated = false;         ///< nothing was appended. The root must decide again, unless its chain has ended
-    storage::record_ptr root = {};    ///< null if it is outdated, or the journal has refused it
-    std::uint64_t last_sequence = 0;  ///< of all records
+    /// If true, nothing was appended. The coordinator must decide again, unless its transaction has ended.
+    bool is_outdated = false;
+    /// The coordinator's record. Null if the step is outdated, or if the journal rejected the record.
+    storage::record_ptr coordinator = {};
+    std::uint64_t last_sequence = 0;  ///< the sequence of the last record that was appended
   };
-  /// Appends the root's step and the chain's intents in this shard, and sends their messages. `of` and `lock` may be null. Propagates what
-  /// the author's code throws.
-  commit_result commit(const chain_ptr& of, const lock_ptr& lock, const lock_view& seen, prepared_step& own);
-  /// Drops the chain's intents, unless it has ended.
-  void abort(chain& c);
-  /// Makes each open chain run again that has its root here, and has reached another shard. That shard may have lost its intents.
-  void repeat_chains_across_shards();
-  /// Counts an attempt that its root runs again.
+  /// Appends the coordinator's step and the transaction's intents in this shard, and sends their messages. `of` is null for a command that
+  /// made no asks, and `lock` is null if the aggregate has no lock. Passes on any exception from the application's code.
+  commit_result commit(const transaction_ptr& of, const lock_ptr& lock, const lock_view& seen, prepared_step& own);
+  /// Aborts the transaction, and drops its intents and locks. Does nothing if the transaction has already ended.
+  void abort(transaction& c);
+  /// Aborts and retries each open transaction that is coordinated here and has reached another shard. Call this when another shard may have
+  /// lost its intents.
+  void repeat_transactions_across_shards();
+  /// Counts, for the metrics, an attempt that was aborted and is run again.
   void note_repeat() const noexcept { repeats_.add(); }
 
-  // As an asker of other shards
+  // Sending asks to other shards
 
-  /// Call it before an ask leaves. Returns false if the chain has ended, or must stay here because of wind_down().
-  bool leave_for(const chain_ptr& c, shard_id to);
-  /// From now on, only the chains that other shards know already may leave. Returns the shards, a bit for each, that may still hold locks
-  /// for a chain with its root here.
+  /// Notes that the transaction reaches the shard `to`; call this before an ask is sent there. Returns false if the ask must not be sent,
+  /// because the transaction has ended, or because this shard is stopping (see wind_down()).
+  bool enlist_shard(const transaction_ptr& c, shard_id to);
+  /// Prepares the shard to stop. From now on, only transactions that already span shards may send asks to other shards. Returns one bit for
+  /// each shard that may still hold locks for a transaction that is coordinated here.
   std::uint64_t wind_down();
-  void add_remote_work(chain& c, const remote_work& work);
-  /// Those that the root must validate before it concludes.
-  std::vector<remote_read> remote_reads_of(const chain& c);
-  /// For a chain with its root here, about which the shard `from` inquires. Returns false if its intents must be dropped.
-  bool may_commit(const storage::chain_id& id, shard_id from, bool has_waited, const decision_waits& own_waits);
-  struct unconfirmed_verdict {
-    storage::chain_id id;
-    std::uint64_t sequence = 0;  ///< of the root's record
+  void add_remote_work(transaction& c, const remote_work& work);
+  /// The transaction's shared locks in other shards, which the coordinator must validate before it commits or responds.
+  std::vector<remote_read> remote_reads_of(const transaction& c);
+  /// Answers an inquiry from the shard `from` about a transaction that is coordinated here. Returns false if the transaction is unknown, so
+  /// that the inquiring shard must drop its intents.
+  bool may_commit(const storage::transaction_id& id, shard_id from, bool has_waited, const decision_waits& own_waits);
+  struct unconfirmed_commit_decision {
+    storage::transaction_id id;
+    std::uint64_t sequence = 0;  ///< the sequence of the coordinator's record
     std::uint64_t shards = 0;
-    std::string participants;  ///< encode_participants()
+    std::string participants;  ///< the result of encode_participants()
   };
-  /// Those that are durable: of one chain, or of all.
-  std::vector<unconfirmed_verdict> unconfirmed_verdicts(std::optional<storage::chain_id> only = {});
-  /// The shard has durably carried out these verdicts.
-  void confirm(shard_id by, std::span<const storage::chain_id> chains);
+  /// The durable commit decisions that some shard has not confirmed yet. If `only` is set, only the decision of that transaction is
+  /// returned.
+  std::vector<unconfirmed_commit_decision> unconfirmed_commit_decisions(std::optional<storage::transaction_id> only = {});
+  /// Notes that the shard `by` has durably applied the commit decisions of these transactions.
+  void confirm(shard_id by, std::span<const storage::transaction_id> transactions);
 
-  // As a partner of other shards
+  // Taking part in transactions of other shards
 
-  /// An ask has arrived. Null if its root is in this shard, and has ended. Otherwise, call leave() once it is answered.
-  /// `participation`: never used before, by any leader of this shard.
-  chain_ptr join(const storage::chain_id& id, chain_age age, const storage::address& root, std::int64_t participation);
+  /// Call this when an ask from another shard arrives, and call leave() when the ask is answered. Returns the ask's transaction, or null if
+  /// the ask must not run, for example because its coordinator is in this shard and the transaction has ended. `participation` must be a
+  /// value that no leader of this shard has used before.
+  transaction_ptr join(const storage::transaction_id& id, transaction_age age, const storage::address& coordinator,
+                       std::int64_t participation);
   struct stored_steps {
     remote_work work;
-    std::uint64_t last_appended = 0;  ///< by this call
+    std::uint64_t last_appended = 0;  ///< the sequence of the last intent that leave() appended; 0 if it appended none
   };
-  /// If the ask has succeeded, `reservation` is set (storage::intent), and the chain's intents are appended. Returns nullopt if
-  /// the chain has ended, or the journal refuses.
-  std::optional<stored_steps> leave(chain& c, std::optional<storage::record_ref> reservation);
-  /// Whether the chain still has the shared locks of this participation. If it has nothing else here, it ends here.
-  bool validate(const storage::chain_id& id, std::int64_t participation);
-  /// Call it for each periodic inquiry. It drops a chain that has only read, once that is in doubt, and repeats its search for deadlocks.
-  void note_inquiry(chain& c, bool coordinator_restarts);
-  /// The root has answered an inquiry.
-  void note_undecided(const storage::chain_id& id);
-  /// Ends a chain as its root says: `root` is its record if it has committed. Returns the sequence of the last step that it has appended, 0
-  /// if there is none, and nullopt if the journal refuses. Propagates what the author's code throws, and then changes nothing.
-  std::optional<std::uint64_t> carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root,
-                                         std::vector<storage::participant> participants = {});
-  /// The context has no intent with a lower sequence. The records that have ended them may not be durable yet.
+  /// Call this when an ask from another shard has been answered. If the ask succeeded, pass `reservation`, the asking shard's record that
+  /// reserves the ids in the ask (see storage::intent). The transaction's intents are then appended to the journal. Returns nullopt if the
+  /// transaction has ended, or if the journal rejects a record.
+  std::optional<stored_steps> leave(transaction& c, std::optional<storage::record_ref> reservation);
+  /// Returns whether this shard still holds the transaction's shared locks. `participation` is the number that this shard reported with
+  /// those locks; it no longer matches if they were lost. If the transaction has no intents and no running asks here, this call also
+  /// releases the locks.
+  bool validate(const storage::transaction_id& id, std::int64_t participation);
+  /// Call this each time this shard asks a transaction's coordinator for the outcome. If the coordinator seems to be down, and the
+  /// transaction has only read here, this drops the transaction's locks. Otherwise this repeats the transaction's search for deadlocks.
+  void note_inquiry(transaction& c, bool coordinator_restarts);
+  /// Call this when the coordinator's shard has answered an inquiry, which shows that the shard is up.
+  void note_undecided(const storage::transaction_id& id);
+  /// Ends a transaction as its coordinator has decided. `coordinator` is the coordinator's record if the transaction has committed, and
+  /// nullopt if it has aborted. Returns the sequence of the last appended step, 0 if no step was appended, or nullopt if the journal
+  /// rejects the records. If the application's code throws, the exception is passed on, and nothing is changed.
+  std::optional<std::uint64_t> apply_commit_decision(const storage::transaction_id& id, std::optional<storage::record_ref> coordinator,
+                                                     std::vector<storage::participant> participants = {});
+  /// Returns a sequence such that all intents that this context has stored before it have committed or aborted. The records of those
+  /// commits and aborts may not be durable yet.
   std::uint64_t decided_before(std::uint16_t context);
-  /// The open chains that have their roots in other shards.
-  std::vector<chain_ptr> joined_chains();
+  /// The open transactions that have their coordinators in other shards.
+  std::vector<transaction_ptr> joined_transactions();
 
   // Reports
 
-  struct hold {
+  struct held_lock {
     storage::address subject;
-    chain_ptr by;
+    transaction_ptr by;
     timestamp since;
     std::size_t waiting = 0;
-    chain_ptr oldest_waiter;
+    transaction_ptr oldest_waiter;
   };
-  /// Each intent and shared lock, and each aggregate that waits for its partners while others wait for it.
-  std::vector<hold> holds();
+  /// Lists each intent and each shared lock. Also lists each aggregate that waits for its participants while other commands wait for that
+  /// aggregate.
+  std::vector<held_lock> held_locks();
 
  private:
   struct address_hash {
@@ -232,56 +263,61 @@ class transaction_manager {
   };
   struct repeated_step {
     prepared_step step;
-    bool breaks_promise = false;
+    bool violates_overlap = false;
   };
 
-  // What the manager knows of a context. mutex_ guards `locker` and `changing_intents`.
+  // The locking state of one context's collection. mutex_ guards `locker` and `changing_intents`.
   struct collection {
     bool is_asked = false;
     std::atomic<bool> is_locked{false};
     std::atomic<std::uint64_t> last_change{0};
-    chain* locker = nullptr;
+    transaction* locker = nullptr;
     std::size_t changing_intents = 0;
   };
 
   static constexpr std::uint64_t bit_of(shard_id shard) noexcept { return std::uint64_t{1} << shard; }
   lock_ptr find_or_make_lock(const storage::address& a, const aggregate_state& committed, lock_ptr& replaced) REQUIRES(table_mutex_);
   std::vector<lock_ptr> all_locks();
-  bool is_locked_by_other(std::uint16_t context, const chain* own) const REQUIRES(mutex_);
-  void release(chain& c, chain::phase as) REQUIRES(mutex_);
-  void search_from(chain& origin, bool in_other_shards) REQUIRES(mutex_);
-  bool search(chain& from, const deadlock_probe& probe, std::uint64_t searched_shards) REQUIRES(mutex_);
-  void abort_victim(chain& c) REQUIRES(mutex_);
-  void add_own_waits(chain& c, const decision_waits& waits) REQUIRES(mutex_);
+  bool is_locked_by_other(std::uint16_t context, const transaction* own) const REQUIRES(mutex_);
+  void release(transaction& c, transaction::phase as) REQUIRES(mutex_);
+  void search_from(transaction& origin, bool in_other_shards) REQUIRES(mutex_);
+  bool search(transaction& from, const deadlock_probe& probe, std::uint64_t searched_shards) REQUIRES(mutex_);
+  void abort_victim(transaction& c) REQUIRES(mutex_);
+  void add_own_waits(transaction& c, const decision_waits& waits) REQUIRES(mutex_);
   void notify(std::uint64_t shards, ask_message::item item) const;
-  chain* find_shared(const storage::chain_id& id) const REQUIRES(mutex_);
-  chain_ptr new_chain(const storage::chain_id& id, chain_age age, const storage::address& root, std::int64_t participation = 0) const;
-  bool has_root_here(const chain& c) const noexcept { return c.id.shard == shared_.settings.place.shard; }
+  transaction* find_shared(const storage::transaction_id& id) const REQUIRES(mutex_);
+  transaction_ptr new_transaction(const storage::transaction_id& id, transaction_age age, const storage::address& coordinator,
+                                  std::int64_t participation = 0) const;
+  bool is_coordinated_here(const transaction& c) const noexcept { return c.id.shard == shared_.settings.place.shard; }
   void recover_intent(std::shared_ptr<storage::journal_record> r);
-  std::optional<std::uint64_t> carry_out(chain& c, storage::record_ref root, std::vector<storage::participant> participants);
+  std::optional<std::uint64_t> apply_commit_decision(transaction& c, storage::record_ref coordinator,
+                                                     std::vector<storage::participant> participants);
   storage::participant participant_of(const storage::address& a, std::uint64_t stored_intent) const;
   void load(aggregate_lock& lock, unique_lock& held) REQUIRES(mutex_);
   repeated_step repeat(const storage::journal_record& r, std::size_t effects, const value& command, const aggregate_state& before) const;
-  bool bring_up_to_date(chain& c, unique_lock& held, bool is_committed) REQUIRES(mutex_);
+  bool rebase_intents(transaction& c, unique_lock& held, bool is_committed) REQUIRES(mutex_);
   commit_result append(std::span<const placed_step> steps, timestamp at) REQUIRES(mutex_);
-  void attach(chain& to, intent&& step) REQUIRES(mutex_);
-  void abort_locked(chain& c) REQUIRES(mutex_);
+  void attach(transaction& to, intent&& step) REQUIRES(mutex_);
+  void abort_locked(transaction& c) REQUIRES(mutex_);
 
   const step_dependencies& shared_;
   request_counts& requests_;
   std::uint64_t epoch_;
   std::atomic<std::uint64_t> last_number_{0};
-  std::vector<telemetry::counter> waits_;  // by context
-  const telemetry::counter repeats_, deadlocks_, dropped_, broken_promises_;
-  std::vector<collection> collections_;  // by context
+  std::vector<telemetry::counter> waits_;  // counts the waits in each context
+  const telemetry::counter repeats_, deadlocks_, dropped_, overlap_violations_;
+  std::vector<collection> collections_;  // one for each context
   std::atomic<std::uint64_t> evictions_{0};
 
   mutex table_mutex_;
   boost::unordered_flat_map<storage::address, std::weak_ptr<aggregate_lock>, address_hash, same_aggregate> locks_ GUARDED_BY(table_mutex_);
-  lock_cache cache_;                                       // declared after the table, because each lock that ends removes itself there
-  alignas(64) mutex mutex_ ACQUIRED_BEFORE(table_mutex_);  // also guards each chain and aggregate_lock
-  std::map<storage::chain_id, chain_ptr> shared_chains_ GUARDED_BY(mutex_);  // those that other shards know
-  std::map<std::uint64_t, chain_ptr> verdicts_ GUARDED_BY(mutex_);           // of those, the committed ones, by the sequence of the root
+  // Declared after locks_, so that it is destroyed first: a lock removes itself from locks_ when it is destroyed.
+  lock_cache cache_;
+  alignas(64) mutex mutex_ ACQUIRED_BEFORE(table_mutex_);  // also guards each transaction and aggregate_lock
+  // The transactions that span several shards.
+  std::map<storage::transaction_id, transaction_ptr> shared_transactions_ GUARDED_BY(mutex_);
+  // The committed transactions whose commit decisions are not confirmed yet, by the sequence of the coordinator's record.
+  std::map<std::uint64_t, transaction_ptr> commit_decisions_ GUARDED_BY(mutex_);
   bool is_winding_down_ GUARDED_BY(mutex_) = false;
 };
 

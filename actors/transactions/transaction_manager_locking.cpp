@@ -10,16 +10,17 @@ namespace crema::actors {
 
 namespace {
 
-void add_owner(std::vector<chain_ptr>& all, const intent& i, const chain* own) {
+void add_owner(std::vector<transaction_ptr>& all, const intent& i, const transaction* own) {
   if (i.owner != own && (all.empty() || all.back().get() != i.owner)) all.push_back(i.owner->shared_from_this());
 }
 
-bool is_waiting(const chain& c) {
+bool is_waiting(const transaction& c) {
   return c.is_open() && std::ranges::any_of(c.waits, [](const auto& wait) { return !wait.expired(); });
 }
 
-// Returns false if the chain has ended, and sends nothing more.
-bool watch(chain& c, const caf::actor& entity) {
+// Arranges for `entity` to be notified when the transaction ends. Returns false if the transaction has already ended, in which case no
+// notification will come.
+bool watch(transaction& c, const caf::actor& entity) {
   if (c.is_open() && std::ranges::find(c.watchers, entity) == c.watchers.end()) c.watchers.push_back(entity);
   return c.is_open();
 }
@@ -50,10 +51,10 @@ lock_ptr transaction_manager::find_lock(const storage::address& a) {
   return at == locks_.end() ? nullptr : at->second.lock();
 }
 
-bool transaction_manager::evict(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where) {
+bool transaction_manager::evict(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::outbox_queue where) {
   if (const auto at = aggregates.lower_bound({where.context, 0}); at == aggregates.end() || at->first != where.context) return true;
   const auto is_among = [&](const storage::address& a) {
-    return a.context == where.context && aggregates.contains({a.context, a.id}) && shared_.locations.lane_of(a) == where;
+    return a.context == where.context && aggregates.contains({a.context, a.id}) && shared_.locations.queue_of(a) == where;
   };
   cache_.drop_if([&](const aggregate_lock& lock) { return is_among(lock.subject); });
   const lock_guard table(table_mutex_);
@@ -61,13 +62,14 @@ bool transaction_manager::evict(const std::set<std::pair<std::uint16_t, std::uin
   return std::ranges::none_of(locks_, [&](const auto& lock) { return is_among(lock.first); });
 }
 
-void transaction_manager::evict_all(storage::lane where) {
+void transaction_manager::evict_all(storage::outbox_queue where) {
   cache_.drop_if([&](const aggregate_lock& lock) {
-    return lock.subject.context == where.context && shared_.locations.lane_of(lock.subject) == where;
+    return lock.subject.context == where.context && shared_.locations.queue_of(lock.subject) == where;
   });
 }
 
-// A lock that is ending may have had another number. The caller destroys `replaced` once it has released the table.
+// An existing entry for the same key may belong to a lock with another id, which is about to be destroyed; the entry is then replaced. The
+// caller must destroy `replaced` only after it has released table_mutex_, because the lock's deleter takes that mutex.
 lock_ptr transaction_manager::find_or_make_lock(const storage::address& a, const aggregate_state& committed, lock_ptr& replaced) {
   if (const auto at = locks_.find(a); at != locks_.end()) {
     replaced = at->second.lock();
@@ -85,11 +87,13 @@ lock_ptr transaction_manager::find_or_make_lock(const storage::address& a, const
     lock->committed.fields = value::defaults_of(*shared_.system.contexts[a.context].state);
   lock->is_loaded.store(static_cast<bool>(lock->committed.fields), std::memory_order_relaxed);
   locks_.emplace(a, lock);
-  if (!is_asked(a.context)) recorded.add(a.id);  // its next activation looks for the lock
+  // Marks the id as used, so that the aggregate's next activation searches for this lock.
+  if (!is_asked(a.context)) recorded.add(a.id);
   return lock;
 }
 
-// A successor starts only after the epoch has changed, so it finds every lock that was made here.
+// The caller's fencing token is checked while table_mutex_ is held. An entity's successor starts only after that token has become invalid,
+// so the successor finds every lock that the old entity has created.
 lock_ptr transaction_manager::make_lock(const storage::address& a, const aggregate_state& committed, const fence& of_entity) {
   lock_ptr replaced;
   const lock_guard table(table_mutex_);
@@ -109,7 +113,7 @@ void transaction_manager::set_loaded_state(aggregate_lock& lock, const aggregate
   lock.is_loaded = true;
 }
 
-// For a lock that was recovered, and whose transaction commits before an entity has loaded it.
+// Loads the state of a lock that was recovered after a restart, if its transaction commits before an entity has loaded the state.
 void transaction_manager::load(aggregate_lock& lock, unique_lock& held) {
   if (lock.is_loaded) return;
   held.unlock(mutex_);
@@ -120,7 +124,7 @@ void transaction_manager::load(aggregate_lock& lock, unique_lock& held) {
   held.lock(mutex_);
 }
 
-lock_view transaction_manager::look(aggregate_lock& lock, const chain* own, aggregate_state& committed) {
+lock_view transaction_manager::snapshot(aggregate_lock& lock, const transaction* own, aggregate_state& committed) {
   assert_that(lock.is_loaded, "an entity loads a lock before it looks at it");
   const lock_guard held(mutex_);
   committed = lock.committed;
@@ -154,7 +158,7 @@ std::vector<transaction_manager::intermediate_state> transaction_manager::pendin
   struct copied_intent {
     storage::journal_record record;
     value command;
-    chain_ptr owner;
+    transaction_ptr owner;
   };
   std::vector<copied_intent> all;
   for (const auto* const i : lock.intents) all.push_back({*i->step.request.record, i->command, i->owner->shared_from_this()});
@@ -170,14 +174,14 @@ std::vector<transaction_manager::intermediate_state> transaction_manager::pendin
   return states;
 }
 
-std::vector<chain_ptr> transaction_manager::writers_of(const aggregate_lock& lock, const chain* own) {
+std::vector<transaction_ptr> transaction_manager::writers_of(const aggregate_lock& lock, const transaction* own) {
   const lock_guard held(mutex_);
-  std::vector<chain_ptr> all;
+  std::vector<transaction_ptr> all;
   for (const auto* const i : lock.intents) add_owner(all, *i, own);
   return all;
 }
 
-std::vector<read_lock_ptr> transaction_manager::readers_of(const aggregate_lock& lock, const chain* own) {
+std::vector<read_lock_ptr> transaction_manager::readers_of(const aggregate_lock& lock, const transaction* own) {
   const lock_guard held(mutex_);
   std::vector<read_lock_ptr> all;
   for (const auto& read : lock.readers)
@@ -204,13 +208,14 @@ std::vector<lock_ptr> transaction_manager::all_locks() {
   return all;
 }
 
-bool transaction_manager::is_locked_by_other(std::uint16_t context, const chain* own) const {
+bool transaction_manager::is_locked_by_other(std::uint16_t context, const transaction* own) const {
   const auto* const locker = collections_[context].locker;
   return locker != nullptr && locker != own;
 }
 
-// The chain takes the lock before the intents have ended, so that further ones cannot starve it.
-std::vector<chain_ptr> transaction_manager::lock_collection(const chain_ptr& c, std::uint16_t context) {
+// The transaction takes the lock at once, and then waits for the existing intents to end. If it waited first, a stream of new intents could
+// starve it.
+std::vector<transaction_ptr> transaction_manager::lock_collection(const transaction_ptr& c, std::uint16_t context) {
   const lock_guard held(mutex_);
   auto& collection = collections_[context];
   if (is_locked_by_other(context, c.get())) return {collection.locker->shared_from_this()};
@@ -218,29 +223,30 @@ std::vector<chain_ptr> transaction_manager::lock_collection(const chain_ptr& c, 
     collection.is_locked = true;
     c->locked_collections.push_back(context);
   }
-  std::vector<chain_ptr> writers;
+  std::vector<transaction_ptr> writers;
   for (const auto& lock : collection.changing_intents > 0 ? all_locks() : std::vector<lock_ptr>())
     for (const auto* const i : lock->intents)
       if (lock->subject.context == context && i->changes_collection) add_owner(writers, *i, c.get());
   return writers;
 }
 
-chain_ptr transaction_manager::locker_of(std::uint16_t context, const chain* own) {
+transaction_ptr transaction_manager::locker_of(std::uint16_t context, const transaction* own) {
   const lock_guard held(mutex_);
   return is_locked_by_other(context, own) ? collections_[context].locker->shared_from_this() : nullptr;
 }
 
-// Steps that overlap commute, so the pending state stays right when one of them commits.
-void transaction_manager::release(chain& c, chain::phase as) {
+// Ends a transaction, and releases its intents and locks. An abort invalidates each aggregate's pending state (the state with all intents
+// applied). A commit leaves the pending state valid, because intents that share an aggregate commute.
+void transaction_manager::release(transaction& c, transaction::phase as) {
   c.state = as;
   for (auto& i : c.intents) {
     auto& lock = *i.lock;
     const auto at = std::ranges::find(lock.intents, &i);
-    assert_that(at != lock.intents.end(), "an intent holds its lock until its chain ends");
+    assert_that(at != lock.intents.end(), "an intent holds its lock until its transaction ends");
     lock.intents.erase(at);
     lock.exclusive -= i.command ? 0U : 1U;
     collections_[lock.subject.context].changing_intents -= i.changes_collection ? 1U : 0U;
-    if (as == chain::phase::aborted) lock.reset_pending();
+    if (as == transaction::phase::aborted) lock.reset_pending();
   }
   for (const auto& read : c.reads) read->lock->readers.erase(std::ranges::find(read->lock->readers, read));
   for (const auto context : c.locked_collections) {
@@ -252,22 +258,23 @@ void transaction_manager::release(chain& c, chain::phase as) {
   c.reads.clear();
   c.locked_collections.clear();
   c.watchers.clear();
-  c.root_entity = nullptr;
+  c.coordinator_entity = nullptr;
 }
 
 // Waits and deadlocks
 
-// A new cycle has a new edge. So the search begins with a new waiter, or with the new blockers that all waiters of a queue share.
+// A new deadlock must contain a new edge of the wait-for graph. The search for deadlocks therefore starts only at each new waiter, and at
+// each list of blocking transactions that has changed.
 void transaction_manager::await(aggregate_lock& lock, const caf::actor& entity, std::span<const changed_wait> waits,
                                 aggregate_lock::queue waiting) {
-  std::vector<chain*> new_waiters;
+  std::vector<transaction*> new_waiters;
   std::vector<blocker_list> new_blockers;
   bool are_all_open = true;
   const lock_guard held(mutex_);
   std::swap(lock.waiting, waiting);
   for (const void* watched = nullptr; const auto& [wait, blockers] : waits) {
     const bool is_new = !std::exchange(wait->blockers, blockers);
-    are_all_open = are_all_open && !blockers->empty();  // they have ended since the attempt
+    are_all_open = are_all_open && !blockers->empty();  // an empty list means that the blockers have ended since the attempt
     if (std::exchange(watched, blockers.get()) != blockers.get())
       for (const auto& blocker : *blockers) are_all_open = watch(*blocker, entity) && are_all_open;
     auto* const waiter = wait->waiter.get();
@@ -280,10 +287,10 @@ void transaction_manager::await(aggregate_lock& lock, const caf::actor& entity, 
     std::erase_if(waiter->waits, [](const auto& earlier) { return earlier.expired(); });
     waiter->waits.push_back(wait);
     new_waiters.push_back(waiter);
-    if (std::ranges::any_of(*blockers, [waiter](const chain_ptr& b) { return b.get() != waiter && is_waiting(*b); }))
+    if (std::ranges::any_of(*blockers, [waiter](const transaction_ptr& b) { return b.get() != waiter && is_waiting(*b); }))
       requests_.note_indirect_wait();
-    if (!waiter->has_waited.exchange(true) && !has_root_here(*waiter))
-      send_to(shared_.directory.ask_server.get(), chain_waits{wait->waiter});
+    if (!waiter->has_waited.exchange(true) && !is_coordinated_here(*waiter))
+      send_to(shared_.directory.ask_server.get(), transaction_waits{wait->waiter});
   }
   if (!are_all_open) send_to(entity, locks_changed{});
   for (auto* const waiter : new_waiters) search_from(*waiter, false);
@@ -291,20 +298,22 @@ void transaction_manager::await(aggregate_lock& lock, const caf::actor& entity, 
     for (const auto& blocker : *blockers) search_from(*blocker, true);
 }
 
-// The origin may be on several cycles, and a victim ends only some of them.
-void transaction_manager::search_from(chain& origin, bool in_other_shards) {
+// The search is repeated until it finds no cycle, because `origin` may be on several cycles, and aborting one victim may not break all of
+// them.
+void transaction_manager::search_from(transaction& origin, bool in_other_shards) {
   const auto unique = process::mix(epoch_, shared_.settings.place.shard);
   while (origin.is_open() && search(origin, {process::mix(unique, ++last_number_), origin.id, origin.id, origin.age},
                                     in_other_shards ? 0 : ~std::uint64_t{0})) {}
 }
 
-// Returns true if it has found a victim that a further search will not pass. The search does not continue with `from` in `searched_shards`.
-bool transaction_manager::search(chain& from, const deadlock_probe& probe, std::uint64_t searched_shards) {
+// Runs one search for a deadlock, and has the victim aborted. Returns true if it is worth searching again, because a victim was found that
+// the next search will skip. `searched_shards` has a bit for each shard in which the transaction `from` need not be searched again.
+bool transaction_manager::search(transaction& from, const deadlock_probe& probe, std::uint64_t searched_shards) {
   const auto here = shared_.settings.place.shard;
   const auto found = search_deadlock(from, probe, here);
-  for (const auto& [c, so_far] : found.elsewhere)
+  for (const auto& [c, extended_probe] : found.elsewhere)
     notify((c->shards | bit_of(c->id.shard)) & ~bit_of(here) & ~(c == &from ? searched_shards : 0),
-           {ask_message::kind::search, c->id, 0, {}, 0, encode_probe(so_far)});
+           {ask_message::kind::search, c->id, 0, {}, 0, encode_probe(extended_probe)});
   if (!found.victim) return false;
   if (found.victim->shard != here) {
     notify(bit_of(found.victim->shard), {ask_message::kind::victim, *found.victim});
@@ -316,17 +325,17 @@ bool transaction_manager::search(chain& from, const deadlock_probe& probe, std::
   return victim != nullptr;
 }
 
-void transaction_manager::continue_search(const storage::chain_id& at, const deadlock_probe& probe, shard_id from) {
+void transaction_manager::continue_search(const storage::transaction_id& at, const deadlock_probe& probe, shard_id from) {
   const lock_guard held(mutex_);
   if (auto* const c = find_shared(at); c != nullptr && c->is_open()) search(*c, probe, bit_of(from));
 }
 
-void transaction_manager::abort_victim(const storage::chain_id& id) {
+void transaction_manager::abort_victim(const storage::transaction_id& id) {
   const lock_guard held(mutex_);
-  if (auto* const c = find_shared(id); c != nullptr && has_root_here(*c)) abort_victim(*c);
+  if (auto* const c = find_shared(id); c != nullptr && is_coordinated_here(*c)) abort_victim(*c);
 }
 
-void transaction_manager::abort_victim(chain& c) {
+void transaction_manager::abort_victim(transaction& c) {
   if (!c.is_open()) return;
   deadlocks_.add();
   requests_.note_deadlock();
@@ -334,36 +343,37 @@ void transaction_manager::abort_victim(chain& c) {
   abort_locked(c);
 }
 
-void transaction_manager::await_own_decision(const chain_ptr& c, const decision_waits& waits) {
+void transaction_manager::await_own_decision(const transaction_ptr& c, const decision_waits& waits) {
   const lock_guard held(mutex_);
   add_own_waits(*c, waits);
 }
 
-// The root collects the waits of all shards. Running the chain again would only repeat the cycle, so it fails.
-void transaction_manager::add_own_waits(chain& c, const decision_waits& waits) {
+// Adds the places at which a transaction waits for itself. The coordinator's shard collects these waits from all shards. If they form a
+// cycle, the transaction fails instead of running again, because another attempt would only form the same cycle.
+void transaction_manager::add_own_waits(transaction& c, const decision_waits& waits) {
   const auto known = c.own_waits.size();
   c.own_waits.insert(waits.begin(), waits.end());
   if (!c.is_open() || c.own_waits.size() == known) return;
-  if (!has_root_here(c)) return send_to(shared_.directory.ask_server.get(), chain_waits{c.shared_from_this()});
+  if (!is_coordinated_here(c)) return send_to(shared_.directory.ask_server.get(), transaction_waits{c.shared_from_this()});
   const auto cycle = find_cycle(c.own_waits);
   if (cycle.empty()) return;
   c.failure = std::make_unique<const rejection>(waits_for_itself(cycle, shared_.system));
   abort_locked(c);
 }
 
-decision_waits transaction_manager::own_waits_of(const chain& c) {
+decision_waits transaction_manager::own_waits_of(const transaction& c) {
   const lock_guard held(mutex_);
   return c.own_waits;
 }
 
 // Reports
 
-std::vector<transaction_manager::hold> transaction_manager::holds() {
+std::vector<transaction_manager::held_lock> transaction_manager::held_locks() {
   const auto locks = all_locks();
   const auto now = shared_.time.wall();
-  const auto began = [&](const chain& c) { return timestamp{now.ms - (shared_.time.steady_ms() - c.since_ms)}; };
+  const auto began = [&](const transaction& c) { return timestamp{now.ms - (shared_.time.steady_ms() - c.since_ms)}; };
   const lock_guard held(mutex_);
-  std::vector<hold> all;
+  std::vector<held_lock> all;
   for (const auto& lock : locks) {
     const auto& [waiting, oldest, deciding] = lock->waiting;
     if (deciding) all.push_back({lock->subject, deciding, began(*deciding), waiting, oldest});

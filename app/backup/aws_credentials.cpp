@@ -14,18 +14,18 @@ namespace crema::offsite {
 
 namespace {
 
-// AWS has new credentials five minutes before the old ones expire.
+// AWS offers new credentials five minutes before the old credentials expire, so renewing them every two minutes is early enough.
 constexpr std::chrono::seconds renew_after{120};
 
 std::string token_in(const std::string& file) {
   std::string token;
   if (!std::getline(std::ifstream(file), token))
-    throw storage::store_refusal("The token file " + file + " cannot be read; check its permissions.");
+    throw storage::store_rejection("The token file " + file + " cannot be read; check its permissions.");
   return token;
 }
 
 aws_credentials complete(aws_credentials found, const std::string& source) {
-  if (found.key_id.empty() || found.secret.empty()) throw std::runtime_error(source + " has answered without credentials.");
+  if (found.key_id.empty() || found.secret.empty()) throw std::runtime_error(source + " returned a response without credentials.");
   return found;
 }
 
@@ -63,16 +63,16 @@ aws_credentials aws_credential_chain::get() {
     return {std::move(id), first_variable({"AWS_SECRET_ACCESS_KEY"}), first_variable({"AWS_SESSION_TOKEN"})};
   const lock_guard lock(mutex_);
   const auto now = std::chrono::steady_clock::now();
-  if (!of_role_ || now >= renews_at_) try {
-      of_role_ = from_role();
+  if (!role_credentials_ || now >= renews_at_) try {
+      role_credentials_ = from_role();
       renews_at_ = now + renew_after;
     } catch (const std::runtime_error&) {
-      if (!of_role_ || now >= renews_at_ + renew_after) throw;
+      if (!role_credentials_ || now >= renews_at_ + renew_after) throw;
     }
-  return *of_role_;
+  return *role_credentials_;
 }
 
-// Read for each request, so that a key can be rotated.
+// The file is read again for each request, so that an operator can rotate the key without a restart.
 aws_credentials aws_credential_chain::from_file() const {
   std::string line;
   std::ifstream(file_) >> line;
@@ -93,9 +93,9 @@ aws_credentials aws_credential_chain::from_role() const {
 std::string aws_credential_chain::fetch(outbound::request r, const std::string& source) const {
   auto a = send_(std::move(r));
   if (a.error.empty() && a.status == 200) return std::move(a.body);
-  const auto error =
-      source + " gives no credentials (" + (a.error.empty() ? std::to_string(a.status) : a.failure_reason) + "); check the role.";
-  if (a.status / 100 == 4 && a.status != 429) throw storage::store_refusal(error);
+  const auto error = source + " did not return credentials for the backup bucket (" +
+                     (a.error.empty() ? std::to_string(a.status) : a.failure_reason) + "); check the IAM role.";
+  if (a.status / 100 == 4 && a.status != 429) throw storage::store_rejection(error);
   throw std::runtime_error(error);
 }
 
@@ -122,21 +122,22 @@ aws_credentials aws_credential_chain::from_container(const std::string& url) con
   return credentials_in_json(fetch(std::move(r), source), source);
 }
 
-// IMDSv2. Outside EC2, nothing answers.
+// Uses the instance metadata service, IMDSv2. Outside EC2 the service does not exist, so the first request has a short time limit.
 aws_credentials aws_credential_chain::from_instance() const {
   const std::string source = "The instance metadata service";
   auto service = first_variable({"AWS_EC2_METADATA_SERVICE_ENDPOINT"}, "http://169.254.169.254");
   if (!service.ends_with('/')) service += '/';
   const auto session = first_variable({"AWS_EC2_METADATA_DISABLED"}) == "true"
-                           ? outbound::answer()
+                           ? outbound::response()
                            : send_({.method = "PUT",
                                     .url = service + "latest/api/token",
                                     .headers = {"X-aws-ec2-metadata-token-ttl-seconds: 60"},
                                     .time_limit = std::chrono::seconds(1),
                                     .bypasses_proxies = true});
   if (session.status != 200)
-    throw storage::store_refusal(
-        "There are no credentials for the bucket; set backup.s3.credentialsFile or AWS_ACCESS_KEY_ID, or give this machine a role.");
+    throw storage::store_rejection(
+        "No credentials for the backup bucket were found; set backup.s3.credentialsFile or AWS_ACCESS_KEY_ID, or give this machine an IAM "
+        "role.");
   const auto read = [&](const std::string& role) {
     return fetch({.method = "GET",
                   .url = service + "latest/meta-data/iam/security-credentials/" + role,

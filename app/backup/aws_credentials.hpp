@@ -1,4 +1,4 @@
-// Finds credentials where the AWS SDKs look for them, except in ~/.aws.
+// Finds the credentials with which s3_store signs its requests. It searches the same places as the AWS SDKs, except for ~/.aws.
 #pragma once
 
 #include <chrono>
@@ -11,25 +11,26 @@
 
 namespace crema::offsite {
 
-/// The first of these environment variables that is set, or else `otherwise`.
+/// Returns the value of the first of these environment variables that is set and not empty, or `otherwise` if there is none.
 std::string first_variable(std::initializer_list<const char*> names, const std::string& otherwise = {});
-/// Percent-encodes it.
+/// Percent-encodes `text`, for use as a value in a URL's query.
 std::string query_value(const std::string& text);
 
 struct aws_credentials {
   std::string key_id, secret, session_token = {};
 };
 
-/// In this order: `file`, the variables with a key, a web identity (EKS), a container's role (ECS, EKS), an instance's role (EC2).
-/// Thread-safe.
+/// Takes credentials from the first source that is available, in this order: `file`, the variable AWS_ACCESS_KEY_ID, a web identity (EKS),
+/// a container's role (ECS, EKS), an instance's role (EC2). The credentials of a role are cached. Thread-safe.
 class aws_credential_chain {
  public:
-  using sender = std::function<outbound::answer(outbound::request)>;
+  using sender = std::function<outbound::response(outbound::request)>;
 
-  /// Throws std::invalid_argument if `file` is set and has no key.
+  /// Throws std::invalid_argument if `file` is set, but cannot be read or contains no key.
   aws_credential_chain(std::string file, std::string region, sender send);
 
-  /// Throws std::runtime_error, or storage::store_refusal if there are none.
+  /// Returns the current credentials. Throws storage::store_rejection if no source has credentials or access is denied, and
+  /// std::runtime_error if a retry may succeed.
   aws_credentials get();
 
  private:
@@ -43,7 +44,7 @@ class aws_credential_chain {
   const std::string file_, region_;
   const sender send_;
   mutex mutex_;
-  std::optional<aws_credentials> of_role_ GUARDED_BY(mutex_);
+  std::optional<aws_credentials> role_credentials_ GUARDED_BY(mutex_);
   std::chrono::steady_clock::time_point renews_at_ GUARDED_BY(mutex_);
 };
 

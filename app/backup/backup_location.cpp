@@ -45,8 +45,10 @@ void remember_backup(const std::filesystem::path& directory, const backup_settin
   if (text != text_of_location(remembered_backup(directory).value_or(backup_settings{})))
     storage::replace_file(directory / location_file_name, text);
 } catch (const storage::storage_error& e) {
-  telemetry::log(telemetry::level::warn, "cannot note the place of the backup in the data directory; a recovery will need --from",
-                 {{"reason", e.what()}});
+  telemetry::log(
+      telemetry::level::warn,
+      "cannot store the backup's location in the data directory; to recover this node, you will have to give the location with --from",
+      {{"reason", e.what()}});
 }
 
 std::optional<backup_settings> remembered_backup(const std::filesystem::path& directory) {

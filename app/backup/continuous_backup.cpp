@@ -41,14 +41,15 @@ void pause(std::chrono::milliseconds time, const std::stop_token& stop) {
   std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
 }
 
-// A directory may be on the node's own disk, so it leaves as much space as retained log segments do.
+// A backup directory may be on the node's own disk, and must not fill it. The backup therefore keeps a minimum of free space. It uses the
+// limit that also applies to retaining old segments of the write-ahead log.
 continuous_backup::continuous_backup(parts p)
     : parts_(std::move(p)),
       free_bytes_min_(storage::log_options_of(parts_.store).log.retention_free_bytes_min),
       objects_(open_object_store(parts_.settings, free_bytes_min_, aborting_.get_token())),
       scheduler_(scheduler_parts()),
       metrics_refresh_(
-          parts_.metrics.add_refresh([this, monitor = telemetry::duty_monitor(parts_.metrics)]() mutable { monitor.update(duties()); })) {}
+          parts_.metrics.add_refresh([this, monitor = telemetry::job_monitor(parts_.metrics)]() mutable { monitor.update(jobs()); })) {}
 
 storage::backup_scheduler::parts continuous_backup::scheduler_parts() {
   constexpr std::uint32_t attempts_for_each_part = 5;
@@ -58,7 +59,7 @@ storage::backup_scheduler::parts continuous_backup::scheduler_parts() {
       .retention = parts_.settings.retention,
       .store = parts_.store,
       .folder = parts_.folder,
-      .history = parts_.history,
+      .timeline = parts_.timeline,
       .shards = parts_.shards,
       .wall_ms = [this] { return parts_.time.wall().ms; },
       .steady_ms = [this] { return parts_.time.steady_ms(); },
@@ -84,7 +85,8 @@ void continuous_backup::start() {
         scheduler_.follow_commits(shard);
         return next;
       }
-      scheduler_.follow_leadership(shard);  // a very short run may have been confirmed since the last step
+      // Check once more whether this node leads the shard. A node that ran only briefly may have become leader since the previous check.
+      scheduler_.follow_leadership(shard);
       scheduler_.finish(shard);
       std::exchange(ended, nullptr)->set_value();
       return process::event_loop::when_woken;
@@ -115,27 +117,29 @@ continuous_backup::~continuous_backup() {
   aborting_.request_stop();
 }
 
-// The threads that talk to the store may hang.
+// Deletes the temporary copy for a base backup if the disk is nearly full. This runs on a separate thread, because the threads that call
+// the object store may hang.
 void continuous_backup::yield_disk_space(std::size_t shard) {
   const auto copy = parts_.shards[shard].directory / storage::base_backup_directory_name / storage::data_file_name;
   std::error_code absent;
   if (std::filesystem::space(copy, absent).available < free_bytes_min_) std::filesystem::remove(copy, absent);
 }
 
-// A base backup or an expiry is retried only after minutes, so its failure counts at once.
-std::vector<telemetry::duty> continuous_backup::duties() const {
+// Returns the backup's background jobs for health reports. If a base backup or the removal of expired objects has failed, the maintenance
+// job is reported as overdue at once, because the next retry may be minutes away.
+std::vector<telemetry::background_job> continuous_backup::jobs() const {
   const auto errors = scheduler_.errors();
   const auto age = scheduler_.age_ms();
-  telemetry::duty commits{"backup", {}, -1ms, errors.commits};
-  if (age) commits = telemetry::duty_with_age(commits.name, std::chrono::milliseconds(*age), late_after, errors.commits);
-  telemetry::duty maintenance{"backup/maintenance", {}, {}, errors.maintenance};
+  telemetry::background_job commits{"backup", {}, -1ms, errors.commits};
+  if (age) commits = telemetry::job_with_age(commits.name, std::chrono::milliseconds(*age), late_after, errors.commits);
+  telemetry::background_job maintenance{"backup/maintenance", {}, {}, errors.maintenance};
   if (!errors.maintenance.empty()) maintenance.make_overdue();
   return {commits, maintenance};
 }
 
 void continuous_backup::add_health(health_report& to) const {
-  const auto all = duties();
-  for (const auto& d : all) to.add_duty(d, parts_.time.wall());
+  const auto all = jobs();
+  for (const auto& d : all) to.add_job(d, parts_.time.wall());
   auto& component = to.details["backup"] = nlohmann::json::object();
   if (const auto age = all.front().age) component["ageMs"] = age->count();
   if (scheduler_.is_append_only()) component["appendOnly"] = true;

@@ -1,7 +1,8 @@
-// Runs the continuous backup of one system (storage/backup/), and reports on it. Start here.
+// Runs the continuous backup of one system (storage/backup/), and reports its state to health and metrics. Start here.
 //
-// A few threads send each shard's commits once a second, while this node leads it. One more thread makes the base backups, one at a
-// time, and removes what has expired. Another one watches the disk. Commits never wait for any of them.
+// A few threads send each shard's commits once a second, while this node leads the shard. One more thread makes the base backups, one at a
+// time, and removes expired objects. Another thread deletes the temporary copy for a base backup if the disk gets too full. Commits never
+// wait for any of these threads.
 #pragma once
 
 #include <future>
@@ -9,7 +10,7 @@
 #include "actors/execution/clock.hpp"
 #include "app/backup/settings.hpp"
 #include "core/base/process/loop_pool.hpp"
-#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/background_job.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "storage/backup/backup_scheduler.hpp"
 
@@ -19,45 +20,46 @@ struct health_report;
 
 namespace crema::offsite {
 
-/// To fetch or remove many objects. It hides the latency of a distant store.
+/// How many requests run in parallel when many objects are fetched or removed. Parallel requests hide the latency of a distant store.
 inline constexpr std::size_t parallel_requests = 32;
 
-/// Throws std::invalid_argument, which names the setting.
+/// Opens the directory or the bucket that `settings.url` names, with encryption if a key file is set. Throws std::invalid_argument, with
+/// the name of the setting, if a setting is invalid.
 std::unique_ptr<storage::object_store> open_object_store(const backup_settings& settings, std::uint64_t reserve_bytes,
                                                          const std::stop_token& stop);
 
-/// Waits for `time`, or until `stop`.
+/// Sleeps for `time`, or until a stop is requested.
 void pause(std::chrono::milliseconds time, const std::stop_token& stop);
 
 class continuous_backup {
  public:
   using source = storage::backup_scheduler::source;
-  /// See storage::backup_scheduler::parts.
+  /// The dependencies of the continuous backup. Most members are passed on to storage::backup_scheduler::parts, and are described there.
   struct parts {
     backup_settings settings;
     storage::node_store_options store;
     std::string folder;
-    std::function<std::string()> history;
+    std::function<std::string()> timeline;
     std::vector<source> shards;
     const actors::clock& time;
     telemetry::metrics& metrics;
     std::function<std::uint64_t()> system_end;
   };
 
-  /// Throws as open_object_store() does.
+  /// Opens the backup's object store. Throws std::invalid_argument if a backup setting is invalid.
   explicit continuous_backup(parts p);
-  /// Waits for the remaining commits, until a few seconds after stop().
+  /// Waits until the remaining commits have been sent, but only until a few seconds after stop().
   ~continuous_backup();
 
-  /// Call once the system has started.
+  /// Starts the threads. Call this once the system has started.
   void start();
-  /// Begins to send the remaining commits.
+  /// Begins the shutdown: the threads send the remaining commits, and then end. Does not wait for them.
   void stop();
-  /// Adds its duties, and the component `backup`. Thread-safe.
+  /// Adds the backup's background jobs, and the component `backup`, to a health report. Thread-safe.
   void add_health(health_report& to) const;
 
  private:
-  std::vector<telemetry::duty> duties() const;
+  std::vector<telemetry::background_job> jobs() const;
   storage::backup_scheduler::parts scheduler_parts();
   void yield_disk_space(std::size_t shard);
   void repeat_for_shards(std::function<void(std::size_t)> work);
@@ -69,8 +71,9 @@ class continuous_backup {
   const std::unique_ptr<storage::object_store> objects_;
   storage::backup_scheduler scheduler_;
   const int metrics_refresh_;
-  std::vector<std::future<void>> threads_;                     // also of the last commits of each shard
-  std::vector<std::unique_ptr<process::event_loop>> senders_;  // by shard
+  // The destructor waits for these futures: one for each thread of repeat_for_shards(), and one for the last commits of each shard.
+  std::vector<std::future<void>> threads_;
+  std::vector<std::unique_ptr<process::event_loop>> senders_;  // the loop that sends commits, for each shard
 };
 
 }  // namespace crema::offsite

@@ -19,7 +19,8 @@ using secret = std::vector<unsigned char>;
 
 unsigned char* bytes_of(std::string& text, std::size_t offset) { return reinterpret_cast<unsigned char*>(text.data()) + offset; }
 
-// Transforms what lies between the head and the tag, in place. Writes the tag, or checks it.
+// Encrypts or decrypts, in place, the bytes between the object's header and its authentication tag. Encryption writes the tag, and
+// decryption checks the tag. Returns false on failure.
 bool apply_cipher(const secret& key, std::string& object, bool encrypts) {
   const std::unique_ptr<EVP_CIPHER_CTX, process::c_deleter<EVP_CIPHER_CTX_free>> cipher(EVP_CIPHER_CTX_new());
   auto* const content = bytes_of(object, head_bytes);
@@ -64,8 +65,10 @@ std::string encrypted_store::get(const std::string& key) {
   for (const auto& candidate : secrets_)
     if (auto object = stored; apply_cipher(candidate, object, false))
       return object.substr(head_bytes, object.size() - head_bytes - tag_bytes);
-  throw storage::store_refusal(secrets_.empty() ? "The backup is encrypted; set backup.keyFile."
-                                                : "No key in backup.keyFile decrypts " + key + "; add its key. Otherwise it is damaged.");
+  throw storage::store_rejection(
+      secrets_.empty() ? "The backup is encrypted; set backup.keyFile."
+                       : "No key in backup.keyFile decrypts " + key +
+                             "; add the key that encrypted this object. If that key is already there, the object is damaged.");
 }
 
 }  // namespace crema::offsite

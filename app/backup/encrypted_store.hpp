@@ -1,4 +1,4 @@
-// Encrypts objects with AES-256-GCM, by OpenSSL. FROZEN: docs/formats/backup.md.
+// Wraps another object store, and encrypts its objects with AES-256-GCM, using OpenSSL. The format is FROZEN: docs/formats/backup.md.
 #pragma once
 
 #include <memory>
@@ -9,13 +9,13 @@ namespace crema::offsite {
 
 class encrypted_store final : public storage::object_store {
  public:
-  /// `key_file` has a key on each line. The first one encrypts, and all decrypt. Empty: nothing is encrypted. Throws std::invalid_argument,
-  /// which names the setting.
+  /// `key_file` contains one key on each line. The first key encrypts, and all keys are tried for decryption. If `key_file` is empty,
+  /// nothing is encrypted. Throws std::invalid_argument, with the name of the setting, if the file is invalid.
   encrypted_store(std::unique_ptr<storage::object_store> below, const std::string& key_file);
 
-  /// An empty object stays empty.
+  /// Encrypts and stores an object. An empty object is stored unencrypted, so it stays empty.
   void put(const std::string& key, std::string bytes) override;
-  /// An object that is not encrypted is returned as it is.
+  /// Fetches and decrypts an object. An object that is not encrypted is returned unchanged.
   std::string get(const std::string& key) override;
   std::vector<std::string> list(const std::string& folder, const std::string& after) override { return below_->list(folder, after); }
   void remove(const std::string& key) override { below_->remove(key); }

@@ -6,7 +6,7 @@
 
 namespace crema::offsite {
 
-/// Empty if it is not XML.
+/// Parses an XML document. Returns an empty tree if `text` is not valid XML.
 inline boost::property_tree::ptree parse_xml(const std::string& text) try {
   std::istringstream in(text);
   boost::property_tree::ptree tree;

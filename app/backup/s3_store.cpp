@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t upload_bytes_per_second_min = 64U << 10U;
 
-// Empty if OpenSSL lacks the algorithm, as it does MD5 in FIPS mode.
+// Returns an empty string if OpenSSL does not provide the algorithm. For example, MD5 is unavailable in FIPS mode.
 std::string digest_of(const char* algorithm, std::string_view body) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   std::size_t size = 0;
@@ -57,7 +57,7 @@ s3_store::s3_store(const backup_settings& settings, std::stop_token stop)
   prefix_ = path.substr(slash + 1);
 }
 
-// libcurl 7 signs the query as it is, so the parameters must be sorted.
+// libcurl 7 signs the query without sorting it, so the parameters must already be in sorted order.
 std::vector<std::string> s3_store::list(const std::string& folder, const std::string& after) {
   const auto query =
       "list-type=2&prefix=" + query_value(prefix_ + folder) + (after.empty() ? "" : "&start-after=" + query_value(prefix_ + after));
@@ -65,7 +65,7 @@ std::vector<std::string> s3_store::list(const std::string& folder, const std::st
   for (std::string continuation;;) {
     const auto document = parse_xml(send("GET", "?" + continuation + query, {}));
     const auto page = document.get_child_optional("ListBucketResult");
-    if (!page) throw storage::store_refusal(bucket_url_ + " does not answer with a list of objects; check backup.s3.endpoint.");
+    if (!page) throw storage::store_rejection(bucket_url_ + " did not respond with an S3 list of objects; check backup.s3.endpoint.");
     for (const auto& [name, entry] : *page)
       if (name == "Contents") keys.push_back(entry.get<std::string>("Key").substr(prefix_.size()));
     if (!page->get("IsTruncated", false)) return keys;
@@ -73,7 +73,7 @@ std::vector<std::string> s3_store::list(const std::string& folder, const std::st
   }
 }
 
-// A bucket with Object Lock accepts no PUT without Content-MD5.
+// A PUT includes the header Content-MD5, because a bucket with Object Lock requires it.
 std::string s3_store::send(const std::string& method, const std::string& target, std::string body) {
   const auto credentials = credentials_.get();
   outbound::request r{
@@ -90,16 +90,16 @@ std::string s3_store::send(const std::string& method, const std::string& target,
   const auto why =
       a.error.empty() ? std::to_string(a.status) + " " + parse_xml(a.body).get("Error.Code", "").substr(0, 100) : a.failure_reason;
   const auto error = method + " at " + bucket_url_ + " failed (" + why + "); " + advice_for(a.status);
-  if (a.error.empty() && a.status < 500 && a.status != 408 && a.status != 429) throw storage::store_refusal(error);
+  if (a.error.empty() && a.status < 500 && a.status != 408 && a.status != 429) throw storage::store_rejection(error);
   throw std::runtime_error(error);
 }
 
-outbound::answer s3_store::exchange(outbound::request request) {
+outbound::response s3_store::exchange(outbound::request request) {
   request.trusted = trusted_;
   request.follows_redirects = false;
-  const auto promised = std::make_shared<std::promise<outbound::answer>>();
+  const auto promised = std::make_shared<std::promise<outbound::response>>();
   auto answer = promised->get_future();
-  if (!stop_.stop_requested()) client_.send(std::move(request), [promised](outbound::answer a) { promised->set_value(std::move(a)); });
+  if (!stop_.stop_requested()) client_.send(std::move(request), [promised](outbound::response a) { promised->set_value(std::move(a)); });
   return storage::await_store(std::move(answer), stop_);
 }
 

@@ -1,4 +1,4 @@
-// Objects in an S3-compatible bucket, addressed by path. libcurl signs the requests.
+// An object store in an S3-compatible bucket. It uses path-style addressing, and libcurl signs the requests.
 #pragma once
 
 #include <stop_token>
@@ -10,14 +10,14 @@
 
 namespace crema::offsite {
 
-/// Fills in the endpoint, the region and the CA file from the AWS_ variables, where they are not set.
+/// Returns `settings` with the endpoint, the region and the CA file taken from the AWS_ environment variables, unless they are set.
 backup_settings with_aws_variables(backup_settings settings);
 
 class s3_store final : public storage::object_store {
  public:
   static constexpr std::string_view scheme = "s3://";
 
-  /// After `stop`, all calls fail at once. Throws std::invalid_argument, which names the setting.
+  /// Once `stop` is requested, all calls fail at once. Throws std::invalid_argument, with the name of the setting, if a setting is invalid.
   s3_store(const backup_settings& settings, std::stop_token stop);
 
   void put(const std::string& key, std::string bytes) override { send("PUT", "/" + prefix_ + key, std::move(bytes)); }
@@ -27,7 +27,7 @@ class s3_store final : public storage::object_store {
 
  private:
   std::string send(const std::string& method, const std::string& target, std::string body);
-  outbound::answer exchange(outbound::request request);
+  outbound::response exchange(outbound::request request);
 
   const std::string region_;
   const std::stop_token stop_;

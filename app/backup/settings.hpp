@@ -1,4 +1,4 @@
-// Settings of continuous backup, and their defaults. Descriptions and bounds are in config/settings.cpp.
+// The settings of the continuous backup, with their defaults. Their descriptions and bounds are in config/settings.cpp.
 #pragma once
 
 #include <chrono>
@@ -8,12 +8,14 @@
 namespace crema::offsite {
 
 struct backup_settings {
-  std::string url;  ///< a directory, or s3://BUCKET/PREFIX; empty: there is no continuous backup
+  /// A directory, or s3://BUCKET/PREFIX. If the URL is empty, there is no continuous backup.
+  std::string url;
   std::chrono::hours base_interval{24}, retention{48};
   std::uint64_t buffer_bytes = 128U << 20U;
   bool auto_restore = true;
   std::string key_file;
-  std::string endpoint, region, credentials_file, ca_file;  ///< empty: as the AWS_ variables say
+  /// Settings for S3. An empty setting is taken from the AWS_ environment variables.
+  std::string endpoint, region, credentials_file, ca_file;
 };
 
 }  // namespace crema::offsite

@@ -18,7 +18,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// From now on, a purge tells the backup. The result has those that have overtaken its copy. It must succeed on a full disk, too.
+// Registers the backup with each shard, so that later erasures of personal data are added to the backup's list of erasures. Returns the
+// shards' current lists, which include the erasures that finished while the data were being copied. If the node's disk is too full for the
+// registration, that is only logged, because the backup must still succeed.
 std::string subscribe_to_erasures(const std::vector<fs::path>& shards, const fs::path& backup) {
   std::string lists;
   for (const auto& shard : shards) {
@@ -26,7 +28,10 @@ std::string subscribe_to_erasures(const std::vector<fs::path>& shards, const fs:
       if (fs::exists(shard / storage::data_file_name)) storage::register_backup(shard, backup);
     } catch (const storage::storage_error& e) {
       if (e.code() != storage::storage_errc::full) throw;
-      telemetry::log(telemetry::level::warn, "the backup will not get later erasures", {{"reason", e.what()}});
+      telemetry::log(
+          telemetry::level::warn,
+          "cannot register the backup because the disk is full; later erasures will not be added to it, so restore it with --erasures",
+          {{"reason", e.what()}});
     }
     std::ifstream in(shard / storage::erasure_list_file_name);
     lists.append(std::istreambuf_iterator<char>(in), {});
@@ -45,28 +50,33 @@ void store(const single_backups::parts& p, const fs::path& directory, std::uint6
 }
 
 void remove_contents(const fs::path& directory) {
-  std::error_code ignored;  // what stays is refused as unfinished
+  // Errors are ignored: if files remain, a restore recognizes them as an unfinished backup and rejects them.
+  std::error_code ignored;
   for (const auto& entry : std::vector(fs::directory_iterator(directory, ignored), {})) fs::remove_all(entry, ignored);
 }
 
 }  // namespace
 
-// The directory may be on a disk that hangs, so not even its check runs on the caller's thread.
+// The directory may be on a disk that hangs, so even the check of the directory runs on another thread than the caller's.
 void single_backups::start(const fs::path& directory, done_handler done) {
   const lock_guard lock(mutex_);
   std::erase_if(starting_, [](const auto& s) { return s.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
   starting_.push_back(std::async(std::launch::async, [p = parts_, directory, stop = stop_.get_token(), done = std::move(done)]() mutable {
-    const auto tell = std::exchange(done, nullptr);  // the task outlives this call
+    // The callback is moved out of the lambda, because std::async keeps the lambda after it has run, which would keep the callback alive.
+    const auto callback = std::exchange(done, nullptr);
     const auto copies = directory / storage::unfinished_backup_name;
     const auto claim = [&] {
       storage::make_empty_directory(directory);
-      if (!fs::create_directory(copies)) throw storage::storage_error(storage::storage_errc::locked, "Another backup is written there.");
+      if (!fs::create_directory(copies))
+        throw storage::storage_error(storage::storage_errc::locked,
+                                     "Another backup is being written into this directory; choose a different directory.");
     };
-    if (auto why = storage::attempt_backup(claim)) return tell(std::move(why));
+    if (auto why = storage::attempt_backup(claim)) return callback(std::move(why));
     p->node.backup({copies}, [=, at_ms = static_cast<std::uint64_t>(p->time.wall().ms)](std::optional<rejection> why) {
-      if (!why) why = storage::attempt_backup([&] { store(*p, directory, at_ms, stop); });  // on the thread of the last copy
+      // Runs on the thread that finished the last copy.
+      if (!why) why = storage::attempt_backup([&] { store(*p, directory, at_ms, stop); });
       if (why) remove_contents(directory);
-      tell(std::move(why));
+      callback(std::move(why));
     });
   }));
 }

@@ -1,4 +1,5 @@
-// Takes the backups that operators ask for. Each has the objects of a continuous backup that ended at its first base backup.
+// Takes the one-time backups that an operator requests with `crema backup`. A single backup has the same format as a continuous backup that
+// ended right after its first base backup.
 #pragma once
 
 #include <future>
@@ -11,23 +12,23 @@
 
 namespace crema::offsite {
 
-/// Thread-safe.
+/// Runs single backups in the background. Thread-safe.
 class single_backups {
  public:
   struct parts {
-    backup_settings settings;  ///< for the key
+    backup_settings settings;  ///< provides the encryption key
     storage::node_store_options store;
-    std::vector<std::filesystem::path> shards;  ///< their directories on this node
-    node_operations& node;                      ///< which copies the data
+    std::vector<std::filesystem::path> shards;  ///< the directories of the shards on this node
+    node_operations& node;                      ///< makes the copies of the data files
     const actors::clock& time;
   };
   using done_handler = std::function<void(std::optional<rejection>)>;
 
   explicit single_backups(parts p) : parts_(std::make_shared<const parts>(std::move(p))) {}
 
-  /// `done` is called once, on another thread. A backup that fails leaves no files.
+  /// Starts a backup into `directory`. `done` is called once, on another thread. A backup that fails leaves no files behind.
   void start(const std::filesystem::path& directory, done_handler done);
-  /// Running backups fail promptly, once the node's copies are cancelled, too.
+  /// Makes running backups fail promptly. The caller must also cancel the node's copying of data files.
   void cancel() { stop_.request_stop(); }
 
  private:

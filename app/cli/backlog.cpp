@@ -1,4 +1,5 @@
-// Lists dead letters. Retries and drops them, calls and waiting messages, and prints what happened to each.
+// The CLI commands for the backlog of undelivered work: dead letters, pending calls to external services, and waiting outbox messages. They
+// list, retry or drop these entries. A command that changes the backlog prints what happened to each entry.
 #include <map>
 #include <nlohmann/json.hpp>
 #include <ostream>
@@ -21,10 +22,10 @@ std::string age_parameter(const char* option, const std::string& text) {
   return text.empty() ? text : std::to_string(duration_ms(option, text));
 }
 
-// `done`: "replayed".
+// Prints the entries, grouped by outcome, and then the totals. `done` is the word for a successful change, such as "replayed".
 void print_backlog_outcome(std::ostream& out, const json& outcome, const std::string& done, bool is_dry_run) {
   const std::string would = is_dry_run ? "would be " : "";
-  std::map<std::pair<std::string, std::string>, std::string> groups;  // by outcome and reason
+  std::map<std::pair<std::string, std::string>, std::string> groups;  // the lines to print, by outcome and reason
   const auto& entries = array_at(outcome, "entries");
   for (const auto& e : entries) {
     auto& lines = groups[{text_at(e, "outcome"), text_at(e, "reason", long_text)}];
@@ -37,10 +38,11 @@ void print_backlog_outcome(std::ostream& out, const json& outcome, const std::st
     out << would << (key.first == "done" ? done + ":" : key.first + ": " + key.second) << '\n' << lines;
   const auto count = [&](const char* key) { return outcome.value(key, std::size_t{0}); };
   if (const auto all = count("done") + count("skipped") + count("unknown"); all > entries.size())
-    out << "… and " << all - entries.size() << " more, which a narrower filter shows\n";
+    out << "… and " << all - entries.size() << " more; use a narrower filter to see them\n";
   out << count("done") << ' ' << would << done << ", " << count("skipped") << " skipped."
       << (is_dry_run ? " Nothing was changed.\n" : "\n");
-  if (count("more") > 0) out << count("more") << " more match, beyond runtime.backlogChangeMax. They need another run of the command.\n";
+  if (count("more") > 0)
+    out << count("more") << " more match, but one command changes at most runtime.backlogChangeMax entries. Run the command again.\n";
 }
 
 }  // namespace
@@ -65,7 +67,7 @@ int show_dead_letters(const remote& node, const backlog_options& o) {
   const auto query = o.query();
   return node.print(node.fetch("/actuator/deadletters" + query), [&](const json& document) {
     auto rows = document.is_array() ? document : array_at(document, "deadLetters");
-    std::vector<std::pair<std::string, std::string>> shortened;  // id and whole error
+    std::vector<std::pair<std::string, std::string>> shortened;  // the id and the whole error of each row whose error was cut
     for (auto& row : rows) {
       if (!member_at(row, "error").is_string()) continue;
       const auto error = row["error"].get<std::string>();
@@ -78,7 +80,7 @@ int show_dead_letters(const remote& node, const backlog_options& o) {
     if (!o.ids.empty())
       for (const auto& [id, error] : shortened) node.out << "\nDead letter " << id << ": " << visible(error, "\n") << '\n';
     else if (!shortened.empty())
-      node.out << with_program_name("\nSome errors are shortened. To see a whole one: crema deadletters list ") << shortened[0].first
+      node.out << with_program_name("\nSome errors are shortened. To see a whole error: crema deadletters list ") << shortened[0].first
                << '\n';
   });
 }
@@ -95,13 +97,18 @@ int change_backlog(const remote& node, const std::string& list, const std::strin
   node.print(outcome, [&](const json&) { print_backlog_outcome(node.out, outcome, done, o.dry_run); });
 
   std::string failures;
-  for (const auto& shard : array_at(outcome, "failedShards"))  // the shards of one microservice give the same reason
+  // All failed shards of one microservice report the same reason, so repeated lines are skipped.
+  for (const auto& shard : array_at(outcome, "failedShards"))
     if (const auto line = "\n  " + text_at(shard, "outcome") + ": " + text_at(shard, "reason", long_text); !failures.ends_with(line))
       failures += line;
-  if (!failures.empty()) throw command_failed(with_program_name("This is incomplete. See: crema cluster status") + failures);
+  if (!failures.empty())
+    throw command_failed(with_program_name("The result is incomplete, because some shards have failed. See: crema cluster status") +
+                         failures);
   if (member_at(outcome, "unknown") > 0)
-    throw command_failed("The outcome of some entries is unknown. Check the list before you repeat the command.");
-  if (!o.ids.empty() && member_at(outcome, "skipped") > 0) throw command_failed("Not every id can be " + std::string(done) + ".");
+    throw command_failed(
+        "The outcome of some entries is unknown. Check the list before you repeat the command, because they may have been changed.");
+  if (!o.ids.empty() && member_at(outcome, "skipped") > 0)
+    throw command_failed("Some of the given ids cannot be " + std::string(done) + ". The output above has the reasons.");
   return 0;
 }
 

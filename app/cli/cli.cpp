@@ -6,13 +6,13 @@
 
 namespace crema::cli {
 
-bool is_command(const std::string& word, const actions& does) {
+bool is_command(const std::string& word, const actions& callbacks) {
   std::ostringstream unused;
-  return command_line(does, unused, unused).has_command(word);
+  return command_line(callbacks, unused, unused).has_command(word);
 }
 
-int run(int argc, const char* const* argv, const actions& does, std::ostream& out, std::ostream& err) {
-  return command_line(does, out, err).run(argc, argv);
+int run(int argc, const char* const* argv, const actions& callbacks, std::ostream& out, std::ostream& err) {
+  return command_line(callbacks, out, err).run(argc, argv);
 }
 
 }  // namespace crema::cli

@@ -27,7 +27,7 @@ class line_reader {
     if (!in_) throw command_failed(file.string() + " cannot be opened; check its permissions.");
   }
 
-  /// False at the end of the file.
+  /// Reads the next line. Returns false at the end of the file.
   bool next() {
     in_.getline(buffer_.data(), std::ssize(buffer_));
     if (in_.bad()) throw command_failed(file_.string() + " cannot be read after line " + std::to_string(number) + ".");
@@ -44,7 +44,7 @@ class line_reader {
 
   std::uint64_t number = 0;
   std::string_view text;
-  bool is_too_long = false;  ///< `text` is only its beginning
+  bool is_too_long = false;  ///< if true, `text` holds only the beginning of the line
 
  private:
   const std::filesystem::path& file_;
@@ -52,7 +52,7 @@ class line_reader {
   std::vector<char> buffer_;
 };
 
-// The lines that the node has imported under one name.
+// The lines of a file that the node has already imported, as the node reports them for one import name.
 class finished_lines {
  public:
   explicit finished_lines(const nlohmann::json& report) {
@@ -62,7 +62,7 @@ class finished_lines {
     }
   }
 
-  /// Whether the line is done. If so, it counts towards the checksums that changed_lines() compares.
+  /// Returns whether the line is already imported. If so, adds the line to the checksums that changed_lines() compares.
   bool visit(std::uint64_t number, std::string_view text) {
     auto after = blocks_.upper_bound(number);
     if (after == blocks_.begin()) return false;
@@ -76,7 +76,8 @@ class finished_lines {
     return is_done;
   }
 
-  /// After one visit of each line: the first and the last line of the first block that differs from the file.
+  /// Returns the first and the last line of the first block whose stored checksum differs from the file. Call it after visit() has been
+  /// called once for each line.
   std::optional<std::pair<std::uint64_t, std::uint64_t>> changed_lines() const {
     for (const auto& [first, of_shards] : blocks_)
       for (const auto& block : of_shards)
@@ -114,15 +115,15 @@ class file_import {
   // Reads the whole file before anything is sent, so that a mistake in its last line leaves the system as it was.
   void check(const system_declaration& system) {
     constexpr std::uint64_t shown_max = 20;
-    std::string mistakes;
+    std::string errors;
     std::uint64_t count = 0;
     for (line_reader line(file_); line.next();) {
       if (line.text.empty() && !line.is_too_long) continue;
       ++total_;
       if (finished_.visit(line.number, line.text))
         ++done_before_;
-      else if (const auto why = mistake_in(line, system); why && ++count <= shown_max)
-        mistakes += describe(line.number, *why) + "\n";
+      else if (const auto why = error_in(line, system); why && ++count <= shown_max)
+        errors += describe(line.number, *why) + "\n";
       if (is_time_to_report()) progress_ << "Checked " << line.number << " lines." << std::endl;
     }
     if (const auto changed = finished_.changed_lines())
@@ -130,8 +131,8 @@ class file_import {
                            " differ from the lines that were imported under the name " + in_quotes(name_) +
                            ". Nothing was changed.\nTo resume that import, keep its imported lines as they were, with the same line "
                            "numbers. To import other data, give them another name with --name.");
-    if (count > shown_max) mistakes += "There are " + std::to_string(count - shown_max) + " more bad lines.\n";
-    if (count > 0) throw command_failed(mistakes + "Nothing was changed. Correct the file, and repeat the command.");
+    if (count > shown_max) errors += "There are " + std::to_string(count - shown_max) + " more invalid lines.\n";
+    if (count > 0) throw command_failed(errors + "Nothing was changed. Correct the file, and repeat the command.");
   }
 
   int send() {
@@ -148,7 +149,7 @@ class file_import {
       if (commands == batch_commands_max || batch.size() + text.size() + 1 > import_batch_bytes_max) flush();
       if (batch.empty() && text.empty()) continue;
       if (batch.empty()) first = line.number;
-      batch.append(text).push_back('\n');  // an empty line keeps the numbers of the following lines
+      batch.append(text).push_back('\n');  // a skipped line is sent empty, so that the following lines keep their numbers
       if (!text.empty()) ++commands;
     }
     flush();
@@ -161,15 +162,15 @@ class file_import {
 
  private:
   static constexpr std::uint64_t batch_commands_max = 4096;
-  // Enough for a batch in which every line waits for the commit of the line before it.
+  // The time limit for one batch of lines. It is long enough even if every line waits for the commit of the line before it.
   static constexpr std::chrono::seconds batch_time_limit{600};
-  // For a node that is busy or has no leader. It begins again with each line that is imported.
-  static constexpr std::chrono::seconds patience{60};
+  // How long to retry while the node is busy or has no leader. The period starts again whenever a line is imported.
+  static constexpr std::chrono::seconds retry_time_limit{60};
   static constexpr std::chrono::milliseconds pause_min{20}, pause_max{2000};
   static constexpr std::chrono::seconds report_every{1};
   static constexpr const char* how_to_resume = "Repeat the command to resume; no line is imported twice.";
 
-  static std::optional<std::string> mistake_in(const line_reader& line, const system_declaration& system) {
+  static std::optional<std::string> error_in(const line_reader& line, const system_declaration& system) {
     if (line.is_too_long)
       return "The line is longer than " + std::to_string(import_batch_bytes_max - 1) + " bytes; split it into several commands.";
     const auto read = read_import_line(system, line.text);
@@ -187,10 +188,10 @@ class file_import {
     return true;
   }
 
-  // A batch that is sent again changes nothing twice, so every doubt is resolved by a retry.
+  // The node skips lines that it has already imported, so it is safe to send a batch again when its outcome is uncertain.
   void send_batch(std::uint64_t first, const std::string& lines) {
     auto pause = pause_min;
-    for (auto give_up_at = clock_.now() + patience;; pause = std::min(2 * pause, pause_max)) {
+    for (auto give_up_at = clock_.now() + retry_time_limit;; pause = std::min(2 * pause, pause_max)) {
       const auto outcome = post(first, lines);
       const auto& stopped = member_at(outcome, "stopped");
       if (stopped.is_null()) return;
@@ -199,7 +200,7 @@ class file_import {
         throw command_failed(why + "\nAll earlier lines are imported, and perhaps some later ones. Correct this line, or make it empty. " +
                              how_to_resume);
       if (outcome.value("imported", 0) > 0) {
-        give_up_at = clock_.now() + patience;
+        give_up_at = clock_.now() + retry_time_limit;
         pause = pause_min;
       }
       if (clock_.now() >= give_up_at) throw command_failed(why + "\n" + how_to_resume);
@@ -222,7 +223,7 @@ class file_import {
   const std::string name_, target_;
   std::ostream& progress_;
   finished_lines finished_;
-  std::uint64_t total_ = 0, done_before_ = 0, sent_ = 0;  // lines that have a command
+  std::uint64_t total_ = 0, done_before_ = 0, sent_ = 0;  // counts of the lines that are not empty
   std::chrono::steady_clock::time_point next_report_ = clock_.now() + report_every;
 };
 
@@ -234,11 +235,12 @@ int import_file(const remote& node, const std::vector<system_declaration>& syste
     throw usage_error(file.string() + " is not a regular file. An import reads its lines twice, so write them to a file first.");
   if (name.empty()) name = file.filename().string();
   if (name == "." || name == ".." || name.find('/') != std::string::npos)
-    throw usage_error("--name " + name + ": must be like the name of a file, without a slash");
+    throw usage_error("--name " + name + ": must be a valid file name, without a slash");
   const auto served = text_at(node.fetch("/actuator/info"), "system");
   const auto system = std::ranges::find(systems, served, &system_declaration::name);
   if (system == systems.end())
-    throw command_failed("The node serves " + in_quotes(served) + ", which this program does not declare. Use the node's own program.");
+    throw command_failed("The node serves " + in_quotes(served) +
+                         ", which this program does not declare. Run the import with the program that the node runs.");
   file_import all(node, file, std::move(name), progress, clock);
   all.check(*system);
   return all.send();

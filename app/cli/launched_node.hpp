@@ -5,20 +5,22 @@
 
 namespace crema::cli {
 
-/// What a launcher tells commands about one of its nodes.
+/// The state of one node, as a launcher reports it to `crema ps`, `restart` and `scale`.
 struct launched_node {
-  static constexpr std::uint32_t of_microservice_max = 9;
+  static constexpr std::uint32_t per_microservice_max = 9;
 
   std::string name{}, url{};
-  std::string microservice{};  ///< the name of its first node; empty in a cluster that is not split
-  std::uint32_t number = 1;    ///< among the nodes of its microservice
+  /// The node's microservice, which is named after its first node. Empty if the system is not split into microservices.
+  std::string microservice{};
+  std::uint32_t number = 1;  ///< the node's position in its microservice, starting at 1
   std::string status{}, note{};
-  std::int64_t process = 0;  ///< 0: none runs
+  std::int64_t process = 0;  ///< the process id, or 0 if no process is running
   std::int64_t up_seconds = 0;
-  std::uint64_t restarts = 0;  ///< after failures
-  std::string awaited{};       ///< "drink to become ready"; empty: the launcher waits for nothing
-  bool is_changing = false;    ///< a requested start, restart or stop has not ended yet
-  std::string failure{};       ///< why the last requested change has failed; empty: it has not
+  std::uint64_t restarts = 0;  ///< how often the node was restarted after a failure
+  /// What the launcher is waiting for, such as "drink to become ready". Empty if it is not waiting.
+  std::string awaited{};
+  bool is_changing = false;  ///< a requested start, restart or stop has not ended yet
+  std::string failure{};     ///< why the last requested change failed; empty if it did not fail
 };
 
 }  // namespace crema::cli

@@ -17,7 +17,7 @@ namespace crema::cli {
 
 namespace {
 
-// A node's name has a hyphen where its context has an underscore.
+// Converts the name of a context to the name of its node, by replacing underscores with hyphens.
 std::string as_node_name(std::string name) {
   std::ranges::replace(name, '_', '-');
   return name;
@@ -36,7 +36,7 @@ nlohmann::json cluster_member(const nlohmann::json& status, const std::string& n
   return found;
 }
 
-// Returns why it must be sent again; empty: it is done.
+// Sends a membership change. Returns an empty string on success, and otherwise the reason why the request must be sent again.
 std::string try_member_change(const remote& cluster, outbound::request change) {
   const auto a = cluster.send(std::move(change));
   if (a.status == 401 || a.status == 403) cluster.fail(a);
@@ -44,7 +44,7 @@ std::string try_member_change(const remote& cluster, outbound::request change) {
                         : "HTTP " + std::to_string(a.status) + ": " + text_at(json_or_discarded(a.body), "detail", long_text);
 }
 
-// 0 for the gateways.
+// Returns the number of shards of the node's microservice, which is 0 for a gateway.
 std::size_t shards_run_by(const nlohmann::json& status, const std::string& node) {
   for (const auto& microservice : array_at(status, "microservices"))
     if (std::ranges::count(array_at(microservice, "nodes"), nlohmann::json(node)) > 0) return array_at(microservice, "shards").size();
@@ -64,7 +64,7 @@ std::vector<launched_node> launched_system::ask(const launcher_request& request)
 }
 
 void launched_system::wait_for(const std::function<std::string()>& awaited) const {
-  constexpr std::chrono::milliseconds poll_every{100}, silent_for{1000};
+  constexpr std::chrono::milliseconds poll_every{100}, report_after{1000};
   const auto began = std::chrono::steady_clock::now();
   for (std::string reported;; std::this_thread::sleep_for(poll_every)) {
     const auto what = awaited();
@@ -72,7 +72,7 @@ void launched_system::wait_for(const std::function<std::string()>& awaited) cons
     const auto waited = std::chrono::steady_clock::now() - began;
     if (waited >= time_limit_)
       throw command_failed("--timeout " + timeout_ + " has passed while waiting for " + what + with_program_name(". See: crema ps"));
-    if (waited >= silent_for && std::exchange(reported, what) != what) progress_ << "Waiting for " << what << '.' << std::endl;
+    if (waited >= report_after && std::exchange(reported, what) != what) progress_ << "Waiting for " << what << '.' << std::endl;
   }
 }
 
@@ -128,13 +128,15 @@ int launched_system::restart(const std::vector<std::string>& names) const {
   return ok;
 }
 
-// The directory is deleted only after every shard has forgotten the node, so it never has the last copy of anything.
+// Removes a node from the cluster. Its directory is deleted only after every shard has removed the node from its members, so that the only
+// copy of some data is never deleted.
 void launched_system::remove(const remote& cluster, const std::string& name) const {
   const auto all = ask();
   const auto node = std::ranges::find(all, name, &launched_node::name);
   if (node != all.end() && node->status != "stopped" && !cluster_member(cluster.fetch("/actuator/cluster"), name).is_null()) {
     progress_ << "Waiting for " << name << " to be drained." << std::endl;
-    std::ostringstream of_each_shard;  // a drain that fails has these reasons in its error
+    // The drain's progress output is discarded. If the drain fails, its error message contains that information.
+    std::ostringstream of_each_shard;
     drain_node(cluster, name, timeout_, of_each_shard);
   }
   ask({launcher_request::kind::stop, name});
@@ -144,7 +146,8 @@ void launched_system::remove(const remote& cluster, const std::string& name) con
     if (text_at(status, "status") != "UP") return "all microservices, which must agree to remove " + name;
     if (cluster_member(status, name).is_null()) return {};
     try_member_change(cluster,
-                      cluster.request("DELETE", "/actuator/cluster/" + encoded(name)));  // refused during its first seconds of silence
+                      // The cluster rejects this request until the node has been unreachable for a few seconds.
+                      cluster.request("DELETE", "/actuator/cluster/" + encoded(name)));
     return "the cluster to remove " + name;
   });
   ask({launcher_request::kind::forget, name});
@@ -157,7 +160,9 @@ int launched_system::scale(const std::string& microservice, std::uint32_t count,
   std::string known;
   for (const auto& node : own)
     if (node.name == node.microservice) known += " " + node.name;
-  if (known.empty()) throw usage_error("only microservices can be scaled, and this is a cluster; see \"Add a node\" in docs/cluster.md");
+  if (known.empty())
+    throw usage_error(
+        "only microservices can be scaled, but this system was launched with --cluster; see \"Add a node\" in docs/cluster.md");
   std::erase_if(own, [&](const launched_node& n) { return n.microservice != name; });
   if (own.empty()) throw usage_error("MICROSERVICE: there is no microservice '" + microservice + "'; choose from:" + known);
   std::ostringstream unused;
@@ -167,7 +172,7 @@ int launched_system::scale(const std::string& microservice, std::uint32_t count,
   for (std::uint32_t number = 2; number <= count; ++number) ask({launcher_request::kind::add, name, number});
   for (const auto& node : ask()) {
     if (node.microservice != name || node.number == 1 || node.number > count) continue;
-    if (member_at(cluster_member(status, node.name), "drained") == true)  // by a command that was interrupted
+    if (member_at(cluster_member(status, node.name), "drained") == true)  // an interrupted `scale` has left the node drained
       wait_for([&] {
         const auto why = try_member_change(cluster, cluster.request("POST", "/actuator/cluster/" + encoded(node.name) + "/add", "{}"));
         return why.empty() ? why : node.name + " to return to service (" + why + ")";
@@ -183,11 +188,11 @@ int launched_system::scale(const std::string& microservice, std::uint32_t count,
   out_ << name << " has " << count_of(count, "node") << ".\n";
   const auto shards = shards_run_by(status, name);
   if (shards != 0 && count == 2)
-    out_ << "Two nodes tolerate no more failures than one node, so the second gets no replica by default. Use three nodes.\n";
+    out_ << "Two nodes tolerate no more failures than one node, so the second node gets no replica by default. Use three nodes.\n";
   if (shards != 0 && count > shards)
     out_ << name << " has " << count_of(shards, "shard") << ", and one node executes all commands of a shard. So nodes beyond " << shards
-         << " add no throughput. For that, launch new data with --set cluster.shards=" << count
-         << with_program_name(", or convert these data with 'crema restore --shards'.\n");
+         << " add no throughput. To get more shards, launch new data with --set cluster.shards=" << count
+         << with_program_name(", or convert the existing data with 'crema restore --shards'.\n");
   return ok;
 }
 

@@ -5,15 +5,15 @@
 
 namespace crema::cli {
 
-/// One step that a command asks of a launcher. The launcher begins the step, and answers at once with the state of its nodes.
+/// A request from a command to a launcher. The launcher starts the requested step, and responds at once with the state of its nodes.
 struct launcher_request {
-  /// FROZEN: a launcher may be older than the command.
+  /// FROZEN: do not change these values, because the launcher may run an older version than the command.
   enum class kind : std::uint8_t {
     list = 0,
     restart = 1,  ///< checks the program and the settings, and then replaces the node's process
-    add = 2,      ///< starts the node `number` of the microservice `name`, unless that node runs
-    stop = 3,     ///< an added node, which then stays down
-    forget = 4,   ///< an added node that is down, with its directory
+    add = 2,      ///< starts the node `number` of the microservice `name`, unless that node is running
+    stop = 3,     ///< stops a node that `scale` has added; the node is not restarted
+    forget = 4,   ///< removes a stopped node that `scale` has added, and deletes its directory
   };
 
   kind is = kind::list;

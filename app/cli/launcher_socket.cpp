@@ -22,7 +22,7 @@ namespace {
 constexpr std::size_t launcher_callers_max = 16;
 constexpr std::size_t launcher_request_bytes_max = 4096, launcher_reply_bytes_max = 256U << 10U;
 
-// Returns a socket on which `use`, which is bind or connect, has succeeded; else -1.
+// Creates a socket, and calls `use` (bind or connect) on it. Returns the socket, or -1 on failure.
 int open_launcher_socket(const std::string& url, int flags, std::chrono::seconds time_limit, int (*use)(int, const sockaddr*, socklen_t)) {
   constexpr std::string_view localhost = "localhost:";
   const auto slashes = url.find("//");
@@ -49,7 +49,7 @@ bool is_of_this_user(int socket) {
 
 nlohmann::json launcher_reply_to(std::string_view request, const launcher_socket::handler& handle) try {
   return {{"nodes", handle(json_or_discarded(request).get<launcher_request>())}};
-} catch (const std::exception& e) { return {{"refusal", e.what()}}; }
+} catch (const std::exception& e) { return {{"rejection", e.what()}}; }
 
 }  // namespace
 
@@ -109,7 +109,7 @@ std::optional<std::vector<launched_node>> ask_launcher(const std::string& url, c
   if (!is_own) return std::nullopt;
   text.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
   const auto reply = json_or_discarded(text);
-  if (reply.contains("refusal")) throw command_failed(text_at(reply, "refusal", long_text));
+  if (reply.contains("rejection")) throw command_failed(text_at(reply, "rejection", long_text));
   if (!reply.contains("nodes")) throw command_failed("The launcher of " + url + " does not answer. If it is suspended, resume it with fg.");
   return reply.at("nodes").get<std::vector<launched_node>>();
 }

@@ -1,7 +1,8 @@
 // How commands reach a launcher: to list, restart or add its nodes, or to find another node when the node at their URL is down.
 //
-// The launcher listens on one abstract Unix socket for each node's HTTP address. Such a socket ends with its process, so no stale list can
-// lead a command, and its token, to another system. Any user can use an abstract name, so each side accepts only its own user.
+// The launcher listens on one abstract Unix socket for each node's HTTP address. An abstract socket disappears with its process, so it
+// cannot become stale. (A stale file of addresses could direct a command and its token to another system.) Abstract sockets have no
+// permissions, so each side checks that its peer runs as the same user.
 #pragma once
 
 #include <chrono>
@@ -18,27 +19,27 @@ namespace crema::cli {
 
 class launcher_socket {
  public:
-  /// Refuses a request by throwing an exception with a sentence for the operator.
+  /// Executes a request, and returns the state of the nodes. To reject the request, it throws an exception with a message for the operator.
   using handler = std::function<std::vector<launched_node>(const launcher_request&)>;
 
-  /// A URL whose socket cannot be created is left out.
+  /// Listens on one socket for each URL. Skips a URL whose socket cannot be created.
   explicit launcher_socket(const std::vector<std::string>& urls);
   ~launcher_socket();
   launcher_socket(const launcher_socket&) = delete;
   launcher_socket& operator=(const launcher_socket&) = delete;
 
-  /// For poll().
+  /// Returns the file descriptors that the launcher must poll().
   std::vector<int> descriptors() const;
   /// Answers the requests that have arrived. Does not block.
   void answer(const handler& handle);
 
  private:
   std::vector<int> listeners_;
-  std::deque<int> callers_;  // whose requests have not arrived yet
+  std::deque<int> callers_;  // accepted connections whose requests have not arrived yet
 };
 
-/// Asks the launcher that has a node at `url`. Returns nullopt if this user runs no such launcher on this machine. Throws command_failed if
-/// the launcher refuses, or does not answer in time.
+/// Sends `request` to the launcher that has a node at `url`. Returns nullopt if this user runs no such launcher on this machine. Throws
+/// command_failed if the launcher rejects the request, or does not respond in time.
 std::optional<std::vector<launched_node>> ask_launcher(const std::string& url, const launcher_request& request,
                                                        std::chrono::seconds time_limit);
 

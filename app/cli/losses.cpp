@@ -1,4 +1,4 @@
-// Lists and settles the open items of a loss.
+// `crema losses`: lists and settles open items, which are the inconsistencies that remain after a loss of data (docs/operate/recover.md).
 #include <nlohmann/json.hpp>
 #include <ostream>
 
@@ -20,12 +20,12 @@ std::string comma_separated(const json& names) {
 }
 
 void print_open_item(std::ostream& out, const json& item) {
-  out << item.at("id").get<std::string>() << ", of " << item.at("at").get<std::string>() << ": " << item.at("lostBy").get<std::string>()
-      << " has lost a part of it\n";
+  out << item.at("id").get<std::string>() << ", at " << item.at("at").get<std::string>() << ": " << item.at("lostBy").get<std::string>()
+      << " has lost some of this item's records\n";
   const auto& fenced = array_at(item, "fenced");
   out << "  fenced: " << (fenced.empty() ? "nothing" : comma_separated(fenced)) << '\n';
   for (const auto& event : array_at(item, "events"))
-    out << "  survives: " << event.at("aggregate").get<std::string>() << ' ' << event.at("type").get<std::string>() << ' '
+    out << "  surviving event: " << event.at("aggregate").get<std::string>() << ' ' << event.at("type").get<std::string>() << ' '
         << visible(dump_json(event.at("fields"))) << '\n';
 }
 
@@ -35,11 +35,11 @@ int show_losses(const remote& node) {
   return node.print(node.fetch("/actuator/losses"), [&](const json& document) {
     const auto& open = array_at(document, "open");
     for (const auto& item : open) print_open_item(node.out, item);
-    if (member_at(document, "complete") == false) node.out << "… and more, which are listed once these are settled\n";
+    if (member_at(document, "complete") == false) node.out << "… and more, which are listed after the items above are settled\n";
     node.out << (open.empty() ? "There are no open items.\n"
-                              : with_program_name("\nA fenced aggregate takes no command until all of its items are settled.\n"
-                                                  "If the books agree on an item: crema losses resolve ID\n"
-                                                  "To accept its difference: crema losses write-off ID --reason TEXT\n"));
+                              : with_program_name("\nA fenced aggregate rejects all commands until all of its items are settled.\n"
+                                                  "If the invariants hold for an item: crema losses resolve ID\n"
+                                                  "To accept an item's difference: crema losses write-off ID --reason TEXT\n"));
     auto settled = json::array();
     for (const auto& item : array_at(document, "settled")) settled.emplace_back(item.at("settlement"))["id"] = item.at("id");
     if (!settled.empty()) print_table(node.out << "\nSettled:\n", settled, {"id", "at", "how", "by", "reason"}, {});

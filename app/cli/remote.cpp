@@ -20,7 +20,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t body_bytes_max = 256U << 20U;  // of an answer that is kept whole
+constexpr std::size_t body_bytes_max = 256U << 20U;  // the limit for a response that is held in memory as a whole
 constexpr std::size_t event_bytes_max = 4U << 20U;
 
 std::string events_target(const event_options& o) {
@@ -49,12 +49,13 @@ bool is_header(std::string_view name, std::string_view wanted) {
   return std::ranges::equal(name, wanted, [](char a, char b) { return (a | 0x20) == (b | 0x20); });
 }
 
-// Takes NDJSON in pieces, prints an event a line, and remembers how far it came in which history.
+// Receives NDJSON in chunks, and prints one event per line. Remembers the timeline and the offset that it has reached, so that an
+// interrupted stream can be continued.
 class event_printer {
  public:
   event_printer(const remote& node, std::ostream& notices) : node_(node), notices_(notices) {}
 
-  void take(std::string_view piece) {
+  void consume(std::string_view piece) {
     pending_ += piece;
     std::size_t begin = 0;
     for (auto end = pending_.find('\n'); end != std::string::npos; end = pending_.find('\n', begin)) {
@@ -62,17 +63,18 @@ class event_printer {
       begin = end + 1;
     }
     pending_.erase(0, begin);
-    if (pending_.size() > event_bytes_max) throw unreachable("The node sent an event that is too long");
+    if (pending_.size() > event_bytes_max)
+      throw unreachable("The node sent an event that is too long for this command to print (over 4 MiB)");
     node_.out.flush();
   }
 
   void header(std::string_view name, std::string_view value) {
-    if (is_header(name, "crema-history")) history_ = one_line(std::string(value));
-    if (is_header(name, "crema-from")) place_ = one_line(std::string(value));
+    if (is_header(name, "crema-timeline")) timeline_ = one_line(std::string(value));
+    if (is_header(name, "crema-from")) position_ = one_line(std::string(value));
   }
 
-  /// ". Continue with --from …"; empty while that is where it began.
-  std::string how_to_continue() const { return place_.empty() ? "" : ". Continue with --from " + place_; }
+  /// Returns the hint ". Continue with --from …", or an empty string if no position is known yet.
+  std::string how_to_continue() const { return position_.empty() ? "" : ". Continue with --from " + position_; }
   bool is_incomplete() const noexcept { return is_incomplete_; }
 
  private:
@@ -82,15 +84,16 @@ class event_printer {
     if (!event.contains("eventType") && event.contains("missingShards")) {
       is_incomplete_ = !event["missingShards"].empty();
       node_.out.flush();
-      notices_ << text_at(event, "detail", long_text) << (is_incomplete_ ? " Events from there are left out meanwhile." : "") << std::endl;
+      notices_ << text_at(event, "detail", long_text)
+               << (is_incomplete_ ? " Events of unavailable shards are left out until the shards return." : "") << std::endl;
       return;
     }
     const auto at = event.find("offset");
     const bool has_offset = at != event.end() && at->is_number_unsigned();
     if (event.contains("_next"))
-      place_ = text_at(event, "_next", event_bytes_max);
+      position_ = text_at(event, "_next", event_bytes_max);
     else if (has_offset)
-      place_ = (history_.empty() ? "" : history_ + "-") + std::to_string(at->get<std::uint64_t>() + 1);
+      position_ = (timeline_.empty() ? "" : timeline_ + "-") + std::to_string(at->get<std::uint64_t>() + 1);
     if (node_.prints_json) {
       node_.out << text << '\n';
       return;
@@ -106,11 +109,11 @@ class event_printer {
 
   const remote& node_;
   std::ostream& notices_;
-  std::string pending_, history_, place_;
+  std::string pending_, timeline_, position_;
   bool is_incomplete_ = false;
 };
 
-// "400-620" or "400"
+// Parses a range such as "400-620", or a single value such as "400".
 std::pair<std::int64_t, std::int64_t> range_ms(std::string_view text) {
   const auto dash = text.find('-');
   const auto low = number_from<std::int64_t>(text.substr(0, dash));
@@ -146,8 +149,9 @@ std::string reasons_of(const json& state, const char* key = "reasons") {
   return lines;
 }
 
-// An operator may not read data, and gets only their paths.
-int print_copy(const remote& node, const json& paths, std::ostream& progress) {
+// Prints the events of the resources that an erasure would change. An operator's token may not read data, so with such a token only the
+// paths are printed.
+int print_erasure_preview(const remote& node, const json& paths, std::ostream& progress) {
   auto copy = json::array();
   bool may_read = true;
   for (const auto& path : paths) {
@@ -167,7 +171,7 @@ int print_copy(const remote& node, const json& paths, std::ostream& progress) {
   return ok;
 }
 
-// Unchanged while there is no leader.
+// Fetches the current state of the erasure. Returns `erasure` unchanged if the node cannot report it, for example during an election.
 json refreshed_erasure(const remote& node, const json& erasure) {
   const auto a = node.send(node.request("GET", "/actuator/erasures"));
   if (a.status >= 300 && a.status < 500) node.fail(a);
@@ -192,13 +196,13 @@ outbound::request remote::request(const char* method, const std::string& target,
   r.trusted = trusted_;
   r.time_limit = time_limit;
   r.body_bytes_max = std::numeric_limits<std::size_t>::max();
-  r.bypasses_proxies = outbound::is_loopback(url_);  // no proxy reaches this machine's own node
+  r.bypasses_proxies = outbound::is_loopback(url_);  // a proxy cannot reach the loopback address of this machine
   return r;
 }
 
-outbound::answer remote::send(outbound::request r, const std::function<void(std::string_view)>& on_chunk) const {
+outbound::response remote::send(outbound::request r, const std::function<void(std::string_view)>& on_chunk) const {
   std::string body;
-  unsigned status_of_body = 0;  // a redirect may have a body too, which is no part of the answer
+  unsigned status_of_body = 0;  // a redirect may have a body too, which must be discarded
   const bool changes = r.method != "GET";
   missing_shards_.clear();
   if (!r.on_header)
@@ -208,20 +212,21 @@ outbound::answer remote::send(outbound::request r, const std::function<void(std:
   auto a = outbound::send_and_wait(std::move(r), [&](unsigned status, std::string_view piece) {
     if (std::exchange(status_of_body, status) != status) body.clear();
     if (status < 300 && on_chunk) return on_chunk(piece);
-    if (status < 300 && body.size() + piece.size() > body_bytes_max) throw unreachable("The response from " + url_ + " is too long");
+    if (status < 300 && body.size() + piece.size() > body_bytes_max)
+      throw unreachable("The response from " + url_ + " is too long: the limit is " + std::to_string(body_bytes_max) + " bytes");
     body += piece.substr(0, body_bytes_max - body.size());
   });
   if (!a.connected && a.status == 0)
-    throw unreachable(with_program_name("No crema answers at ") + url_ + " (" + a.failure_reason +
+    throw unreachable(with_program_name("No crema node responds at ") + url_ + " (" + a.failure_reason +
                       with_program_name("). Start one with: crema serve"));
   if (!a.failure_reason.empty())
     throw unreachable("The connection to " + url_ + " closed before the response was complete (" + a.failure_reason + ")" +
-                      (changes && a.sent ? ". The command may have been carried out: check that before you repeat it." : ""));
+                      (changes && a.sent ? ". The command may have been executed: check its effect before you repeat it." : ""));
   if (a.status == status_of_body) a.body = std::move(body);
   return a;
 }
 
-void remote::fail(const outbound::answer& a, const std::string& credential) const {
+void remote::fail(const outbound::response& a, const std::string& credential) const {
   const auto problem = json_or_discarded(a.body);
   auto why = text_at(problem, "detail", long_text);
   if (why.empty()) why = text_at(problem, "title", long_text);
@@ -233,14 +238,14 @@ void remote::fail(const outbound::answer& a, const std::string& credential) cons
 
 json remote::fetch(const std::string& target) const { return document_of(send(request("GET", target))); }
 
-json remote::document_of(const outbound::answer& a) const {
+json remote::document_of(const outbound::response& a) const {
   if (a.status != 200) fail(a);
   auto document = json_or_discarded(a.body);
   if (document.is_discarded()) throw command_failed(url_ + " did not respond with JSON; is it a Crema node?");
   return document;
 }
 
-// "These shards did not answer: 0, 3", or else the microservices that have them.
+// Returns "These shards did not answer: 0, 3". If the system is split, names the microservices that own these shards instead.
 static std::string describe_missing(const remote& node, const std::string& shards) {
   std::string names;
   try {
@@ -249,21 +254,21 @@ static std::string describe_missing(const remote& node, const std::string& shard
     for (const auto& microservice : array_at(cluster, "microservices"))
       if (const auto& own = array_at(microservice, "shards"); std::any_of(own.begin(), own.end(), is_missing))
         names.append(names.empty() ? "" : ", ").append(text_at(microservice, "name"));
-  } catch (const std::runtime_error&) {}  // then the numbers must do
+  } catch (const std::runtime_error&) {}  // the message then lists the shard numbers
   return names.empty() ? "These shards did not answer: " + shards : "These microservices did not answer: " + names;
 }
 
 void remote::require_all_shards() const {
   if (missing_shards_.empty()) return;
-  const auto shards = missing_shards_;  // the next request replaces them
-  throw command_failed("This is incomplete. " + describe_missing(*this, shards) + with_program_name(". See: crema cluster status"));
+  const auto shards = missing_shards_;  // copied, because the next request overwrites the member
+  throw command_failed("The result is incomplete. " + describe_missing(*this, shards) + with_program_name(". See: crema cluster status"));
 }
 
-int remote::print(const json& document, const std::function<void(const json&)>& for_people) const {
+int remote::print(const json& document, const std::function<void(const json&)>& print_text) const {
   if (prints_json)
     out << dump_json(document, 2) << '\n';
   else
-    for_people(document);
+    print_text(document);
   require_all_shards();
   return 0;
 }
@@ -294,7 +299,7 @@ std::int64_t duration_ms(const char* option, std::string_view text) {
   throw usage_error(std::string(option) + " " + std::string(text) + ": must be a number with its unit, such as 500ms, 30s, 2m or 1h");
 }
 
-std::string of_shard(const std::string& target, std::optional<std::uint32_t> shard) {
+std::string with_shard_parameter(const std::string& target, std::optional<std::uint32_t> shard) {
   return shard ? target + "?shard=" + std::to_string(*shard) : target;
 }
 
@@ -306,7 +311,7 @@ int run_module_command(const remote& node, const module_command& command, const 
     if (a.status / 100 != 2) node.fail(a, "a manager's token or API key");
     return a.body;
   };
-  const auto visit = [&](const std::string& url) -> std::string {
+  const auto fetch_status = [&](const std::string& url) -> std::string {
     const auto path_at = std::min(url.find('/', url.find("//") + 2), url.size());
     const remote site(url.substr(0, path_at), {}, node.out, false);
     auto r = site.request("GET", url.substr(path_at), {}, std::chrono::seconds(10));
@@ -314,26 +319,29 @@ int run_module_command(const remote& node, const module_command& command, const 
     const auto a = outbound::send_and_wait(std::move(r), [](unsigned, std::string_view) {});
     return a.status == 0 ? a.failure_reason : "HTTP " + std::to_string(a.status);
   };
-  return command.run({values, ask_node, visit, node.out, node.prints_json});
+  return command.run({values, ask_node, fetch_status, node.out, node.prints_json});
 }
 
 int print_events(const remote& node, const event_options& o, std::ostream& notices) {
   event_printer printer(node, notices);
   auto r = node.request("GET", events_target(o), {}, std::chrono::seconds(0));
   r.headers = {"Accept: application/x-ndjson"};
-  // A program that reads the JSON may rely on increasing offsets, unless it continues a partial stream.
+  // Ask the node to continue the stream without the events of unavailable shards. With --json, do not ask: the missing events would arrive
+  // later, and a program that reads the output may rely on increasing offsets. A --from position with a comma comes from a partial stream,
+  // so that stream is continued as partial even with --json.
   if (!node.prints_json || o.from.find(',') != std::string::npos) r.headers.emplace_back("Prefer: partial");
   r.on_header = [&](std::string_view name, std::string_view value) { printer.header(name, value); };
   try {
-    if (const auto a = node.send(std::move(r), [&](std::string_view piece) { printer.take(piece); }); a.status != 200) node.fail(a);
-    printer.take("\n");
+    if (const auto a = node.send(std::move(r), [&](std::string_view piece) { printer.consume(piece); }); a.status != 200) node.fail(a);
+    printer.consume("\n");
   } catch (const unreachable& e) { throw unreachable(e.what() + printer.how_to_continue()); }
-  if (printer.is_incomplete()) throw command_failed("This is incomplete" + printer.how_to_continue());
+  if (printer.is_incomplete())
+    throw command_failed("The result is incomplete, because some shards are unavailable" + printer.how_to_continue());
   return 0;
 }
 
 int add_fault(const remote& node, const fault_options& o, std::optional<std::uint32_t> shard) {
-  const auto a = node.send(node.request("POST", of_shard("/actuator/faults", shard), dump_json(fault_fields(o))));
+  const auto a = node.send(node.request("POST", with_shard_parameter("/actuator/faults", shard), dump_json(fault_fields(o))));
   if (a.status >= 300) node.fail(a);
   const auto added = json_or_discarded(a.body);
   const auto id = added.contains("id") ? one_line(dump_json(added["id"])) : std::string("?");
@@ -388,10 +396,11 @@ int forget(const remote& node, const std::vector<std::string>& subjects, bool is
     std::this_thread::sleep_for(poll_every);
   }
   const auto& aggregates = member_at(erasure, "aggregates");
-  if (aggregates == 0) throw command_failed("No data matches, so nobody was forgotten. Check the spelling.");
-  if (is_dry_run) return print_copy(node, array_at(erasure, "wouldErase"), progress);
+  if (aggregates == 0)
+    throw command_failed("No data matches, so nothing was erased. Check the spelling of the fields and values that name the person.");
+  if (is_dry_run) return print_erasure_preview(node, array_at(erasure, "wouldErase"), progress);
   return node.print(erasure, [&](const json&) {
-    node.out << "Forgotten. Aggregates that matched, with their children: " << dump_json(aggregates)
+    node.out << "The data is erased. Aggregates that matched, including their children: " << dump_json(aggregates)
              << ". Older backups still have the data.\n";
   });
 }

@@ -1,4 +1,4 @@
-// Formats a running node's reports for the terminal: health, supervisors, actors, pending work, books and the cluster.
+// Formats a running node's reports for the terminal: health, supervisors, actors, pending work, invariants and the cluster.
 #include <algorithm>
 #include <cmath>
 #include <iomanip>
@@ -32,23 +32,23 @@ std::string time_at(const json& item, const char* key) {
   return text;
 }
 
-// "1 time", "7 times".
+// Returns a count with its noun, such as "1 time" or "7 times".
 std::string counted(std::uint64_t n, const char* one, const char* many) { return std::to_string(n) + " " + (n == 1 ? one : many); }
 
-// "3.2 s".
+// Formats milliseconds as seconds, such as "3.2 s".
 std::string seconds(std::uint64_t ms) {
   return std::to_string(ms / 1000) + (ms % 1000 == 0 ? "" : "." + std::to_string(ms % 1000 / 100)) + " s";
 }
 
-// "failed 7 times, next try in 3.2 s: it threw"
-std::string words_of_failure(const json& item) {
+// Describes a failing entry, such as "failed 7 times, next try in 3.2 s: it threw".
+std::string describe_failure(const json& item) {
   auto words = "failed " + counted(number_at(item, "tries"), "time", "times");
   if (item.contains("nextTryInMs")) words += ", next try in " + seconds(number_at(item, "nextTryInMs"));
   return words + ": " + text_at(item, "lastError");
 }
 
-// "restarting in 40 ms, 3 active, 2 restarts, 1 of 10 in 10 s, last failure: …"
-std::string words_of_child(const json& child) {
+// Describes a child of a supervisor, such as "restarting in 40 ms, 3 active, 2 restarts, last failure: …".
+std::string describe_child(const json& child) {
   auto words = text_at(child, "state");
   if (member_at(child, "running") == false) words = "stopped";
   if (const auto wait = number_at(child, "backoffMs"); wait > 0) words += " in " + std::to_string(wait) + " ms";
@@ -62,18 +62,18 @@ std::string words_of_child(const json& child) {
   if (const auto n = std::max(number_at(child, "restarts"), number_at(child, "entityAndChildRestarts")); n > 0)
     words += ", " + counted(n, "restart", "restarts");
   if (const auto n = number_at(child, "restartsInPeriod"); n > 0)
-    words += ", of its children " + std::to_string(n) + " of " + std::to_string(number_at(child, "intensity")) + " in " +
+    words += ", " + std::to_string(n) + " of " + std::to_string(number_at(child, "intensity")) + " allowed restarts of its children in " +
              seconds(number_at(child, "periodMs"));
   if (const auto why = text_at(child, "lastFailure"); !why.empty()) words += ", last failure: " + why;
   return words;
 }
 
-// "/mypages: building, 42 % (4200 of 10000)"
 bool has_nothing_to_report(const json& child) { return number_at(child, "restarts") == 0 && text_at(child, "lastFailure").empty(); }
 
 std::string kind_of(const std::string& name) { return name.substr(0, name.find_last_not_of("0123456789") + 1); }
 
-// One line where several of a kind are in one state and have nothing more to tell.
+// Prints the children as a tree. Unless `all` is set, consecutive children of one kind, such as partitions, share one line if they are in
+// the same state and have no failure to report.
 void print_children(std::ostream& out, const json& parent, const std::string& indent, bool all) {
   const auto& children = array_at(parent, "children");
   for (auto at = children.begin(), end = at; at != children.end(); at = end) {
@@ -89,31 +89,32 @@ void print_children(std::ostream& out, const json& parent, const std::string& in
       out << kind_of(name) << "…  " << n << " " << state << (active > 0 ? ", " + std::to_string(active) + " active" : "") << '\n';
       continue;
     }
-    out << name << "  " << words_of_child(*at) << '\n';
+    out << name << "  " << describe_child(*at) << '\n';
     const auto below = indent + (last ? "   " : "│  ");
     print_children(out, *at, below, all);
   }
 }
 
-// `receiver`: the aggregate that has to act.
+// Explains why an entry is waiting. `receiver` is the aggregate or service that has to act.
 std::string reason_of(const json& item, const std::string& receiver) {
   auto state = text_at(item, "state");
   const auto context = receiver.substr(0, receiver.find('/'));
-  if (state == "failing") return words_of_failure(item);
+  if (state == "failing") return describe_failure(item);
   if (state == "receiver down") return context + with_program_name(" is down; see: crema health");
   if (state == "context stopped") return context + with_program_name(" is stopped; start it: crema context start ") + context;
   if (state == "paused") return context + with_program_name(" is paused after a restore; see: crema calls resume --help");
   if (state == "circuit open") return "the circuit of " + context + " is open";
   if (state == "queued") return "queued behind an older message to the same receiver";
-  if (state == "chain in progress") return "held by a chain that is still in progress";
+  if (state == "transaction in progress") return "locked by a transaction that is still in progress";
   if (state == "waiting for another shard")
-    return "waits for the verdict of its chain's root in " +
-           (item.contains("rootShard") ? "shard " + member_at(item, "rootShard").dump() : "another microservice");
+    return "waits for the commit decision of its transaction's coordinator in " +
+           (item.contains("coordinatorShard") ? "shard " + member_at(item, "coordinatorShard").dump() : "another microservice");
   if (state == "not due") return "a timer, due " + time_at(item, "dueAt");
   return state;
 }
 
-// About the first, which is the worst.
+// Returns advice for the operator about one waiting message or lock. The caller passes the first entry of its list, which is the most
+// serious.
 std::string advice_on_waiting(const json& item, const char* traced) {
   const auto state = text_at(item, "state");
   if (state == "not due") return "Nothing to do: timers fire automatically.";
@@ -126,27 +127,27 @@ std::string advice_on_waiting(const json& item, const char* traced) {
 }
 
 std::string state_of_actor(const json& actor) {
-  const auto state = text_at(actor, "state"), holder = text_at(actor, "heldBy");
-  return holder.empty() ? state : state + (state == "waiting" ? " for " : ", held by ") + holder;
+  const auto state = text_at(actor, "state"), holder = text_at(actor, "lockedBy");
+  return holder.empty() ? state : state + (state == "waiting" ? " for " : ", locked by ") + holder;
 }
 
-std::string words_of_hold(const json& item) {
-  auto words = text_at(item, "aggregate") + " held by " + text_at(item, "root");
+std::string describe_lock(const json& item) {
+  auto words = text_at(item, "aggregate") + " locked by " + text_at(item, "coordinator");
   if (const auto waiting = number_at(item, "waiting"); waiting > 0) words += "; " + counted(waiting, "message waits", "messages wait");
-  if (const auto oldest = text_at(item, "oldestWaiter"); !oldest.empty()) words += ", the oldest chain is that of " + oldest;
+  if (const auto oldest = text_at(item, "oldestWaiter"); !oldest.empty()) words += ", the oldest from the transaction of " + oldest;
   return words;
 }
 
-std::string words_of_message(const json& item) {
+std::string describe_message(const json& item) {
   return text_at(item, "from") + " -> " + text_at(item, "to") + "  " + text_at(item, "message") + "  " + text_at(item, "id");
 }
 
-// How one of the two lists is shown.
+// Describes how a list of waiting work is printed: the locks or the outbox.
 struct listing {
   const char* target;
   const char* rows;
-  const char* receiver;  // the field that names what has to act …
-  const char* traced;    // … and the one whose trace explains it
+  const char* receiver;  // the JSON field that names the aggregate that has to act
+  const char* traced;    // the JSON field that names the aggregate whose trace explains the wait
   std::string (*words)(const json&);
   const char* nothing;
 };
@@ -166,12 +167,12 @@ int show_waiting(const remote& node, const listing& l, const std::string& query)
       node.out << "  " << time_at(row, "since") << "  " << l.words(row) << '\n';
     }
     if (const auto more = number_at(document, "more"); more > 0)
-      node.out << "… and " << more << " more" << (query.empty() ? "; --context NAME shows those of one context" : "") << '\n';
+      node.out << "… and " << more << " more" << (query.empty() ? "; --context NAME shows only one context" : "") << '\n';
     node.out << '\n' << advice_on_waiting(rows[0], l.traced) << '\n';
   });
 }
 
-// "3.2 s", "12 min", "5 h"
+// Formats an age in a suitable unit, such as "3.2 s", "12 min" or "5 h".
 std::string age_of(std::uint64_t ms) {
   constexpr std::uint64_t minute = 60'000, hour = 60 * minute;
   return ms < 2 * minute ? seconds(ms) : ms < 2 * hour ? std::to_string(ms / minute) + " min" : std::to_string(ms / hour) + " h";
@@ -188,7 +189,7 @@ void print_services(std::ostream& out, const json& services) {
   print_table(out, rows, {"service", "state", "circuit", "waiting", "oldest"}, "No external service is in use.");
   for (const auto& s : services) {
     const auto name = text_at(s, "name");
-    for (const auto* const problem : {"missingSetting", "unauthorized", "refusal"})
+    for (const auto* const problem : {"missingSetting", "unauthorized", "rejection"})
       if (s.contains(problem)) out << "! " << name << ": " << text_at(s, problem, long_text) << '\n';
     if (text_at(s, "state") == "paused") out << "! " << reason_of({{"state", "paused"}}, name) << '\n';
   }
@@ -206,7 +207,7 @@ void print_calls(std::ostream& out, const json& document) {
   out << with_program_name("\n\nCalls are retried automatically. To try one now: crema calls retry ") << text_at(calls[0], "id") << '\n';
 }
 
-// Each step with its stack. Steps that are stuck at the same place share one.
+// Prints each stuck step with its stack. Steps that are stuck at the same place are listed above a single copy of the stack.
 void print_stuck_steps(std::ostream& out, const json& steps) {
   std::vector<std::pair<json, std::string>> by_stack;
   for (const auto& s : steps) {
@@ -245,7 +246,7 @@ void print_mailbox(std::ostream& out, const json& actor) {
   if (const auto all = number_at(actor, "mailbox"); all > rows.size()) out << "… and " << all - rows.size() << " more\n";
 }
 
-// Prints at most `rows_max` actors. `aggregate`: the one that was asked for, or empty.
+// Prints at most `rows_max` actors. `aggregate` is the aggregate that the user asked for, or empty.
 void print_actors(std::ostream& out, const json& document, const std::string& aggregate, std::size_t rows_max) {
   const auto& actors = array_at(document, "actors");
   json rows = json::array();
@@ -268,67 +269,71 @@ void print_actors(std::ostream& out, const json& document, const std::string& ag
 
 std::string amount_at(const json& j, const char* key) { return member_at(j, key).is_number_integer() ? dump_json(j[key]) : "?"; }
 
-// "orders 12"
-std::string side_of(const json& book, const char* side) {
-  return text_at(member_at(book, side), "name") + " " + amount_at(member_at(book, side), "sum");
+// Returns the name and the total of one side of an invariant, such as "orders 12".
+std::string side_of(const json& invariant, const char* side) {
+  return text_at(member_at(invariant, side), "name") + " " + amount_at(member_at(invariant, side), "sum");
 }
 
-// "orders 1 above drinks". A book forgets an entry whenever it balances, so it knows the difference, but not the entry's totals.
-std::string difference_in(const json& book, const json& entry) {
+// Describes a difference between the two sides of an invariant, such as "orders 1 above drinks". Only the difference can be shown, not the
+// two totals, because the node discards the totals of an id whenever they are equal.
+std::string difference_in(const json& invariant, const json& entry) {
   const auto *higher = "left", *lower = "right";
   if (number_at(entry, higher) < number_at(entry, lower)) std::swap(higher, lower);
-  return text_at(member_at(book, higher), "name") + " " + std::to_string(number_at(entry, higher) - number_at(entry, lower)) + " above " +
-         text_at(member_at(book, lower), "name");
+  return text_at(member_at(invariant, higher), "name") + " " + std::to_string(number_at(entry, higher) - number_at(entry, lower)) +
+         " above " + text_at(member_at(invariant, lower), "name");
 }
 
-void print_differences(std::ostream& out, const json& book) {
-  const auto& all = array_at(book, "differences");
+void print_differences(std::ostream& out, const json& invariant) {
+  const auto& all = array_at(invariant, "differences");
   if (all.empty()) return;
-  out << '\n' << text_at(book, "says") << '\n';
+  out << '\n' << text_at(invariant, "says") << '\n';
   for (const auto& d : all)
-    out << "  " << time_at(d, "since") << "  " << text_at(d, "status") << "  " << text_at(d, "of") << ": " << difference_in(book, d)
+    out << "  " << time_at(d, "since") << "  " << text_at(d, "status") << "  " << text_at(d, "of") << ": " << difference_in(invariant, d)
         << '\n';
-  if (const auto open = number_at(book, "open"); open > all.size()) out << "  … and " << open - all.size() << " more\n";
-  if (const auto groups = number_at(book, "groups"); groups > 0)
-    out << "  … and more in " << counted(groups, "group", "groups") << " of 1,024 numbers\n";
+  if (const auto open = number_at(invariant, "open"); open > all.size()) out << "  … and " << open - all.size() << " more\n";
+  if (const auto groups = number_at(invariant, "groups"); groups > 0)
+    out << "  … and more in " << counted(groups, "group", "groups") << " of 1,024 ids\n";
 }
 
-std::string advice_on_books(const json& books) {
-  for (const std::string_view status : {"broken", "pending"})
-    for (const auto& b : books)
+std::string advice_on_invariants(const json& invariants) {
+  for (const std::string_view status : {"violated", "pending"})
+    for (const auto& b : invariants)
       for (const auto& d : array_at(b, "differences"))
         if (text_at(d, "status") == status) {
           const auto trace = with_program_name("Trace the first entry: crema trace ") + text_at(d, "of");
-          return status == "broken" ? trace + with_program_name(". Waiting messages: crema outbox")
-                                    : with_program_name(
-                                          "Possible causes: work in progress, an item that a person must resolve, or a dead letter (crema "
-                                          "deadletters list).\n") +
-                                          trace;
+          return status == "violated"
+                     ? trace + with_program_name(". Waiting messages: crema outbox")
+                     : with_program_name(
+                           "Possible causes: work in progress, an item that a person must resolve, or a dead letter (crema "
+                           "deadletters list).\n") +
+                           trace;
         }
   return {};
 }
 
-void print_books(std::ostream& out, const json& document) {
-  const auto& books = array_at(document, "books");
+void print_invariants(std::ostream& out, const json& document) {
+  const auto& invariants = array_at(document, "invariants");
   json rows = json::array();
-  for (const auto& b : books)
-    rows.push_back(
-        {{"book", text_at(b, "name")}, {"status", text_at(b, "status")}, {"left", side_of(b, "left")}, {"right", side_of(b, "right")}});
-  print_table(out, rows, {"book", "status", "left", "right"}, "This system has no books.");
-  for (const auto& b : books) print_differences(out, b);
-  for (const auto& b : books)
+  for (const auto& b : invariants)
+    rows.push_back({{"invariant", text_at(b, "name")},
+                    {"status", text_at(b, "status")},
+                    {"left", side_of(b, "left")},
+                    {"right", side_of(b, "right")}});
+  print_table(out, rows, {"invariant", "status", "left", "right"}, "This system has no invariants.");
+  for (const auto& b : invariants) print_differences(out, b);
+  for (const auto& b : invariants)
     if (const auto& off = member_at(b, "writtenOff"); off.is_object())
       out << "\nWritten off in '" << text_at(b, "name") << "': a difference of " << off.value("difference", std::int64_t{0}) << " under "
-          << counted(number_at(off, "numbers"), "number", "numbers") << ".\n";
-  std::set<std::string> comparisons;  // books may share one
-  for (const auto& b : books)
+          << counted(number_at(off, "ids"), "id", "ids") << ".\n";
+  std::set<std::string> comparisons;  // a set, because several invariants may report the same comparison with an external service
+  for (const auto& b : invariants)
     if (b.contains("overdue") || b.contains("comparedUntil"))
       comparisons.insert(b.contains("overdue") ? text_at(b, "overdue", long_text)
                                                : "Compared with outside records up to " + text_at(b, "comparedUntil") + ".");
   for (const auto& line : comparisons) out << '\n' << line << '\n';
   if (const auto behind = number_at(document, "behind"); behind > 0)
     out << "\nNot counted yet: " << counted(behind, "event", "events") << '\n';
-  if (const auto words = advice_on_books(books); !words.empty()) out << '\n' << words << '\n';
+  if (const auto words = advice_on_invariants(invariants); !words.empty()) out << '\n' << words << '\n';
 }
 
 std::string connection_of(const json& member, const std::string& asked) {
@@ -339,7 +344,7 @@ std::string connection_of(const json& member, const std::string& asked) {
   return "DOWN for " + since + (why.empty() ? "" : ": " + why);
 }
 
-// "0, 2, 4-23": a range stands for four shards or more.
+// Formats a list of shards, such as "0, 2, 4-23". Four or more consecutive shards are written as a range.
 std::string shards_at(const json& member, const char* name) {
   std::vector<std::uint64_t> shards;
   for (const auto& shard : array_at(member, name))
@@ -365,7 +370,8 @@ std::string gib_of(std::uint64_t bytes) {
   return text.str();
 }
 
-// A member as the queried node sees it. A silent member has no details.
+// Returns the table row of a cluster member, as the queried node sees it. The details are empty if that node has no status report of the
+// member.
 json row_of(const json& member, const std::string& asked) {
   json row{{"node", text_at(member, "node")},
            {"role", role_of(member)},
@@ -373,16 +379,16 @@ json row_of(const json& member, const std::string& asked) {
            {"connection", connection_of(member, asked)}};
   if (member.contains("replicas")) row["shards"] = shards_at(member, "replicas");
   if (member.contains("microservice")) row["microservice"] = text_at(member, "microservice");
-  const bool heard = member.contains("version");
+  const bool has_details = member.contains("version");
   row["version"] = text_at(member, "version");
-  row["up"] = heard ? seconds(number_at(member, "upMs")) : "";
-  row["load"] = heard ? std::to_string(std::lround(100 * member.value("load", 0.0))) + " %" : "";
-  row["disk free"] = heard ? gib_of(number_at(member, "diskFreeBytes")) : "";
+  row["up"] = has_details ? seconds(number_at(member, "upMs")) : "";
+  row["load"] = has_details ? std::to_string(std::lround(100 * member.value("load", 0.0))) + " %" : "";
+  row["disk free"] = has_details ? gib_of(number_at(member, "diskFreeBytes")) : "";
   row["behind"] = member.contains("behind") ? std::to_string(number_at(member, "behind")) : "";
   return row;
 }
 
-// "order, payment"
+// Joins an array of names with commas, such as "order, payment".
 std::string joined(const json& names) {
   std::string text;
   for (const auto& name : names)
@@ -402,12 +408,12 @@ void print_microservices(std::ostream& out, const json& microservices) {
   out << '\n';
 }
 
-// "3 messages, the view mypages, the book drinks"
-std::string words_of_waiting_work(const json& waiting) {
+// Lists the work that a health problem (condition) holds up, such as "3 messages, the view mypages, the invariant drinks".
+std::string describe_waiting_work(const json& waiting) {
   json all = json::array();
   if (const auto messages = number_at(waiting, "messages"); messages > 0) all.push_back(counted(messages, "message", "messages"));
   for (const auto& view : array_at(waiting, "views")) all.push_back("the view " + view.get<std::string>());
-  for (const auto& book : array_at(waiting, "books")) all.push_back("the book " + book.get<std::string>());
+  for (const auto& invariant : array_at(waiting, "invariants")) all.push_back("the invariant " + invariant.get<std::string>());
   return joined(all);
 }
 
@@ -415,7 +421,7 @@ void print_conditions(std::ostream& out, const json& document) {
   out << text_at(document, "status") << '\n';
   for (const auto& c : array_at(document, "conditions")) {
     out << '\n' << text_at(c, "summary", long_text) << "  (" << text_at(c, "severity") << ", since " << time_at(c, "since") << " UTC)\n";
-    const auto waiting = words_of_waiting_work(member_at(c, "waiting"));
+    const auto waiting = describe_waiting_work(member_at(c, "waiting"));
     for (const auto& line :
          {text_at(c, "detail", long_text), waiting.empty() ? "" : "Waiting: " + waiting + ".", text_at(c, "remedy", long_text)})
       if (!line.empty()) out << "  " << line << '\n';
@@ -448,7 +454,7 @@ void print_cluster(std::ostream& out, const json& document) {
 
 // Redraws the report at `target` every second, until the process is interrupted.
 int watch_report(const remote& node, const std::string& target, std::ostream& err,
-                 const std::function<void(std::ostream&, const json&)>& for_people) {
+                 const std::function<void(std::ostream&, const json&)>& print_text) {
   for (;;) {
     std::ostringstream shown;
     try {
@@ -456,7 +462,7 @@ int watch_report(const remote& node, const std::string& target, std::ostream& er
       if (node.prints_json)
         shown << dump_json(document, 2) << '\n';
       else
-        for_people(shown, document);
+        print_text(shown, document);
       node.require_all_shards();
     } catch (const command_failed& e) { (node.prints_json ? err : shown) << e.what() << '\n'; }
     clear_terminal();
@@ -467,7 +473,8 @@ int watch_report(const remote& node, const std::string& target, std::ostream& er
 
 }  // namespace
 
-// Everybody may ask a probe, also the one above several systems.
+// Prints the current health problems (conditions). If they cannot be read, falls back to /actuator/health, which needs no token, and also
+// exists at the root of a node that serves several systems.
 int show_health(const remote& node, bool live) {
   auto a = node.send(node.request("GET", live ? "/actuator/health/liveness" : "/actuator/conditions"));
   const auto* const fix = a.status == 404                      ? "give --url the prefix of a system"
@@ -488,14 +495,14 @@ int show_supervisors(const remote& node, bool all) {
   return node.print(node.fetch("/actuator/supervisors"), [&](const json& tree) {
     node.out << text_at(tree, "name") << "  " << text_at(tree, "strategy") << ", escalates after more than " << number_at(tree, "intensity")
              << " restarts in " << number_at(tree, "periodMs") << " ms";
-    if (const auto n = number_at(tree, "restartsInPeriod"); n > 0) node.out << "; lately " << n;
+    if (const auto n = number_at(tree, "restartsInPeriod"); n > 0) node.out << "; restarts in the current period: " << n;
     node.out << '\n';
     print_children(node.out, tree, "", all);
   });
 }
 
 int show_actors(const remote& node, const std::string& what, bool watch, std::ostream& err) {
-  constexpr std::size_t watched_rows_max = 15;  // with more, the worst would scroll off the screen
+  constexpr std::size_t watched_rows_max = 15;  // with more rows, the worst actors would scroll off the screen
   const auto aggregate = what.find('/') == std::string::npos ? std::string() : what;
   const auto target = "/actuator/actors" + (what.empty() ? "" : (aggregate.empty() ? "?context=" : "?aggregate=") + encoded(what));
   const auto print = [&](std::ostream& out, const json& document) {
@@ -505,33 +512,33 @@ int show_actors(const remote& node, const std::string& what, bool watch, std::os
       out << "\nIts state: " << node.request("GET", "/ui/console?aggregate=" + aggregate).url
           << with_program_name("\nIts trace: crema trace ") << aggregate << '\n';
     else if (!actors.empty() && number_at(actors[0], "mailbox") > 0)
-      out << with_program_name("\nThe mailbox of the first: crema actors ") << text_at(actors[0], "aggregate") << '\n';
+      out << with_program_name("\nTo see the first actor's mailbox: crema actors ") << text_at(actors[0], "aggregate") << '\n';
   };
   if (watch) return watch_report(node, target, err, print);
   return node.print(node.fetch(target), [&](const json& document) { print(node.out, document); });
 }
 
-int show_holds(const remote& node, const std::string& context) {
-  const auto nothing = with_program_name("No step is pending. Waiting messages: crema outbox");
-  return show_waiting(node, {"/actuator/holds", "holds", "aggregate", "aggregate", words_of_hold, nothing.c_str()},
+int show_locks(const remote& node, const std::string& context) {
+  const auto nothing = with_program_name("No aggregate is locked. Waiting messages: crema outbox");
+  return show_waiting(node, {"/actuator/locks", "locks", "aggregate", "aggregate", describe_lock, nothing.c_str()},
                       context.empty() ? "" : "?context=" + encoded(context));
 }
 
 int show_outbox(const remote& node, const backlog_options& o) {
   const auto nothing = (o.query().empty() ? "No messages are waiting." : "No waiting message matches.") +
                        with_program_name(" Failed messages: crema deadletters list");
-  return show_waiting(node, {"/actuator/outbox", "messages", "to", "from", words_of_message, nothing.c_str()}, o.query());
+  return show_waiting(node, {"/actuator/outbox", "messages", "to", "from", describe_message, nothing.c_str()}, o.query());
 }
 
 int show_calls(const remote& node, const backlog_options& o) {
   return node.print(node.fetch("/actuator/calls" + o.query()), [&](const json& document) { print_calls(node.out, document); });
 }
 
-int show_books(const remote& node) {
-  const auto books = node.fetch("/actuator/books");
-  node.print(books, [&](const json& document) { print_books(node.out, document); });
-  const bool is_overdue = std::ranges::any_of(array_at(books, "books"), [](const json& b) { return b.contains("overdue"); });
-  return is_overdue || text_at(books, "status") == "broken" ? 1 : 0;
+int show_invariants(const remote& node) {
+  const auto invariants = node.fetch("/actuator/invariants");
+  node.print(invariants, [&](const json& document) { print_invariants(node.out, document); });
+  const bool is_overdue = std::ranges::any_of(array_at(invariants, "invariants"), [](const json& b) { return b.contains("overdue"); });
+  return is_overdue || text_at(invariants, "status") == "violated" ? 1 : 0;
 }
 
 int show_cluster(const remote& node) {

@@ -52,7 +52,7 @@ class output_directory {
   std::set<std::string> written_;
 };
 
-// The decimals have room for a 64-bit integer part.
+// The DECIMAL types are wide enough for a 64-bit integer part.
 std::string sql_type_of(const flat_table::column& c) {
   if (c.is == flat_table::role::amount) return "DECIMAL(22, 3)";
   if (c.holds(field_kind::decimal)) return "DECIMAL(25, 6)";
@@ -63,7 +63,7 @@ std::string sql_type_of(const flat_table::column& c) {
   return c.is == flat_table::role::id ? "UBIGINT" : "BIGINT";
 }
 
-// A key has the same name in all tables that have it, for JOIN … USING.
+// A key column has the same name in every table, so that tables can be joined with JOIN … USING.
 std::string sql_name_of(const flat_table::column& c) {
   if (c.is_key()) return snake_case(c.prefix + c.name);
   return snake_case(c.is == flat_table::role::amount ? c.name.substr(0, c.name.rfind('.')) : c.name);
@@ -116,12 +116,13 @@ class sql_table {
   throw command_failed(difference + " Export with the same program and version that the node runs.");
 }
 
-// A rate limit, overload or an election. The build of a view may take hours.
-bool is_transient(const outbound::answer& a) {
+// Returns whether a retry is likely to succeed soon, as after a rate limit, overload or an election. Returns false for a view that is still
+// being built, because the build may take hours.
+bool is_transient(const outbound::response& a) {
   return a.status == 429 || text_at(json_or_discarded(a.body), "type", long_text).ends_with("/problems/overloaded");
 }
 
-// Unlike remote::fetch(), it keeps decimals exact, and retries.
+// Fetches a JSON document. Unlike remote::fetch(), this function keeps decimals exact, and retries after transient errors.
 parsed_json fetch_exactly(const remote& node, const std::string& target) {
   auto a = node.send(node.request("GET", target));
   for (int retries = 0; retries < page_retries_max && is_transient(a); ++retries) {
@@ -129,23 +130,23 @@ parsed_json fetch_exactly(const remote& node, const std::string& target) {
     a = node.send(node.request("GET", target));
   }
   if (a.status == 401 || a.status == 403)
-    throw command_failed("The node refused to list " + target.substr(0, target.find('?')) + " (" + std::to_string(a.status) +
+    throw command_failed("The node rejected the request to list " + target.substr(0, target.find('?')) + " (" + std::to_string(a.status) +
                          "). Give a manager's token with --token or CREMA_TOKEN.");
   if (a.status != 200) node.fail(a);
   node.require_all_shards();
   auto document = parse_json(a.body);
-  if (!document) throw command_failed("The response to " + target + " is not JSON; is --url that of a Crema node?");
+  if (!document) throw command_failed("The response to " + target + " is not JSON; does --url point to a Crema node?");
   return std::move(*document);
 }
 
-// Null if there is no such member.
+// Returns the named member of the object, or a JSON null if there is no such member.
 const json_node& member_of(const json_node& object, std::string_view name) {
   static const json_node none;
   const auto* const found = object.find(name);
   return found != nullptr ? *found : none;
 }
 
-// Those of the system that has exactly the node's collections.
+// Finds the system that declares exactly the collections that the node serves, and returns these collections.
 std::vector<const resource_declaration*> served_collections(const remote& node, const std::vector<system_declaration>& systems) {
   const auto profiles = fetch_exactly(node, "/profile");
   const auto& links = member_of(profiles.root, "_links");
@@ -160,12 +161,13 @@ std::vector<const resource_declaration*> served_collections(const remote& node, 
   fail_as_other_program("The node's collections differ from those of this program.");
 }
 
-// Empty if there is no such link.
+// Returns the URL of a link, or an empty string if there is no such link.
 std::string href_of(const json_node& resource, const char* relation) {
   return std::string(member_of(member_of(member_of(resource, "_links"), relation), "href").text);
 }
 
-// Each row is read once for all tables, so it agrees with its items. Of a link, only the query is used: the token goes to --url alone.
+// Each row is read once and written to all of its tables, so a row and the items of its lists are consistent. Only the query of a `next`
+// link is used, so that the token is never sent to another host than --url.
 void copy_rows(const remote& node, const resource_declaration& from, std::vector<sql_table>& tables, output_directory& to) {
   for (std::string next = first_page_query; !next.empty();) {
     const auto listed = fetch_exactly(node, "/" + from.collection + next.substr(next.find('?')));
@@ -175,7 +177,7 @@ void copy_rows(const remote& node, const resource_declaration& from, std::vector
       const auto self = href_of(resource, "self");
       const auto id = std::stoull(self.substr(self.rfind('/') + 1));
       std::erase_if(resource.items, [](const json_node& member) { return member.name == "id" || member.name == "_links"; });
-      const auto row = read_answered_row(*from.row, resource);
+      const auto row = read_response_row(*from.row, resource);
       if (!row) fail_as_other_program("The field '" + row.why().field + "' of /" + from.collection + " differs from this program's.");
       for (auto& table : tables) table.add(id, *row);
     }
@@ -203,7 +205,7 @@ int export_tables(const remote& node, const std::vector<system_declaration>& sys
       summaries.push_back(table.summary());
     }
   }
-  // Last, so that an export that was killed cannot be imported.
+  // These files are written last, so that an export that was killed cannot be imported.
   to.append("load.sql", copies);
   to.append("schema.sql", creates);
   to.keep();

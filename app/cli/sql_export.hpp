@@ -1,5 +1,5 @@
-// `crema export`: the collections of a running node as a directory for DuckDB's IMPORT DATABASE (docs/sql.md). It reads the HTTP API, and
-// keeps one page in memory.
+// `crema export`: writes the collections of a running node to a directory that DuckDB's IMPORT DATABASE can load (docs/sql.md). It reads
+// the rows through the HTTP API, and holds only one page in memory at a time.
 #pragma once
 
 #include <filesystem>
@@ -10,8 +10,8 @@
 
 namespace crema::cli {
 
-/// The node must serve one of `systems`. Throws usage_error if `directory` is not empty. Throws command_failed, and removes its files,
-/// unless every row was read and written.
+/// Exports all collections into `directory`. The node must serve one of `systems`. Throws usage_error if `directory` is not empty. If any
+/// row cannot be read or written, removes the files that it has written, and throws command_failed.
 int export_tables(const remote& node, const std::vector<system_declaration>& systems, const std::filesystem::path& directory);
 
 }  // namespace crema::cli

@@ -16,7 +16,7 @@ namespace crema::cli {
 
 namespace {
 
-// As the C library reads them: the first that is set counts.
+// Whether the locale uses UTF-8. As in the C library, the first of LC_ALL, LC_CTYPE and LANG that is set decides.
 bool locale_is_utf8() {
   for (const auto* name : {"LC_ALL", "LC_CTYPE", "LANG"}) {
     const char* set = std::getenv(name);
@@ -62,23 +62,23 @@ void clear_terminal() {
   std::fflush(stdout);
 }
 
-visible_output::visible_output(std::ostream& stream) : stream_(stream), below_(stream.rdbuf(this)) {}
+visible_output::visible_output(std::ostream& stream) : stream_(stream), original_(stream.rdbuf(this)) {}
 
 visible_output::~visible_output() {
   (void)sync();
-  stream_.rdbuf(below_);
+  stream_.rdbuf(original_);
 }
 
-bool visible_output::pass_on(std::size_t end) {
-  const auto text = visible(std::string_view(gathered_).substr(0, end), "\n\t");
-  gathered_.erase(0, end);
-  return below_->sputn(text.data(), static_cast<std::streamsize>(text.size())) == static_cast<std::streamsize>(text.size());
+bool visible_output::write_escaped(std::size_t end) {
+  const auto text = visible(std::string_view(buffered_).substr(0, end), "\n\t");
+  buffered_.erase(0, end);
+  return original_->sputn(text.data(), static_cast<std::streamsize>(text.size())) == static_cast<std::streamsize>(text.size());
 }
 
 std::streamsize visible_output::xsputn(const char* text, std::streamsize size) {
-  gathered_.append(text, static_cast<std::size_t>(size));
-  const auto end = gathered_.rfind('\n');
-  return end == std::string::npos || pass_on(end + 1) ? size : 0;
+  buffered_.append(text, static_cast<std::size_t>(size));
+  const auto end = buffered_.rfind('\n');
+  return end == std::string::npos || write_escaped(end + 1) ? size : 0;
 }
 
 visible_output::int_type visible_output::overflow(int_type c) {
@@ -87,7 +87,7 @@ visible_output::int_type visible_output::overflow(int_type c) {
   return xsputn(&one, 1) == 1 ? c : traits_type::eof();
 }
 
-int visible_output::sync() { return pass_on(gathered_.size()) && below_->pubsync() == 0 ? 0 : -1; }
+int visible_output::sync() { return write_escaped(buffered_.size()) && original_->pubsync() == 0 ? 0 : -1; }
 
 std::string first_characters(std::string_view text, std::size_t count) {
   std::size_t end = 0;

@@ -13,11 +13,11 @@ namespace crema::cli {
 
 struct terminal {
   std::size_t columns = 100;
-  bool utf8 = false;  ///< a terminal in a UTF-8 locale; a file or a pipe gets ASCII
+  bool utf8 = false;  ///< true for a terminal in a UTF-8 locale; a file or a pipe gets ASCII
 };
 
 terminal terminal_of_stdout();
-/// Does nothing unless standard output is a terminal.
+/// Clears the screen. Does nothing unless standard output is a terminal.
 void clear_terminal();
 
 // Escapes control and bidirectional characters in everything written to a stream (core/base/text/text.hpp). The escapes are those of JSON,
@@ -33,26 +33,28 @@ class visible_output : private std::streambuf {
   int_type overflow(int_type c) override;
   std::streamsize xsputn(const char* text, std::streamsize size) override;
   int sync() override;
-  bool pass_on(std::size_t end);
+  bool write_escaped(std::size_t end);
 
   std::ostream& stream_;
-  std::streambuf* below_;
-  std::string gathered_;  // since the last end of a line: a character may come in pieces
+  std::streambuf* original_;
+  // The text since the last newline. It is buffered because a UTF-8 character may arrive in several writes.
+  std::string buffered_;
 };
 
-/// Prints a JSON array of objects as a table. Columns: those of `first` that occur, in that order, then every other key. An empty table
-/// prints `nothing` instead.
+/// Prints a JSON array of objects as a table. The keys in `first` that occur in the rows come first, in that order, and all other keys
+/// follow. If the array is empty, prints the message `nothing` instead.
 void print_table(std::ostream& out, const nlohmann::json& rows, const std::vector<std::string>& first, std::string_view nothing);
 
-inline constexpr std::size_t short_text = 80, long_text = 400;  ///< columns
-/// Text from a node on one line, with control characters escaped, truncated after `columns_max`.
+inline constexpr std::size_t short_text = 80, long_text = 400;  ///< widths in columns, for one_line() and text_at()
+/// Returns text from a node as a single line, with control characters escaped, and truncated after `columns_max`.
 std::string one_line(std::string_view s, std::size_t columns_max = short_text);
-/// Cuts UTF-8 between characters.
+/// Returns the first `count` characters of UTF-8 text. Never cuts inside a character.
 std::string first_characters(std::string_view text, std::size_t count);
 
-/// Fields of a node's answers. What is missing, or of another type, is null or empty.
+/// These three functions read a field of a node's response. If the field is missing or has another type, they return null or an empty
+/// value.
 const nlohmann::json& member_at(const nlohmann::json& j, const char* key);
 const nlohmann::json& array_at(const nlohmann::json& j, const char* key);
-std::string text_at(const nlohmann::json& j, const char* key, std::size_t columns_max = 120);  ///< as one_line gives it
+std::string text_at(const nlohmann::json& j, const char* key, std::size_t columns_max = 120);  ///< formatted by one_line()
 
 }  // namespace crema::cli

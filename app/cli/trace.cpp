@@ -1,4 +1,4 @@
-// `crema trace`: an aggregate's causal tree, with bars of time or as a sequence diagram; or the spans of one request.
+// `crema trace`: prints the causal tree of an aggregate, with time bars or as a sequence diagram, or prints the spans of one request.
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
@@ -50,12 +50,12 @@ std::string cause_words(const json& step) {
   return message.empty() ? cause : cause + " " + message;
 }
 
-// What stands out: "waits", "dead letter 12 after 5 tries".
+// Describes anything unusual about the step, such as "waits" or "dead letter 12 after 5 tries".
 std::string state_words(const json& step) {
   std::string marks;
   const auto state = text_in(step, "state"), due = text_in(step, "dueAt");
   if (state == "waiting") marks = due.empty() ? "waits" : "due " + due;
-  if (state == "cancelled" || state == "refused" || (state == "dropped" && !step.contains("deadLetter"))) marks = state;
+  if (state == "cancelled" || state == "rejected" || (state == "dropped" && !step.contains("deadLetter"))) marks = state;
   if (state == "fired") marks = step.contains("nextTraceId") ? "fired, trace " + text_in(step, "nextTraceId") : state;
   if (state == "ended") marks = "fired or cancelled";
   if (state == "unknown") marks = "its record was not found";
@@ -77,7 +77,7 @@ std::string result_words(const json& step) {
   return text_in(step, "cause") == "notification" ? "delivered" : step.contains("deadLetter") ? "" : "no change";
 }
 
-// " (n2, shard 1)"; empty on a standalone node.
+// Returns where the step ran, such as " (n2, shard 1)". The result is empty on a standalone node.
 std::string place_words(const json& step) {
   auto words = text_in(step, "node");
   if (const auto shard = number_in(step, "shard")) add_to_list(words, "shard " + whole(*shard));
@@ -94,7 +94,7 @@ std::string describe(const json& step, bool utf8) {
 struct period {
   double first = HUGE_VAL, last = -HUGE_VAL;
 
-  void receive_batch(const json& step) {
+  void include_step(const json& step) {
     for (const auto* at : {"queuedMs", "handledMs", "committedMs"}) {
       first = std::min(first, number_in(step, at).value_or(first));
       last = std::max(last, number_in(step, at).value_or(last));
@@ -104,7 +104,7 @@ struct period {
       first = std::min(first, start);
       last = std::max(last, start + number_in(one, "durationMs").value_or(0));
     }
-    for (const auto& s : steps_of(step)) receive_batch(s);
+    for (const auto& s : steps_of(step)) include_step(s);
   }
   bool empty() const noexcept { return first > last; }
 };
@@ -122,11 +122,11 @@ std::string duration_text(double ms) {
   return text;
 }
 
-// "crashed 3 times: injected fault 1 (crash)"
+// Describes something that happened to a step, such as "crashed 3 times: injected fault 1 (crash)".
 std::string mark_words(const json& mark) {
   static const std::map<std::string, std::string> verbs{
-      {"queue", "waited in a queue"}, {"fault", "hit"},       {"crash", "crashed"},   {"restart", "restarted"},
-      {"redelivery", "redelivered"},  {"refusal", "refused"}, {"conflict", "waited"}, {"repeat", "ran again"}};
+      {"queue", "waited in a queue"}, {"fault", "hit"},          {"crash", "crashed"},   {"restart", "restarted"},
+      {"redelivery", "redelivered"},  {"rejection", "rejected"}, {"conflict", "waited"}, {"repeat", "ran again"}};
   auto words = text_in(mark, "kind");
   if (const auto verb = verbs.find(words); verb != verbs.end()) words = verb->second;
   if (const auto ms = number_in(mark, "durationMs")) words += " for " + duration_text(*ms);
@@ -136,13 +136,13 @@ std::string mark_words(const json& mark) {
 }
 
 struct line {
-  std::string head, hanging;  // the indentation of its first row, and of further rows
+  std::string head, hanging;  // the indentation of the first row, and of the rows that continue it
   std::string text;
   std::optional<double> queued = {}, handled = {}, committed = {};
-  bool is_mark = false;  // it has no bar, and may take the whole width
+  bool is_mark = false;  // true for an annotation of a step, such as a crash; it has no time bar, and may use the whole width
 };
 
-// "try: 500 [the service is busy]"
+// Returns the line for one attempt of an external call, such as "try: 500 [the service is busy]".
 line line_of_try(const json& one, const std::string& head) {
   const auto status = number_in(one, "status");
   auto text = (text_in(one, "kind") == "lookup" ? "lookup: " : "try: ") + (status ? whole(*status) : "no response");
@@ -166,7 +166,7 @@ void add_lines(std::vector<line>& lines, const json& step, const std::string& he
   }
 }
 
-// A deeper line shows its level as a number.
+// Limits the indentation to `columns_max`. A line that is nested more deeply shows its depth as a number instead.
 void limit_indentation(line& l, std::size_t columns_max) {
   constexpr std::size_t level_columns = 3;
   const auto columns = character_count(l.head);
@@ -177,7 +177,7 @@ void limit_indentation(line& l, std::size_t columns_max) {
   l.hanging = trunks + std::string(level.size() + level_columns, ' ');
 }
 
-// Breaks between words. A word is never cut, even if it is too long.
+// Wraps a line to `columns`, breaking only between words. A word is never cut, even if it is too long.
 std::vector<std::string> wrapped(const line& l, std::size_t columns) {
   auto end = l.text.find(' ');
   std::vector rows{l.head + l.text.substr(0, end)};
@@ -207,7 +207,8 @@ std::string bar_of(const line& l, const period& all, std::size_t columns, bool u
   return bar;
 }
 
-// ", by device 3 (Front till)". The steps below inherit it, up to a call that an operator resolved.
+// Describes who caused a step (its principal), such as ", by device 3 (Front till)". It is printed only for the first step of a trace:
+// later steps inherit the principal, unless an operator resolved an external call by hand.
 std::string principal_words(const json& step) {
   const auto& by = member_at(step, "principal");
   const auto kind = std::ranges::find(principal_kind_names, text_at(by, "kind"));
@@ -218,7 +219,7 @@ std::string principal_words(const json& step) {
 
 std::string drawn_conversation(const json& root, timestamp started, const terminal& t) {
   period all;
-  all.receive_batch(root);
+  all.include_step(root);
   if (all.empty()) all.first = all.last = 0;
   std::vector<line> lines;
   add_lines(lines, root, "", "", t.utf8);
@@ -243,7 +244,8 @@ std::string drawn_conversation(const json& root, timestamp started, const termin
     rows.front() += std::string(blanks + 1, ' ') + time + "  " + bar_of(l, all, bar_columns, t.utf8);
     for (const auto& row : rows) out += row.substr(0, row.find_last_not_of(' ') + 1) + "\n";
   }
-  if (member_at(root, "marksComplete") == false) out += "Failures may be missing: a node does not answer, or no longer has its spans.\n";
+  if (member_at(root, "marksComplete") == false)
+    out += "Failures may be missing from this trace, because a node does not answer or no longer has the spans.\n";
   return out;
 }
 
@@ -254,7 +256,7 @@ class diagram {
     const auto words = plain(cause_words(root));
     body_ +=
         "  " + (text_in(root, "cause") == "timer" ? who + "-)" : "client->>") + who + ": " + (words.empty() ? "request" : words) + "\n";
-    if (!what_happened(root, who)) body_ += "  Note over " + who + ": no change\n";
+    if (!add_effects(root, who)) body_ += "  Note over " + who + ": no change\n";
   }
 
   std::string text() const {
@@ -271,14 +273,15 @@ class diagram {
     return "p" + std::to_string(at - names_.begin());
   }
 
-  // ';' ends a statement of Mermaid and '#' begins an entity.
+  // Replaces the characters that are special in Mermaid: ';' ends a statement, and '#' begins an entity code.
   static std::string plain(std::string text) {
     for (const char special : {';', '#'}) std::ranges::replace(text, special, ',');
     return text;
   }
 
-  // Partners first: they record before their caller does.
-  bool what_happened(const json& step, const std::string& who) {
+  // Adds the step and all steps that it caused to the diagram. Returns whether it added a Mermaid note for the step itself. The asks come
+  // first, because participants record their events before their caller does.
+  bool add_effects(const json& step, const std::string& who) {
     for (const auto& s : steps_of(step))
       if (text_in(s, "cause") == "ask") ask(s, who);
     auto words = plain(result_words(step));
@@ -290,17 +293,17 @@ class diagram {
     return !words.empty();
   }
 
-  void ask(const json& step, const std::string& asker) {
+  void ask(const json& step, const std::string& caller) {
     const auto who = participant(step);
-    body_ += "  " + asker + "->>+" + who + ": ask\n";
-    what_happened(step, who);
-    body_ += "  " + who + "-->>-" + asker + ": reply\n";
+    body_ += "  " + caller + "->>+" + who + ": ask\n";
+    add_effects(step, who);
+    body_ += "  " + who + "-->>-" + caller + ": reply\n";
   }
 
   void tell(const json& step, const std::string& sender) {
     const auto who = participant(step);
     body_ += "  " + sender + "-)" + who + ": " + plain(cause_words(step)) + "\n";
-    what_happened(step, who);
+    add_effects(step, who);
   }
 
   std::vector<std::string> names_;
@@ -312,7 +315,7 @@ std::string indentation_of_span(std::size_t depth) {
   return std::string(2 * std::min(depth, levels_max), ' ') + (depth > levels_max ? "(" + std::to_string(depth) + ") " : "");
 }
 
-// A table in which each span is indented below its parent.
+// Prints the spans as a table, in which each span is indented below its parent.
 void print_spans(std::ostream& out, const json& document) {
   std::vector<json> spans = array_at(document, "spans");
   const auto start_us = [](const json& span) { return number_in(span, "startUs").value_or(0); };
@@ -337,13 +340,13 @@ void print_spans(std::ostream& out, const json& document) {
     for (const auto& child : spans)
       if (member_at(child, "parentSpanId") == member_at(span, "spanId")) list(child, depth + 1);
   };
-  // A parent may be the caller's span, or one that was not kept.
+  // Start at each span whose parent is not in the list. Such a parent is the client's own span, or a span that was not kept.
   for (const auto& span : spans)
     if (!ids.contains(text_in(span, "parentSpanId"))) list(span, 0);
   print_table(out, rows, {"span", "aggregate", "node", "shard", "start", "duration", "note"}, "No spans.");
 }
 
-// Of "TRACE_ID" or "hotel/TRACE_ID"; nothing for any other text.
+// Returns the API path of the spans for "TRACE_ID" or "hotel/TRACE_ID", or nullopt if the text is not a trace id.
 std::optional<std::string> path_of_spans(const std::string& text) {
   const auto slash = text.find('/');
   const auto id = slash == std::string::npos ? text : text.substr(slash + 1);
@@ -351,9 +354,9 @@ std::optional<std::string> path_of_spans(const std::string& text) {
   return (slash == std::string::npos ? "" : "/" + encoded(text.substr(0, slash))) + "/actuator/traces/" + id;
 }
 
-// "hotel/pay/3": prefix "/hotel", context "pay", number "3".
+// The parts of an aggregate's name. For example, "hotel/pay/3" has the prefix "/hotel", the context "pay" and the id "3".
 struct aggregate_name {
-  std::string prefix, context, number;
+  std::string prefix, context, id;
 };
 
 aggregate_name parse_name(const std::string& text) {
@@ -363,13 +366,13 @@ aggregate_name parse_name(const std::string& text) {
     n.prefix = "/" + encoded(n.context.substr(0, before));
     n.context.erase(0, before + 1);
   }
-  if (n.context.empty() || n.number.empty() || n.number.find_first_not_of("0123456789") != std::string::npos)
+  if (n.context.empty() || n.id.empty() || n.id.find_first_not_of("0123456789") != std::string::npos)
     throw usage_error("'" + one_line(text) +
                       with_program_name("' is neither an aggregate nor a trace id of 32 hex digits. For example: crema trace order/11"));
   return n;
 }
 
-// Accepts the name of a context or of its collection.
+// Returns the collection's name for the name that the user typed, which may be the name of a context or of its collection.
 std::string collection_of(const json& info, const std::string& context) {
   std::vector<std::string_view> known;
   if (const auto& all = member_at(info, "collections"); all.is_object())
@@ -383,7 +386,8 @@ std::string collection_of(const json& info, const std::string& context) {
                        (near.empty() ? "" : "; did you mean " + one_line(near) + "?"));
 }
 
-// Only staff may ask the node for its names. Others rely on this program's declarations, or name the collection.
+// Only a staff role may ask the node for the names of its collections. For other users, the context is looked up in this program's
+// declarations. If it is not found there, the name is used as the name of a collection.
 std::string collection_of(const remote& node, const aggregate_name& name, const declared_systems& declared) {
   const auto info = node.send(node.request("GET", name.prefix + "/actuator/info"));
   if (info.status != 401 && info.status != 403) return collection_of(node.document_of(info), name.context);
@@ -421,7 +425,7 @@ int show_trace(const remote& node, const terminal& t, const std::string& what, b
   }
   const auto name = parse_name(what);
   const auto collection = collection_of(node, name, declared);
-  const auto answer = node.send(node.request("GET", name.prefix + "/" + encoded(collection) + "/" + name.number + "/trace"));
+  const auto answer = node.send(node.request("GET", name.prefix + "/" + encoded(collection) + "/" + name.id + "/trace"));
   if (answer.status != 200) node.fail(answer, "a token that may read " + collection);
   return node.print(node.document_of(answer),
                     [&](const json& tree) { node.out << (mermaid ? mermaid_diagram(tree) : drawn_tree(tree, t)); });

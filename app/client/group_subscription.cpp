@@ -17,11 +17,13 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr std::int64_t claim_wait_ms = 5000;
-constexpr std::int64_t commit_after_ms = 1000;  // so a slow handler keeps its claim, and repeats little after a crash
+// After this time, the offset is committed even if the batch is only partly handled. A slow handler then does not lose its claim on the
+// batch, and few events are delivered again after a crash.
+constexpr std::int64_t commit_after_ms = 1000;
 constexpr milliseconds redelivery_min{100}, redelivery_max{5000}, last_commit_wait_max{5000}, subscription_age_max{60'000};
 constexpr const char* member_name = "subscription";
 
-// Null if this node coordinates.
+// Returns the route to the group coordinator, which is the leader of shard 0. Returns null if this node is the coordinator.
 other_nodes* remote_coordinator(system_facade& facade) {
   auto* const others = facade.shard(0).others();
   return others != nullptr && !others->leader_is_local() ? others : nullptr;
@@ -34,7 +36,7 @@ std::optional<rejection> rejection_in(const result<node_response>& answer) {
   return rejection::failed(problem.is_object() ? problem.value("detail", answer->body) : answer->body);
 }
 
-// Empty: there are no events.
+// Returns the receipt of the claimed batch, or an empty string if there are no new events.
 std::string receipt_in(const node_response& answer) {
   constexpr std::string_view before = "Crema-Receipt: ";
   const auto line = answer.headers.find(before);
@@ -47,7 +49,7 @@ bool is_ready(const std::future<void>& f) { return f.wait_for(milliseconds(0)) =
 
 }  // namespace
 
-// Shared by the copies of one received_event.
+// Shared by all copies of one received_event. If the last copy is destroyed without an acknowledgement, the delivery has failed.
 class group_subscription::delivery_token {
  public:
   delivery_token(std::weak_ptr<group_subscription> of, std::uint64_t number) : of_(std::move(of)), number_(number) {}
@@ -75,7 +77,8 @@ group_subscription::group_subscription(std::shared_ptr<const node_link> link, st
       progressed_ms_(link_->now_ms()),
       queue_(link_->make_queue("subscription")) {}
 
-// `next` runs on the queue exactly once, also if the feed drops the callback.
+// Returns a callback that runs `next` on the queue exactly once. If the feed destroys the callback without calling it, `next` gets a
+// rejection.
 template <class T>
 std::function<void(result<T>)> group_subscription::continuation(void (group_subscription::*next)(result<T>)) {
   struct once {
@@ -85,12 +88,13 @@ std::function<void(result<T>)> group_subscription::continuation(void (group_subs
     void call(result<T> r) {
       if (const auto to = std::exchange(self, nullptr)) to->queue_.post([to, step = step, r] { (*to.*step)(r); });
     }
-    ~once() { call(rejection::stopped("The events cannot be read now.")); }
+    ~once() { call(rejection::stopped("The events cannot be read now. The subscription tries again.")); }
   };
   return [shared = std::shared_ptr<once>(new once{shared_from_this(), next})](result<T> r) { shared->call(std::move(r)); };
 }
 
-// Calls work(const node_link::ports&, feed::receipt). A receipt is kept as text, because it refers to one run's topics.
+// Parses the receipt (the token that identifies a claimed batch), and calls work(const node_link::ports&, feed::receipt). Receipts are
+// stored as text, because a parsed receipt points to the feed's topics, which do not survive a restart of the node.
 template <class Work>
 void group_subscription::on_feed(const std::string& receipt, Work work) const {
   link_->use([&](const node_link::ports& node) {
@@ -100,28 +104,29 @@ void group_subscription::on_feed(const std::string& receipt, Work work) const {
 
 void group_subscription::start() {
   queue_.post([self = shared_from_this()] {
-    if (std::exchange(self->has_started_, true) && !std::exchange(self->is_delivering_, false)) return;  // another step is under way
+    // On a restart, do nothing if a claim, read or commit is in flight: its callback continues the subscription.
+    if (std::exchange(self->has_started_, true) && !std::exchange(self->is_delivering_, false)) return;
     self->batch_.reset();
     self->claim();
   });
 }
 
 void group_subscription::stop() {
-  if (stops_.exchange(true)) return;
+  if (is_stopped_.exchange(true)) return;
   const auto released = std::make_shared<std::promise<void>>(), committed = std::make_shared<std::promise<void>>();
   const auto is_released = released->get_future(), is_committed = committed->get_future();
-  const bool waits = !queue_.is_running_caller();
+  const bool waits = !queue_.is_called_from_task();
   const auto release = [self = shared_from_this(), released, committed] {
     self->handler_ = nullptr;
     released->set_value();
     if (self->is_delivering_) self->commit();
     self->is_committing_ ? void(self->last_commit_ = std::move(*committed)) : committed->set_value();
   };
-  queue_.post([this, release] { queue_.post(release); });  // behind the acknowledgement of a handler that is running
+  queue_.post([this, release] { queue_.post(release); });  // posted twice, so that it runs after the acknowledgement of a running handler
   if (!waits) return;
   if (link_->is_virtual()) {
     link_->run_until([&] { return is_ready(is_committed); });
-    while (queue_.run_due()) {}  // also if the node has gone
+    while (queue_.run_due()) {}  // run the remaining tasks even if the node has stopped
     return;
   }
   is_released.wait();
@@ -129,7 +134,7 @@ void group_subscription::stop() {
 }
 
 void group_subscription::claim() {
-  if (stops_) return;
+  if (is_stopped_) return;
   const auto done = continuation(&group_subscription::on_claimed);
   link_->use([&](const node_link::ports& node) {
     if (auto* const coordinator = remote_coordinator(node.facade)) {
@@ -152,10 +157,10 @@ void group_subscription::claim() {
 }
 
 void group_subscription::on_claimed(result<std::string> receipt) {
-  if (!receipt) return claim_after(note_setback({}, receipt.why().detail));
-  if (receipt->empty()) {  // no event is left for this member
+  if (!receipt) return claim_after(record_failure({}, receipt.why().detail));
+  if (receipt->empty()) {  // there are no new events for this member
     unique_lock lock(mutex_);
-    setbacks_.clear();
+    failures_.clear();
     progressed_ms_ = link_->now_ms();
     lock.unlock();
     return claim();
@@ -170,10 +175,10 @@ void group_subscription::on_claimed(result<std::string> receipt) {
 
 void group_subscription::on_read(result<std::vector<feed::partition_event>> events) {
   if (!events) {
-    pause_ = note_setback({}, events.why().detail);
+    pause_ = record_failure({}, events.why().detail);
     return commit();
   }
-  note_progress({});
+  record_progress({});
   batch_->events = std::move(*events);
   deliver_next();
 }
@@ -183,29 +188,29 @@ void group_subscription::deliver_next() {
   auto& b = *batch_;
   const auto is_wanted = [&](const auto& e) { return std::ranges::count(events_, &e.stored.event.type()) > 0; };
   while (b.handled < b.events.size() && !is_wanted(b.events[b.handled])) ++b.handled;
-  if (stops_ || b.handled == b.events.size() || (b.handled > 0 && link_->now_ms() - b.claimed_ms >= commit_after_ms)) return commit();
+  if (is_stopped_ || b.handled == b.events.size() || (b.handled > 0 && link_->now_ms() - b.claimed_ms >= commit_after_ms)) return commit();
   const auto& e = b.events[b.handled].stored;
   const auto token = std::make_shared<delivery_token>(weak_from_this(), ++deliveries_);
   is_delivering_ = true;
   handler_error_ = "The handler has not acknowledged " + std::string(e.event.type().name) + " at offset " + std::to_string(e.offset);
-  const auto history = b.receipt.substr(0, b.receipt.find(':'));
-  const auto key = history + "-" + std::to_string(e.offset) + "-" + std::to_string(placement_hash(name_));
+  const auto timeline = b.receipt.substr(0, b.receipt.find(':'));
+  const auto key = timeline + "-" + std::to_string(e.offset) + "-" + std::to_string(placement_hash(name_));
   try {
     handler_({e.event, e.id, e.at, e.principal, key, to_traceparent(e.trace), [token] { token->end(true); }});
     handler_error_ += '.';
   } catch (...) {
     handler_error_.append(": ").append(task_queue::current_exception_text());
-    token->end(false);  // also if the handler has kept a copy
+    token->end(false);  // end the delivery even if the handler has kept a copy of the event
   }
 }
 
 void group_subscription::on_delivery_ended(std::uint64_t delivery, bool is_acknowledged) {
   if (delivery != deliveries_ || !std::exchange(is_delivering_, false)) return;
   if (!is_acknowledged) {
-    if (!stops_) pause_ = std::max(redelivery_min, note_setback(batch_->partition, handler_error_));
+    if (!is_stopped_) pause_ = std::max(redelivery_min, record_failure(batch_->partition, handler_error_));
     return commit();
   }
-  note_progress(batch_->partition);
+  record_progress(batch_->partition);
   ++batch_->handled;
   deliver_next();
 }
@@ -230,7 +235,7 @@ void group_subscription::on_committed(result<bool> outcome) {
   is_committing_ = false;
   batch_.reset();
   if (last_commit_) std::exchange(last_commit_, std::nullopt)->set_value();
-  if (!outcome) pause_ = std::max(pause_, note_setback({}, outcome.why().detail));
+  if (!outcome) pause_ = std::max(pause_, record_failure({}, outcome.why().detail));
   claim_after(std::exchange(pause_, {}));
 }
 
@@ -242,30 +247,30 @@ void group_subscription::claim_after(milliseconds pause) {
       pause);
 }
 
-// Returns the pause before the next attempt. The first one follows at once.
-milliseconds group_subscription::note_setback(std::optional<std::uint32_t> partition, std::string error) {
+// Records a failure, and returns the backoff before the next attempt. The first retry has no backoff.
+milliseconds group_subscription::record_failure(std::optional<std::uint32_t> partition, std::string error) {
   const lock_guard lock(mutex_);
-  auto& s = setbacks_.try_emplace(partition, setback{link_->now_ms()}).first->second;
+  auto& s = failures_.try_emplace(partition, failure_streak{link_->now_ms()}).first->second;
   if (partition && s.count == 0)
     telemetry::log(telemetry::level::warn, "an event was not acknowledged, and is delivered again", {{"name", name_}, {"reason", error}});
   s.error = std::move(error);
   return s.count++ == 0 ? milliseconds(0) : process::backoff(s.count, redelivery_min, redelivery_max, 0);
 }
 
-void group_subscription::note_progress(std::optional<std::uint32_t> partition) {
+void group_subscription::record_progress(std::optional<std::uint32_t> partition) {
   const lock_guard lock(mutex_);
   progressed_ms_ = link_->now_ms();
-  setbacks_.erase(partition);
+  failures_.erase(partition);
 }
 
-std::optional<telemetry::duty> group_subscription::duty() const {
-  if (stops_) return std::nullopt;
+std::optional<telemetry::background_job> group_subscription::job() const {
+  if (is_stopped_) return std::nullopt;
   const lock_guard lock(mutex_);
-  setback oldest{progressed_ms_};
-  for (const auto& [partition, s] : setbacks_)
+  failure_streak oldest{progressed_ms_};
+  for (const auto& [partition, s] : failures_)
     if (oldest.error.empty() || s.since_ms < oldest.since_ms) oldest = {std::min(oldest.since_ms, s.since_ms), s.count, s.error};
-  return telemetry::duty_with_age("subscriptions/" + name_, milliseconds(link_->now_ms() - oldest.since_ms), subscription_age_max,
-                                  oldest.error);
+  return telemetry::job_with_age("subscriptions/" + name_, milliseconds(link_->now_ms() - oldest.since_ms), subscription_age_max,
+                                 oldest.error);
 }
 
 }  // namespace crema

@@ -1,9 +1,11 @@
-// One subscription of a program: a member of a consumer group, as one over HTTP is (core/feed/batches.hpp).
+// One in-process subscription. It is a member of a consumer group, and follows the same protocol as a consumer over HTTP
+// (core/feed/batches.hpp). node_client::subscribe() creates it.
 //
-// It claims a batch at the coordinator, reads its events on this node, and gives them to the handler one by one. Then it commits the offset
-// behind the last acknowledged one, which also ends the claim. After any failure, it claims again.
+// The subscription claims a batch from the group coordinator, reads the batch's events on this node, and passes them to the handler one at
+// a time. Then it commits the offset after the last acknowledged event, which also releases the claim. After any failure, it claims a batch
+// again.
 //
-// Its steps and its handler run on its own queue. The public methods are thread-safe.
+// These steps and the handler run on the subscription's own task_queue. The public methods are thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -19,7 +21,7 @@
 #include <crema/system_client.hpp>
 #include "app/client/node_link.hpp"
 #include "core/base/process/mutex.hpp"
-#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/background_job.hpp"
 #include "core/feed/batches.hpp"
 
 namespace crema {
@@ -29,17 +31,19 @@ class group_subscription : public std::enable_shared_from_this<group_subscriptio
   group_subscription(std::shared_ptr<const node_link> link, std::string name, std::vector<const record_type*> events,
                      detail::client_port::event_receiver handler);
 
-  /// Begins, or begins again as after a crash: what was not committed is delivered again.
+  /// Starts the subscription. A second call restarts it as after a crash: events whose offsets were not committed are delivered again.
   void start();
-  /// Unless the handler is the caller, this waits for it, and a few seconds for the commit.
+  /// Stops the subscription. Waits for a running handler to return, and then up to a few seconds for the last commit. Does not wait if the
+  /// handler itself is the caller.
   void stop();
   bool run_due() { return queue_.run_due(); }
-  /// Whether it is active under that name with other types. Each of the two would commit past the other's events.
+  /// Returns whether this subscription is active and has the same name as `other`, but different event types. That is not allowed: the two
+  /// would share their offsets, so each would skip events that the other needs.
   bool conflicts_with(const group_subscription& other) const {
-    return !stops_ && name_ == other.name_ && !std::ranges::is_permutation(events_, other.events_);
+    return !is_stopped_ && name_ == other.name_ && !std::ranges::is_permutation(events_, other.events_);
   }
-  /// Nothing once it has stopped.
-  std::optional<telemetry::duty> duty() const;
+  /// Returns the subscription's progress as a background job for health reports, or nullopt after stop().
+  std::optional<telemetry::background_job> job() const;
 
  private:
   struct batch {
@@ -50,7 +54,8 @@ class group_subscription : public std::enable_shared_from_this<group_subscriptio
     std::int64_t claimed_ms = 0;
   };
   class delivery_token;
-  struct setback {
+  /// A series of consecutive failures: when it began, how many failures it has, and the last error.
+  struct failure_streak {
     std::int64_t since_ms = 0;
     std::uint32_t count = 0;
     std::string error{};
@@ -67,8 +72,8 @@ class group_subscription : public std::enable_shared_from_this<group_subscriptio
   void on_delivery_ended(std::uint64_t delivery, bool is_acknowledged);
   void commit();
   void on_committed(result<bool> outcome);
-  std::chrono::milliseconds note_setback(std::optional<std::uint32_t> partition, std::string error);
-  void note_progress(std::optional<std::uint32_t> partition);
+  std::chrono::milliseconds record_failure(std::optional<std::uint32_t> partition, std::string error);
+  void record_progress(std::optional<std::uint32_t> partition);
   void claim_after(std::chrono::milliseconds pause);
 
   const std::shared_ptr<const node_link> link_;
@@ -78,15 +83,16 @@ class group_subscription : public std::enable_shared_from_this<group_subscriptio
   std::optional<batch> batch_;
   std::uint64_t deliveries_ = 0;
   bool has_started_ = false, is_delivering_ = false, is_committing_ = false;
-  std::string handler_error_;          // of the current delivery
-  std::chrono::milliseconds pause_{};  // after the current batch
-  std::atomic<bool> stops_ = false;
+  std::string handler_error_;          // the error to report if the current event is not acknowledged
+  std::chrono::milliseconds pause_{};  // the backoff between the current batch and the next claim
+  std::atomic<bool> is_stopped_ = false;
   std::optional<std::promise<void>> last_commit_;
 
   mutable mutex mutex_;
   std::int64_t progressed_ms_ GUARDED_BY(mutex_);
-  std::map<std::optional<std::uint32_t>, setback> setbacks_
-      GUARDED_BY(mutex_);  // by the partition whose next event fails; nullopt: the node fails
+  /// The current delivery failures, by the partition whose next event the handler has not acknowledged. The key nullopt is used for
+  /// failures to claim, read or commit a batch.
+  std::map<std::optional<std::uint32_t>, failure_streak> failures_ GUARDED_BY(mutex_);
 
   task_queue queue_;
 };

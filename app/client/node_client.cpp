@@ -18,7 +18,9 @@ namespace crema {
 
 namespace {
 
-constexpr std::int64_t answer_grace_ms = 1000;  // as over HTTP: the engine's own answer at the deadline tells more
+// The client waits this long after a command's deadline before it reports a timeout, as the HTTP server does. The engine sends its own
+// response at the deadline, and that response is more informative.
+constexpr std::int64_t answer_grace_ms = 1000;
 constexpr std::chrono::milliseconds deadline_check_interval{50}, request_timeout_max = std::chrono::hours(1);
 
 detail::client_port::rows versioned(std::vector<stored_row> found) {
@@ -27,10 +29,12 @@ detail::client_port::rows versioned(std::vector<stored_row> found) {
   return all;
 }
 
-// An empty result has no row that could say that it may be stale.
+// Converts the rows of a read into the client's result. `may_be_stale` means that the rows may lack a committed change, and is copied into
+// each row. An empty result has no row to carry that warning, so it is rejected instead.
 result<detail::client_port::rows> result_of_read(std::vector<stored_row> found, bool may_be_stale) {
   if (found.empty() && may_be_stale)
-    return rejection::overloaded("A shard cannot tell yet whether a transaction has committed that this read would show; try again.");
+    return rejection::overloaded(
+        "The result may be out of date, because a shard does not know yet whether a transaction that affects it has committed; try again.");
   auto all = versioned(std::move(found));
   for (auto& row : all) row.may_be_stale = may_be_stale;
   return all;
@@ -41,30 +45,32 @@ result<detail::client_port::rows> result_of_read(std::optional<stored_row> found
   return result_of_read(found ? std::vector{std::move(*found)} : std::vector<stored_row>(), may_be_stale);
 }
 
-std::optional<rejection> mistake_in_command(const context_declaration& c, const detail::client_request& r) {
+std::optional<rejection> error_in_command(const context_declaration& c, const detail::client_request& r) {
   const auto& type = r.command.type();
   if (std::ranges::count(c.commands, &type, &command_handler::type) == 0)
     return rejection::invalid({}, in_quotes(c.name) + " does not handle " + in_quotes(type.name) + ".");
   const auto creates = [&](const verb_declaration& v) { return v.on == verb::create && v.command == &type; };
   if (!r.to && std::ranges::none_of(c.resource->verbs, creates) && std::ranges::count(c.keyed_commands, &type) == 0)
-    return rejection::invalid({}, in_quotes(type.name) + " is in neither on_create nor keyed_by; give the address of its receiver.");
+    return rejection::invalid(
+        {}, in_quotes(type.name) +
+                " needs the id or key of the aggregate that receives it, because it is declared in neither on_create nor keyed_by.");
   if (!r.options.idempotency_key.empty() && !is_usable_idempotency_key(r.options.idempotency_key))
     return rejection{rejection_kind::malformed, "idempotency_key: " + std::string(usable_idempotency_key) + " are expected.",
                      "idempotency_key"};
   return std::nullopt;
 }
 
-// Checks what needs no data, and returns the request's collection.
+// Runs the checks that need no stored data, and returns the request's collection.
 result<collection_ref> check_request(const system_declaration& system, const detail::client_request& r) {
   if (r.options.timeout.count() < 1 || r.options.timeout > request_timeout_max)
     return rejection::invalid("timeout", "timeout: 1 ms to 1 hour is expected.");
   auto found = collection_with(system, *r.row, r.options.collection);
   if (!found) return found;
   const auto& name = resource_of(system, *found).collection;
-  if (r.to && r.to->key && !has_keys(system, *found)) return rejection::invalid({}, in_quotes(name) + " has no keys; give a number.");
+  if (r.to && r.to->key && !has_keys(system, *found)) return rejection::invalid({}, in_quotes(name) + " has no keys; give an id.");
   if (!r.command) return found;
   if (found->view) return rejection::invalid({}, in_quotes(name) + " is a view, which takes no commands.");
-  if (auto why = mistake_in_command(system.contexts[found->index], r)) return std::move(*why);
+  if (auto why = error_in_command(system.contexts[found->index], r)) return std::move(*why);
   return found;
 }
 
@@ -84,7 +90,7 @@ void node_client::connect(node_link::ports to) {
 }
 
 void node_client::drain() {
-  for (const auto& s : subscriptions()) s->stop();  // their handlers may still send
+  for (const auto& s : subscriptions()) s->stop();  // stopped first, because their handlers may still send commands
   unique_lock lock(mutex_);
   is_draining_ = true;
   became_idle_.wait(lock, [this]() REQUIRES(mutex_) { return pending_.empty(); });
@@ -114,10 +120,10 @@ std::vector<std::shared_ptr<group_subscription>> node_client::subscriptions() co
   return all;
 }
 
-std::vector<telemetry::duty> node_client::duties() const {
-  std::vector<telemetry::duty> all;
+std::vector<telemetry::background_job> node_client::jobs() const {
+  std::vector<telemetry::background_job> all;
   for (const auto& s : subscriptions())
-    if (auto d = s->duty()) all.push_back(std::move(*d));
+    if (auto d = s->job()) all.push_back(std::move(*d));
   return all;
 }
 
@@ -154,17 +160,17 @@ void node_client::submit(detail::client_request request, result_handler done) {
   pending_.emplace_hint(
       pending_.end(), number,
       pending_request{std::move(done), deadline_ms + (is_command ? answer_grace_ms : 0), request.has_callback, is_command});
-  const bool is_refused = is_draining_, begins_to_watch = !std::exchange(watches_deadlines_, true);
+  const bool is_rejected = is_draining_, begins_to_watch = !std::exchange(watches_deadlines_, true);
   lock.unlock();
   if (begins_to_watch) watch_deadlines();
-  if (is_refused) return finish(number, node_has_stopped());
+  if (is_rejected) return finish(number, node_has_stopped());
   attempt(&node_client::begin, std::make_shared<job>(job{number, std::move(request), deadline_ms}));
   if (!link_->is_virtual()) return;
   link_->run_until([this, number] {
     const lock_guard again(mutex_);
     return !pending_.contains(number);
   });
-  while (callbacks_.run_due()) {}  // also if the node has gone
+  while (callbacks_.run_due()) {}  // run the remaining callbacks even if the node has stopped
 }
 
 void node_client::attempt(step next, const job_ptr& j) try {
@@ -186,8 +192,9 @@ void node_client::begin(const node_link::ports& node, const job_ptr& j) {
   }
   if (r.to && !r.to->key && (r.to->id == 0 || r.to->id > std::numeric_limits<std::int64_t>::max()))
     return finish(j->number, rejection::no_such("resource"));
-  // A keyed aggregate is found through its row, also by its number. With several shards, a committed step may still have to create that
-  // row.
+  // Decide whether the aggregate's row must be read before the command is sent. That is needed to turn a key into an id. With several
+  // shards, it is also needed when an aggregate that has a key is addressed by id: the step that creates the aggregate may be committed but
+  // not yet applied, and the read waits for that step.
   const bool needs_row =
       r.to &&
       (r.to->key || (node.facade.shards().size() > 1 && !j->collection.view && node.facade.system().contexts[j->collection.index].key_of));
@@ -195,14 +202,16 @@ void node_client::begin(const node_link::ports& node, const job_ptr& j) {
   await_current_rows(node, j);
 }
 
-// A read may wait for the disk or for another node, so it leaves the caller's thread.
+// Waits until a read would see all acknowledged changes. The read then runs on the `reads_` queue instead of the caller's thread, because
+// it may wait for the disk or for another node.
 void node_client::await_current_rows(const node_link::ports& node, const job_ptr& j) {
   const auto go = [weak = weak_from_this(), j](shard_mask pending) {
     j->may_be_stale = pending.any();
     if (const auto self = weak.lock()) self->reads_.post([self, j] { self->attempt(&node_client::look_up, j); });
   };
   const auto& to = j->request.to;
-  if (to && !to->key && !j->request.command) return go({});  // fetch() waits by itself
+  // No wait is needed for a read by id, because fetch() waits for acknowledged changes itself.
+  if (to && !to->key && !j->request.command) return go({});
   const auto reads = !to       ? query_scope{j->collection}
                      : to->key ? scope_of_key(node.facade.system(), j->collection, *to->key)
                                : query_scope{j->collection, to->id};
@@ -215,12 +224,14 @@ void node_client::await_current_rows(const node_link::ports& node, const job_ptr
 
 void node_client::look_up(const node_link::ports& node, const job_ptr& j) {
   const auto& r = j->request;
-  if (link_->now_ms() >= j->deadline_ms) return finish(j->number, rejection::overloaded("The deadline passed before the node could read."));
+  if (link_->now_ms() >= j->deadline_ms)
+    return finish(j->number,
+                  rejection::overloaded("The deadline passed before the node could read. Try again, or raise the request's timeout."));
   if (!r.to) {
     auto found = find_all(node.facade, j->collection, r.finder, r.arguments);
     return found ? finish(j->number, result_of_read(std::move(*found), j->may_be_stale)) : finish(j->number, found.why());
   }
-  const auto id = r.to->key ? number_of_key(node.facade, j->collection, *r.to->key) : r.to->id;
+  const auto id = r.to->key ? id_of_key(node.facade, j->collection, *r.to->key) : r.to->id;
   if (!id) return finish(j->number, result_of_read(std::nullopt, j->may_be_stale));
   r.command ? ask(node, j, id) : fetch(node, j, *id);
 }
@@ -251,7 +262,8 @@ telemetry::span node_client::begin_span(const detail::client_request& r) {
     http::fill_id(s.context.span_id, random);
   } else {
     s.context = http::new_trace(random);
-    s.context.sampled = sampler_.take(std::bit_cast<std::uint64_t>(s.context.span_id), static_cast<std::uint32_t>(s.start_us / 1'000'000));
+    s.context.sampled =
+        sampler_.should_sample(std::bit_cast<std::uint64_t>(s.context.span_id), static_cast<std::uint32_t>(s.start_us / 1'000'000));
   }
   return s;
 }
@@ -270,17 +282,17 @@ void node_client::ask(const node_link::ports& node, const job_ptr& j, std::optio
   auto canonical = node.facade.system().formats.canonical(std::move(asked.command));
   if (!canonical) return finish(j->number, canonical.why());
   asked.command = std::move(*canonical);
-  // The traces outlive the node's actors, which call this.
+  // The raw pointer `traces` is safe: the trace ring outlives the node's actors, which call this callback.
   node.facade.ask(std::move(asked), [weak = weak_from_this(), number = j->number, span, traces = node.traces](command_response a) mutable {
     const auto self = weak.lock();
     if (!self) return;
     span.duration_us = self->link_->now_us() - span.start_us;
-    span.failed = a.refused && a.refused->kind >= rejection_kind::overloaded && a.refused->kind != rejection_kind::forbidden;
+    span.failed = a.rejected && a.rejected->kind >= rejection_kind::overloaded && a.rejected->kind != rejection_kind::forbidden;
     if (traces != nullptr && traces->wants(span.context.sampled, span.failed, span.duration_us)) {
-      if (a.refused) span.note = name_of(a.refused->kind);
+      if (a.rejected) span.note = name_of(a.rejected->kind);
       traces->record(std::move(span));
     }
-    if (a.refused) return self->finish(number, std::move(*a.refused));
+    if (a.rejected) return self->finish(number, std::move(*a.rejected));
     auto rows = versioned({std::move(a.resource)});
     rows.front().is_replayed = a.replayed;
     rows.front().children = std::move(a.children);
@@ -294,7 +306,7 @@ void node_client::finish(std::uint64_t number, result<rows> outcome) {
   auto found = pending_.extract(number);
   if (!found) return;
   auto& p = found.mapped();
-  // Under the lock, so that disconnect() waits for it.
+  // The callback is posted under the lock, so that disconnect() cannot miss it when it waits for all callbacks.
   if (p.has_callback)
     callbacks_.post([done = std::move(p.done), outcome = std::move(outcome)]() mutable { done(std::move(outcome)); });
   else
@@ -319,9 +331,9 @@ void node_client::watch_deadlines() {
         if (!self) return;
         self->expire(self->link_->now_ms(), "The node did not answer in time");
         unique_lock lock(self->mutex_);
-        const bool goes_on = self->watches_deadlines_ = !self->pending_.empty();
+        const bool continues = self->watches_deadlines_ = !self->pending_.empty();
         lock.unlock();
-        if (goes_on) self->watch_deadlines();
+        if (continues) self->watch_deadlines();
       },
       deadline_check_interval);
 }

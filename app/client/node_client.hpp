@@ -1,7 +1,8 @@
-// What a system_client calls, for a node and for a test node. Start here.
+// The implementation behind system_client, for a real node and for a test node. Start here.
 //
-// It turns a typed request into the same call of the system facade that an HTTP request makes, and ends each request exactly once: with its
-// result, at its deadline, or when the node stops. An author's callback never runs on a thread of the engine. Thread-safe.
+// It turns a typed request into the same call to the system facade that an HTTP request makes. Each request completes exactly once: with
+// its result, at its deadline, or when the node stops. The application's callbacks run on separate threads, never on a thread of the
+// engine. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -22,18 +23,18 @@ namespace crema {
 
 class node_client final : public detail::client_port, public std::enable_shared_from_this<node_client> {
  public:
-  /// `seed`: of trace ids. Of `settings`, it uses the sampling of traces.
+  /// `seed` is the random seed for trace ids. Only the trace sampling is read from `settings`.
   node_client(std::shared_ptr<node_link> link, const http::server_settings& settings, std::uint64_t seed);
 
-  /// Its subscriptions go on from their committed positions.
+  /// Connects the client to a node that has started. Existing subscriptions resume from their committed offsets.
   void connect(node_link::ports to);
   /// Ends the subscriptions, and then waits for the requests in flight.
   void drain();
-  /// Ends the requests that are left, and waits for all callbacks.
+  /// Fails the requests that are still in flight, and waits until all callbacks have run.
   void disconnect();
-  /// In virtual time: does the work that is due. Returns false if there was none.
+  /// Runs the tasks that are due, for tests in virtual time. Returns false if no task was due.
   bool run_due();
-  std::vector<telemetry::duty> duties() const;
+  std::vector<telemetry::background_job> jobs() const;
 
   void submit(detail::client_request request, result_handler done) override;
   subscription_handle subscribe(std::string name, std::vector<const record_type*> events, event_receiver handler) override;
@@ -49,7 +50,7 @@ class node_client final : public detail::client_port, public std::enable_shared_
     detail::client_request request;
     std::int64_t deadline_ms = 0;
     collection_ref collection{};
-    bool may_be_stale = false;  // query_port::await_committed_steps() has named a shard
+    bool may_be_stale = false;  // true if query_port::await_committed_steps() reported a shard with an undecided transaction
   };
   using job_ptr = std::shared_ptr<job>;
   using step = void (node_client::*)(const node_link::ports&, const job_ptr&);

@@ -16,20 +16,22 @@
 
 namespace crema {
 
-/// How a client and its subscriptions reach a node, which may stop before they end. Thread-safe.
+/// The connection from a client and its subscriptions to a node. The node may stop while they still exist, so they reach it only through
+/// use(). Thread-safe.
 class node_link {
  public:
-  /// All of it is valid until disconnect().
+  /// The parts of the node that a client uses. They are valid until disconnect().
   struct ports {
     system_facade& facade;
     std::function<feed::event_feed&()> feed;
     telemetry::trace_ring* traces = nullptr;
-    std::uint32_t batch_size = 1000;  ///< of a subscription; the coordinator takes at most http.pageSizeMax
+    /// The number of events that a subscription claims in one batch. It must not exceed http.pageSizeMax.
+    std::uint32_t batch_size = 1000;
   };
   /// Runs the node until the predicate holds and nothing is left to do.
   using stepper = std::function<void(const std::function<bool()>& until)>;
 
-  /// `run_until` is set in virtual time, where no queue has a thread.
+  /// `run_until` is set only for tests in virtual time. The task queues then have no threads, and `run_until` runs their tasks.
   node_link(std::function<std::int64_t()> steady_us, stepper run_until)
       : steady_us_(std::move(steady_us)), run_until_(std::move(run_until)) {}
 
@@ -38,13 +40,14 @@ class node_link {
     ports_.emplace(std::move(to));
     is_connected_ = true;
   }
-  /// Waits for the calls of use() that have begun.
+  /// Disconnects from the node. Waits until all running calls of use() have returned.
   void disconnect() {
-    is_connected_ = false;  // first, since readers have priority
+    // Clear the flag before locking. The lock prefers readers, so new calls of use() could otherwise block disconnect() forever.
+    is_connected_ = false;
     const lock_guard lock(mutex_);
     ports_.reset();
   }
-  /// Calls work(const ports&), or returns false if there is no node.
+  /// Calls work(const ports&) and returns true, or returns false if no node is connected.
   template <class Work>
   bool use(const Work& work) const {
     if (!is_connected_) return false;
@@ -59,7 +62,7 @@ class node_link {
     return {std::move(name), [now_us = steady_us_] { return now_us() / 1000; }, !is_virtual()};
   }
   bool is_virtual() const noexcept { return run_until_ != nullptr; }
-  /// Does nothing in real time.
+  /// In virtual time, runs the node until `done` returns true and no work is left. Does nothing in real time.
   void run_until(const std::function<bool()>& done = [] { return true; }) const {
     if (is_virtual()) run_until_(done);
   }

@@ -25,7 +25,7 @@ task_queue::~task_queue() {
 }
 
 void task_queue::post(task work, std::chrono::milliseconds delay) {
-  const auto kept = state_;  // the task may destroy this queue
+  const auto kept = state_;  // keeps the state alive, because the posted task may destroy this queue
   unique_lock lock(kept->mutex);
   kept->tasks.emplace(kept->steady_ms() + delay.count(), std::move(work));
   if (has_thread_ && !thread_.joinable()) {
@@ -42,7 +42,7 @@ bool task_queue::run_due() {
   return kept->running_on == std::thread::id() && kept->run_due(lock);
 }
 
-bool task_queue::is_running_caller() const {
+bool task_queue::is_called_from_task() const {
   const lock_guard lock(state_->mutex);
   return state_->running_on == std::this_thread::get_id();
 }

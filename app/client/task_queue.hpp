@@ -13,29 +13,31 @@
 
 namespace crema {
 
-/// Runs tasks one at a time, by their due time and then in order. Its thread starts with the first one. Exceptions are logged. Thread-safe.
+/// Runs tasks one at a time, ordered by due time and then by the order of posting. The queue's thread starts when the first task is posted.
+/// An exception from a task is logged. Thread-safe.
 class task_queue {
  public:
   using task = std::function<void()>;
 
-  /// Without a thread, the caller runs it by run_due().
+  /// If `has_thread` is false, the queue starts no thread, and its owner must call run_due().
   task_queue(std::string name, std::function<std::int64_t()> steady_ms, bool has_thread);
-  /// Waits for the tasks that are due, and drops the others. It may be called by one of them.
+  /// Waits for the tasks that are due, and discards the tasks that are not. A task may destroy its own queue.
   ~task_queue();
   task_queue(const task_queue&) = delete;
   task_queue& operator=(const task_queue&) = delete;
 
   void post(task work, std::chrono::milliseconds delay = {});
-  /// Returns false if no task was due, or if the caller is one.
+  /// Runs the next task that is due. Returns false if no task is due, or if a task of this queue is already running.
   bool run_due();
-  bool is_running_caller() const;
-  /// Whether the caller runs on the thread of some queue.
+  /// Returns whether the caller is a task of this queue.
+  bool is_called_from_task() const;
+  /// Returns whether the caller runs on the thread of any task_queue.
   static bool is_any_queue_thread();
-  /// Call it in a catch block.
+  /// Returns the message of the exception that is being handled. Call it only in a catch block.
   static std::string current_exception_text();
 
  private:
-  // The thread outlives a queue that one of its tasks destroys.
+  // The queue and its thread share this state, because the thread outlives the queue if a task destroys the queue.
   struct state {
     std::string name;
     std::function<std::int64_t()> steady_ms;

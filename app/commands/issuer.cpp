@@ -16,9 +16,9 @@ namespace crema::commands {
 
 namespace {
 
-constexpr const char* keys_duty = "issuerKeys";
+constexpr const char* keys_job = "issuerKeys";
 
-// Null: a server on this machine, without TLS.
+// Returns the trust store for `url`, or null for a server on this machine that uses no TLS. Throws for any other http:// URL.
 std::shared_ptr<const outbound::trust> trust_for(const std::string& setting, const std::string& url, const char* why_tls) {
   outbound::check_url(setting, url);
   if (url.starts_with("https://")) return outbound::read_trust(setting, "");
@@ -47,7 +47,7 @@ http::issuer_transport issuer_connection::to_issuer() {
     if (!r.authorization.empty()) out.secret_headers = {"Authorization: " + r.authorization};
     out.body = std::move(r.form);
     out.content_type = "application/x-www-form-urlencoded";
-    client_.send(std::move(out), [done = std::move(done)](const outbound::answer& a) { done({a.status, a.failure_reason, a.body}); });
+    client_.send(std::move(out), [done = std::move(done)](const outbound::response& a) { done({a.status, a.failure_reason, a.body}); });
   };
 }
 
@@ -62,7 +62,7 @@ issuer_keys::issuer_keys(std::string url, std::filesystem::path file, std::chron
   const auto why = fetch(changed);
   if (why.empty()) return;
   if (!std::filesystem::exists(file_)) throw std::runtime_error("security.keysUrl: cannot fetch keys from " + url_ + " (" + why + ").");
-  progress_.fail(keys_duty, why);
+  progress_.fail(keys_job, why);
   telemetry::log(telemetry::level::warn, "the token issuer does not respond; using the cached keys", {{"url", url_}, {"why", why}});
 }
 
@@ -74,23 +74,23 @@ std::string issuer_keys::fetch(bool& changed) {
   std::ifstream in(file_, std::ios::binary);
   changed = std::string{std::istreambuf_iterator<char>(in), {}} != got.body;
   if (changed) storage::replace_file(file_, got.body);
-  progress_.succeed(keys_duty, time_.steady_ms());
+  progress_.succeed(keys_job, time_.steady_ms());
   return {};
 }
 
-telemetry::duty issuer_keys::duty() const {
-  return progress_.report(keys_duty, time_.steady_ms(), 5 * std::chrono::milliseconds(every_) / 2);
+telemetry::background_job issuer_keys::job() const {
+  return progress_.report(keys_job, time_.steady_ms(), 5 * std::chrono::milliseconds(every_) / 2);
 }
 
 void issuer_keys::refresh(const std::function<void()>& on_change) try {
   bool changed = false;
   if (const auto why = fetch(changed); !why.empty()) {
-    progress_.fail(keys_duty, why);
+    progress_.fail(keys_job, why);
     telemetry::log(telemetry::level::warn, "cannot refresh the token keys; keeping the old keys", {{"url", url_}, {"why", why}});
   }
   if (changed) on_change();
 } catch (const std::exception& e) {
-  progress_.fail(keys_duty, e.what());
+  progress_.fail(keys_job, e.what());
   telemetry::log(telemetry::level::error, "cannot store the token keys; keeping the old keys", {{"why", e.what()}});
 }
 

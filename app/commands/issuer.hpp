@@ -14,7 +14,7 @@
 #include "actors/execution/clock.hpp"
 #include "app/outbound/client.hpp"
 #include "core/base/process/mutex.hpp"
-#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/background_job.hpp"
 #include "http/access/issuer.hpp"
 
 namespace crema::commands {
@@ -25,18 +25,19 @@ class issuer_connection {
   /// Throws std::invalid_argument for an untrustworthy URL.
   explicit issuer_connection(const std::string& issuer);
 
-  /// The result must not outlive this object.
+  /// Returns the transport through which the HTTP server reaches the issuer. The transport must not outlive this object.
   http::issuer_transport to_issuer();
 
  private:
-  std::shared_ptr<const outbound::trust> trusted_;  // null: only a server on this machine is trusted
-  outbound::client client_;                         // separate, so that a flood of sign-ins cannot block notifications
+  std::shared_ptr<const outbound::trust> trusted_;  // null if the issuer runs on this machine without TLS
+  outbound::client client_;                         // a separate client, so that a flood of sign-ins cannot block notifications
 };
 
 // Periodically fetches the issuer's public keys from security.keysUrl into a file. Keeps the last keys while the issuer is down.
 class issuer_keys {
  public:
-  /// Anybody can send a token with an unknown key id, so refresh_now() pauses for this long after each fetch.
+  /// Any client can trigger refresh_now() by sending a token with an unknown key id. To protect the issuer, refresh_now() fetches nothing
+  /// for this long after a fetch that it has triggered.
   static constexpr std::int64_t pause_ms = 5000;
 
   /// Fetches the keys once. Throws std::invalid_argument for an untrustworthy URL, and std::runtime_error if the fetch fails and there are
@@ -46,10 +47,11 @@ class issuer_keys {
   const std::filesystem::path& file() const noexcept { return file_; }
   /// Refreshes the keys on the returned thread. Calls `on_change` when they have changed.
   [[nodiscard]] std::jthread refresh_periodically(std::function<void()> on_change);
-  /// Has that thread refresh the keys, and then call `done`. During the pause, it calls `done` at once. Thread-safe.
+  /// Asks the refresh thread to fetch the keys, and then to call `done`. If refresh_now() has caused a fetch within the last pause_ms,
+  /// calls `done` at once without fetching. Thread-safe.
   void refresh_now(std::function<void()> done);
-  /// It is overdue once two refreshes in a row have failed. Thread-safe.
-  telemetry::duty duty() const;
+  /// Returns the refresh as a background job for health reports. The job is overdue after two consecutive failed refreshes. Thread-safe.
+  telemetry::background_job job() const;
 
  private:
   /// Returns an error message, or "" if the keys are in the file. Sets `changed` if they differ from before.
@@ -61,7 +63,7 @@ class issuer_keys {
   const std::chrono::seconds every_;
   const actors::clock& time_;
   std::shared_ptr<const outbound::trust> trusted_;
-  telemetry::duty_progress progress_{time_.steady_ms()};
+  telemetry::job_progress progress_{time_.steady_ms()};
 
   mutex mutex_;
   std::condition_variable_any is_wanted_;

@@ -46,8 +46,8 @@ namespace {
 
 storage::job_options on_all_cores() { return {storage::progress_to_stderr, process::available_cores()}; }
 
-// All is read anyway: a filter would save nothing. No command writes a log, so whatever it leaves behind is a closed state, which a node
-// adopts at its next start.
+// The store options for commands that work on the data of a stopped node. These commands read all data anyway, so they use no Bloom filter.
+// They also bypass the write-ahead log, and leave a cleanly closed data file, which a node uses at its next start.
 storage::node_store_options store_options_of(const config::values& v) {
   auto o = config::settings_of(v).store;
   o.filter_bytes = 0;
@@ -64,22 +64,25 @@ storage::node_store_options to_read(const config::values& v) {
 
 storage::node_store_options to_restore(const config::values& v, shard_id shards) {
   auto o = store_options_of(v);
-  for (auto* const bytes : {&o.log.log.segment_bytes, &o.state.preallocate_bytes}) *bytes /= shards;  // here each shard has its own
+  // In a restore, each shard has its own log and its own preallocated space, so the configured sizes are divided among the shards.
+  for (auto* const bytes : {&o.log.log.segment_bytes, &o.state.preallocate_bytes}) *bytes /= shards;
   o.state.to_restore = true;
-  o.log.log.ahead = false;  // no log is written beyond its first entry
+  o.log.log.ahead = false;  // do not create the next log segment in advance, because a restore writes only one entry to each log
   return o;
 }
 
-// Each flush rewrites much of the index, so they are few and large.
+// The store options for replaying a journal. Each flush rewrites much of the index, so the options favor few, large flushes.
 storage::node_store_options to_replay(const config::values& v, shard_id shards) {
   auto o = to_restore(v, shards);
-  o.filter_bytes = config::settings_of(v).store.filter_bytes;  // views search for rows that are not there yet
+  // A replay uses the Bloom filter, unlike other offline commands, because building the views looks up many rows that do not exist yet.
+  o.filter_bytes = config::settings_of(v).store.filter_bytes;
   const auto factor = std::max<shard_id>(4 / shards, 1);
   for (auto* const bytes : {&o.log.flush_bytes, &o.log.memory_bytes_max, &o.log.snapshot_bytes_max}) *bytes *= factor;
   return o;
 }
 
-// Changes the shards of a stopped node. A change is durable only after a flush, which reports its failure to a callback.
+// Opens the shards of a stopped node for writing. A change is durable only after a flush. The store reports a failed flush to a callback,
+// so this class records the error, and flush() throws it.
 class shard_writer {
  public:
   explicit shard_writer(const config::values& v) : options_(store_options_of(v)) {
@@ -91,7 +94,7 @@ class shard_writer {
   shard_writer& operator=(const shard_writer&) = delete;
 
   std::unique_ptr<storage::store> open(const std::filesystem::path& shard) const { return storage::open_node_store(shard, options_); }
-  /// Throws storage_error (io) if this flush, an earlier one or a purge has failed.
+  /// Writes the shard's changes to disk. Throws storage_error (io) if this flush, an earlier flush or a purge of deleted data has failed.
   void flush(storage::store& shard) const {
     shard.trim();
     if (!error_.empty()) throw storage::storage_error(storage::storage_errc::io, error_);
@@ -102,7 +105,8 @@ class shard_writer {
   std::string error_;
 };
 
-// Closing a store does not report that its last flush has failed.
+// Checks that a restored shard is complete on disk. The check is needed because closing a store does not report a failure of its last
+// flush.
 void require_restored(const std::filesystem::path& shard, const config::values& v) {
   if (storage::read_contents(shard).value().state != storage::directory_state::whole ||
       storage::being_created(*storage::open_node_store(shard, to_read(v))->read()))
@@ -110,7 +114,7 @@ void require_restored(const std::filesystem::path& shard, const config::values& 
                                                                 "; check the disk and its free space, and restore into a new directory.");
 }
 
-// `named`: by --system, or empty.
+// Returns the system that wrote the backup, or the system `named` if the user gave --system.
 system_declaration system_of_backup(const system_catalog& systems, const std::string& named, const storage::snapshot& from) {
   const auto written_by = from.get(storage::table::meta, "system");
   if (!written_by)
@@ -118,7 +122,8 @@ system_declaration system_of_backup(const system_catalog& systems, const std::st
   return systems.find(named.empty() ? std::string(*written_by) : named);
 }
 
-// Damage is left to the report.
+// Returns the system's declaration, divided into microservices as recorded in the stored data. If that record is corrupt, the error is
+// ignored here, because `crema verify` reports it later.
 system_declaration system_of_data(const system_catalog& systems, const std::string& named, const storage::store& data) {
   auto system = systems.find(named);
   try {
@@ -136,7 +141,9 @@ const storage::store& with_latest_declaration(const std::vector<std::unique_ptr<
   return *all[storage::shard_with_latest_declaration(all)];
 }
 
-// A new split has all its spare microservices again. Only a node that restores by itself must keep to the added ones of its settings.
+// Splits the system into microservices as the restore options ask. When an operator chooses a new split, cluster.addedMicroservices is
+// ignored, so all shard ranges that are reserved for later microservices are free again. An automatic restore does apply that setting,
+// because its result must match the node's settings.
 void split_for_restore(system_declaration& system, const cli::restore_options& options, bool is_automatic,
                        const storage::snapshot& from) try {
   auto wanted = options.microservices;
@@ -145,10 +152,10 @@ void split_for_restore(system_declaration& system, const cli::restore_options& o
   std::erase(wanted, "each");
   auto cluster = config::settings_of(options.settings).cluster;
   if (!is_automatic) cluster.added_microservices.clear();
-  split_into_microservices(system, {wanted, cluster.spare_microservices, declared_microservices(system, cluster.added_microservices)});
+  split_into_microservices(system, {wanted, cluster.reserved_shard_ranges, declared_microservices(system, cluster.added_microservices)});
 } catch (const std::invalid_argument& e) { throw config::config_error(std::string("--microservices: ") + e.what()); }
 
-// In each microservice, if there are any.
+// Returns the number of shards after the restore. If the system is split, this is the number per microservice.
 shard_id shards_after_restore(const cli::restore_options& options, const system_declaration& system, const system_declaration& as_stored,
                               shard_id before, bool is_automatic) {
   const bool follows_settings = is_automatic || (options.shards == 0 && as_stored.microservices.empty());
@@ -159,25 +166,26 @@ shard_id shards_after_restore(const cli::restore_options& options, const system_
 void print_split_settings(const system_declaration& system, shard_id shards) {
   const auto split = split_with(microservice_groups(system), untaken_microservices(system));
   const auto print_list = [](std::string_view name, const std::vector<std::string>& groups) {
-    std::cout << " --set " << name << '=';  // also if it is empty, as the settings file may have another
+    std::cout << " --set " << name << '=';  // printed even if the list is empty, to override a value in the settings file
     for (const auto& group : groups) std::cout << (&group == &groups.front() ? "" : ",") << group;
   };
-  std::cout << "All need:";
+  std::cout << "Start every node with:";
   print_list("cluster.microservices", split.groups);
   print_list("cluster.addedMicroservices", split.added);
-  std::cout << " --set cluster.spareMicroservices=" << split.spare << " --set cluster.shards=" << shards_per_microservice(system, shards)
-            << '\n';
+  std::cout << " --set cluster.reservedShardRanges=" << split.reserved
+            << " --set cluster.shards=" << shards_per_microservice(system, shards) << '\n';
 }
 
-// Gives each microservice a data directory for its first node, which is the only member of its shards. The first one also gets the
-// coordination shard and the spare ones. Each directory names the clusters of all other shards, so no empty node can bootstrap them anew.
-void hand_to_microservices(const std::vector<std::filesystem::path>& shards, const system_declaration& system, const config::values& v,
-                           const offline_environment& env) {
+// Moves the restored shards into one data directory per microservice. The node that starts on a directory becomes the only member of that
+// microservice's shards. The first microservice also gets shard 0 (the coordination shard), and the shards that are reserved for later
+// microservices. Each directory records the cluster ids of all other shards, so that an empty node cannot bootstrap those shards again.
+void distribute_to_microservices(const std::vector<std::filesystem::path>& shards, const system_declaration& system,
+                                 const config::values& v, const offline_environment& env) {
   const auto count = static_cast<shard_id>(shards.size());
   const auto directory = shards.front().parent_path();
   std::vector<std::uint64_t> clusters;
   for (shard_id s = 0; s < count; ++s) {
-    storage::make_private_directories(storage::log_directory_of(shards[s]));  // it moves with the shard
+    storage::make_private_directories(storage::log_directory_of(shards[s]));  // the log directory is moved together with the shard
     auto parts = cluster::replica_dependencies_of(shards[s], to_restore(v, count));
     parts.consensus.id = parts.storage.new_log_id = env.random() | 1U;
     cluster::make_replica(parts, {{parts.consensus.id}});
@@ -197,7 +205,7 @@ void hand_to_microservices(const std::vector<std::filesystem::path>& shards, con
       }
     }
   }
-  std::cout << "Start one node on each directory. Further nodes and a gateway begin with empty ones:\n";
+  std::cout << "Start one node on each directory. Additional nodes and a gateway start with empty directories:\n";
   for (shard_id index = 0; index < system.microservices.size(); ++index) {
     const auto own = directory / microservice_name(system, index);
     storage::rename_durably(staging / own.filename(), own);
@@ -206,7 +214,8 @@ void hand_to_microservices(const std::vector<std::filesystem::path>& shards, con
   print_split_settings(system, count);
 }
 
-// Uses the settings that are stored with the data. Other ones would give other canonical forms.
+// Adds the parsers of formatted text fields, such as time zones, to the system. They use the settings that are stored in the data being
+// restored, because different settings could give the same text a different canonical form.
 void add_formats_of_source(system_declaration& system, module_list modules, const config::values& v, const storage::store& from) {
   modules.require_for(system);
   config::node_settings unused;
@@ -217,16 +226,17 @@ void add_formats_of_source(system_declaration& system, module_list modules, cons
 
 using storage::lacks_replica;
 
-// It has no data, and does not say that other nodes have them.
+// Returns whether the shard has neither data nor a marker that says that its replicas are on other nodes.
 bool is_empty_shard(const std::filesystem::path& shard) { return lacks_replica(shard) && !storage::no_replica_marker.exists(shard); }
 
-// The data directory that a shard is verified in.
+// Identifies a shard within the data directory that is being verified.
 struct shard_place {
-  const storage::shard_set* all = nullptr;  // null: the shard is verified by itself
+  const storage::shard_set* all = nullptr;  // null if a single shard is verified
   std::size_t shard = 0;
 };
 
-// What cannot be read is left to the report.
+// Checks that the shard's stored number matches its place in the data directory. Corruption is ignored here, because `crema verify` reports
+// it later.
 void check_place(const shard_place& place, const storage::store& data) try {
   const auto now = data.read();
   if (place.all != nullptr) return place.all->check(place.shard, *now);
@@ -240,13 +250,15 @@ std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& di
   auto all = storage::shard_set(directory).directories();
   if (const auto missing = std::find_if(all.begin(), all.end(), lacks_replica); missing != all.end())
     storage::throw_format_error(
-        missing->string() + " has no data, as the replicas of that shard are on other nodes (cluster.replicas). Put " +
+        missing->string() +
+        " has no data, because the replicas of that shard are on other nodes (cluster.replicas). Stop such a node, and copy its " +
         missing->filename().string() +
-        " of such a node in its place, with a copy of that node's `log` directory in it, while that node is stopped; or take a backup.");
+        " here, with a copy of the node's `log` directory inside it. Or take a backup of the cluster, and use the backup.");
   return all;
 }
 
-// The log of a replica with peers may end with entries that were never committed. A backup is closed, and has no log.
+// Opens a shard that contains only committed data. A cluster replica that was not closed is rejected, because its log may end with entries
+// that were never committed. A backup is always closed, and has no log.
 std::unique_ptr<storage::store> open_committed(const storage::shard_set& all, std::size_t shard, const config::values& v) {
   auto data = all.open_source(shard, to_read(v));
   const auto now = data->read();
@@ -259,7 +271,7 @@ std::unique_ptr<storage::store> open_committed(const storage::shard_set& all, st
   return data;
 }
 
-// To restore into.
+// Returns the paths of the shard directories that a restore creates in `directory`.
 std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::path& directory, const system_declaration& system,
                                                         shard_id shards) {
   for (const auto& contexts : system.microservices)
@@ -270,7 +282,8 @@ std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::p
   return all;
 }
 
-// Those of the shards, the one that a node has added to the backup's directory, and the one that the operator names, if any.
+// Returns the concatenated lists of erasures: the list of each shard, the list that a node has added to the backup's directory, and the
+// file that the operator gave with --erasures, if any.
 std::string read_erasure_lists(const storage::shard_set& backup, const std::filesystem::path& source, const std::filesystem::path& named) {
   std::string lists;
   const auto add = [&](const std::filesystem::path& file) {
@@ -294,21 +307,22 @@ void repeat_erasures(const std::vector<std::filesystem::path>& shards, const con
   for (const auto& shard : shards) stores.push_back(writer.open(shard));
   const storage::data_target restored(stores);
   if (const auto left = storage::restore_erasures(restored, system, erasures, now); left > 0)
-    std::cout << "erasures that the node completes after its start: " << left << with_program_name("; see: crema forget --list\n");
+    std::cout << "erasures that the node will complete after it starts: " << left << with_program_name("; see: crema forget --list\n");
   for (const auto& s : stores) {
     while (!storage::continue_purge(*s)) writer.flush(*s);
     writer.flush(*s);
   }
 }
 
-// Read-only verification must work on read-only media. A missing directory is a typing mistake, not a new store.
+// Verifies one shard. Without --rebuild-views, the store is opened read-only, so verification works on read-only media. A missing directory
+// is reported as an error instead of being created, because it is probably a typing mistake.
 int verify_shard(const system_catalog& systems, const cli::verify_options& options, const std::filesystem::path& directory,
                  const shard_place& place) {
-  const auto say = [&](const storage::verify_report& report) {
+  const auto print_report = [&](const storage::verify_report& report) {
     std::cout << (options.json ? storage::to_json(report) : storage::to_text(report)) << std::flush;
     return report.clean() ? cli::ok : cli::failed;
   };
-  if (const auto pages = storage::inspect_pages(directory); pages && !pages->sound()) return say(storage::report_of(*pages));
+  if (const auto pages = storage::inspect_pages(directory); pages && !pages->sound()) return print_report(storage::report_of(*pages));
   auto store = storage::open_node_store(directory, to_read(options.settings));
   if (has_peers(*store->read())) {
     if (options.rebuild_views)
@@ -316,21 +330,22 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
                                    "This data belongs to a cluster node, so its views cannot be rebuilt locally; verify without "
                                    "--rebuild-views.");
   } else if (place.all != nullptr) {
-    for (const auto& other : place.all->directories())  // a node without peers has all shards
+    for (const auto& other : place.all->directories())  // a standalone node must have data in every shard
       if (is_empty_shard(other)) storage::throw_format_error(other.string() + " is empty" + storage::recovery_advice());
   }
   check_place(place, *store);
   const auto system = system_of_data(systems, options.system, *store);
-  if (!options.rebuild_views) return say(storage::verify(*store, system, on_all_cores()));
+  if (!options.rebuild_views) return print_report(storage::verify(*store, system, on_all_cores()));
   store.reset();
   shard_writer writer(options.settings);
   const auto rebuilt = writer.open(directory);
   const auto report = storage::rebuild_and_verify(*rebuilt, system, on_all_cores());
   writer.flush(*rebuilt);
-  return say(report);
+  return print_report(report);
 }
 
-// It prints nothing as JSON unless there is a fault, so that a sound directory has one document for each shard.
+// Checks the data that spans several shards. With --json it prints a document only if it finds a fault, so that the output for an intact
+// directory has exactly one document per shard.
 int verify_across_shards(const system_catalog& systems, const cli::verify_options& options, const storage::shard_set& all) {
   std::vector<std::unique_ptr<storage::store>> shards;
   while (shards.size() < all.directories().size()) shards.push_back(all.open_source(shards.size(), to_read(options.settings)));
@@ -341,7 +356,7 @@ int verify_across_shards(const system_catalog& systems, const cli::verify_option
   } else {
     for (const auto& note : report.notes) std::cout << "note: " << note << '\n';
     for (const auto& fault : report.faults) std::cout << "FAULT: " << fault << '\n';
-    std::cout << "across shards: keys, books and views " << (report.clean() ? "agree" : "disagree") << " with the journals\n";
+    std::cout << "across shards: keys, invariants and views " << (report.clean() ? "agree" : "disagree") << " with the journals\n";
   }
   std::cout << std::flush;
   return report.clean() ? cli::ok : cli::failed;
@@ -350,7 +365,7 @@ int verify_across_shards(const system_catalog& systems, const cli::verify_option
 timestamp report_end(const storage::downloaded_backup& download, const storage::data_source& source, const system_declaration& system) {
   const auto until = storage::restorable_until(source, system, download.until());
   std::cout << "the backup has the changes up to " << to_iso_text(until)
-            << (download.has_later_commits ? "; later ones were sent, but cannot be restored" : "") << std::endl;
+            << (download.has_later_commits ? "; later changes were uploaded, but cannot be restored" : "") << std::endl;
   return until;
 }
 
@@ -359,8 +374,8 @@ struct restore_run {
   std::filesystem::path directory;
   storage::job_options job = {storage::progress_to_stderr, env.cores};
   std::optional<storage::downloaded_backup> download = {};
-  std::filesystem::path source = {};  // unless it is a bucket
-  bool is_automatic = false;          // the node takes the shards from the directory
+  std::filesystem::path source = {};  // the backup's directory; empty if the backup is in a bucket
+  bool is_automatic = false;          // true if a starting node restores its own backup, and then takes the shards from `directory`
 };
 
 int restore_directory(const system_catalog& systems, const cli::restore_options& options, const restore_run& run) {
@@ -394,21 +409,23 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
       storage::erasures_to_restore(source, read_erasure_lists(all, run.source, options.erasures), then, process::random_token());
   const auto targets = options.dry_run ? std::vector<std::filesystem::path>() : shard_directories_in(directory, system, then);
   const auto now = run.env.now();
-  // Each microservice restores by itself, and all must note the same time. That of the last record then serves.
+  // Choose the time of the restore. In an automatic restore, each microservice restores separately, but all of them must record the same
+  // time. So they pass an empty timestamp, which stands for the time of the backup's last record.
   const auto restored_at = run.is_automatic && !system.microservices.empty() ? timestamp{} : now;
-  const auto origin = run.is_automatic ? storage::origin_of_automatic_restore(source) : 0;
+  const auto generation = run.is_automatic ? storage::generation_of_automatic_restore(source) : 0;
   std::string view_failure;
   const auto report = [&] {
     if (!options.replay && !upto.sequence && then == before) try {
         if (!is_safe_to_copy) throw storage::needs_replay("a data file is damaged, or was not closed");
         return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings, then), system, run.env.random(),
-                                        run.job, restored_at, origin);
+                                        run.job, restored_at, generation);
       } catch (const storage::needs_replay& why) { std::cerr << "The journal is replayed, because " << why.what() << ".\n"; }
     if (options.dry_run) return storage::plan_restore(source, system, upto, run.job, then);
     for (const auto& shard : targets) to.push_back(storage::open_node_store(shard, to_replay(options.settings, then)));
     try {
-      return storage::restore(source, storage::data_target(to), system, run.env.random(), upto, run.job, restored_at, origin);
-    } catch (const storage::restored_without_view& e) {  // a node can serve these data, so the remaining steps must follow
+      return storage::restore(source, storage::data_target(to), system, run.env.random(), upto, run.job, restored_at, generation);
+      // Only a view could not be built; a node can serve the rest, so the restore continues.
+    } catch (const storage::restored_without_view& e) {
       if (run.is_automatic) throw;
       view_failure = e.what();
       return e.report;
@@ -431,10 +448,10 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
     for (const auto& shard : targets)
       if (!run.source.empty()) storage::register_backup(shard, run.source);
   if (!targets.empty() && !system.microservices.empty())
-    hand_to_microservices(targets, system, options.settings, run.env);
+    distribute_to_microservices(targets, system, options.settings, run.env);
   else if (targets.size() > 1)
     std::cout << with_program_name("To serve it: crema serve --data ") << directory.string() << " --set cluster.shards=" << then
-              << "\nTo start a cluster from it, give it to one node, and start the others empty.\n";
+              << "\nTo start a cluster from it, give this directory to one node, and start the other nodes with empty directories.\n";
   if (view_failure.empty()) return cli::ok;
   std::cerr << program_name() << ": " << view_failure << '\n';
   return cli::failed;
@@ -445,7 +462,8 @@ int check_directory(const system_catalog& systems, const cli::restore_options& o
   const storage::shard_set all(options.backup);
   for (const auto& shard : all_shards_in(options.backup)) {
     if (const auto pages = storage::inspect_pages(shard); pages && !pages->sound())
-      throw storage::storage_error(storage::storage_errc::corrupt, with_program_name("these data are damaged; see: crema verify"));
+      throw storage::storage_error(storage::storage_errc::corrupt,
+                                   with_program_name("the data is damaged; for details, run: crema verify"));
     from.push_back(open_committed(all, from.size(), options.settings));
   }
   auto system = system_of_backup(systems, options.system, *from.front()->read());
@@ -461,7 +479,8 @@ storage::download_options download_options_of(const cli::restore_options& option
   return {store_options_of(options.settings), options.to_time, work / "objects", run.job, run.env.parallel_requests};
 }
 
-// Downloads a backup before it calls `use`. If that fails, what has been fetched stays for the next attempt.
+// Calls `use` with a backup that is on the local disk, and downloads the backup first if necessary. After a failure, the downloaded files
+// are kept for the next attempt.
 int with_local_backup(const offline_environment& env, const cli::restore_options& options,
                       const std::function<int(const cli::restore_options&, const restore_run&)>& use) {
   restore_run run{env, options.settings.get_text("data.directory")};
@@ -471,16 +490,18 @@ int with_local_backup(const offline_environment& env, const cli::restore_options
   if (!run.source.empty()) storage::require_finished_restore(run.source);
   if (!run.source.empty() && !storage::has_backup(run.source)) return use(options, run);
   const auto place = offsite::open_object_store(from, 0, {});
-  storage::retrying_store objects(*place, patiently({}));
-  const auto history = storage::find_backup(objects);
-  if (!history) storage::throw_format_error("there is no backup at this place, or it has no base backup yet; give the node's backup.url");
+  storage::retrying_store objects(*place, backup_retry_policy({}));
+  const auto timeline = storage::find_backup(objects);
+  if (!timeline)
+    storage::throw_format_error(
+        "there is no backup at this location, or its first base backup is not complete yet; give the node's backup.url");
   std::optional<storage::scratch_directory> temporary;
   if (options.dry_run) temporary.emplace(std::filesystem::temp_directory_path() / ("crema-restore-" + process::random_token()));
   const auto work = temporary ? temporary->path : run.directory / ".restore";
   auto downloaded = options;
   downloaded.backup = work / "backup";
   const storage::scratch_directory assembled(downloaded.backup);
-  run.download = storage::download_backup(objects, *history, assembled.path, download_options_of(options, work, run));
+  run.download = storage::download_backup(objects, *timeline, assembled.path, download_options_of(options, work, run));
   const auto result = use(downloaded, run);
   std::filesystem::remove_all(work);
   return result;
@@ -503,12 +524,12 @@ int verify_directory(const system_catalog& systems, const cli::verify_options& o
 
 }  // namespace
 
-storage::retry_policy patiently(const std::stop_token& stop) {
+storage::retry_policy backup_retry_policy(const std::stop_token& stop) {
   constexpr std::uint32_t attempts_max = 32;
-  constexpr std::int64_t tell_every_ms = 10'000;
-  const auto pause = [stop, tells_at_ms = std::make_shared<std::atomic<std::int64_t>>(0)](auto time, const std::string& error) {
+  constexpr std::int64_t report_every_ms = 10'000;
+  const auto pause = [stop, next_report_ms = std::make_shared<std::atomic<std::int64_t>>(0)](auto time, const std::string& error) {
     const auto now_ms = actors::system_clock().steady_ms();
-    if (auto due_ms = tells_at_ms->load(); now_ms >= due_ms && tells_at_ms->compare_exchange_strong(due_ms, now_ms + tell_every_ms))
+    if (auto due_ms = next_report_ms->load(); now_ms >= due_ms && next_report_ms->compare_exchange_strong(due_ms, now_ms + report_every_ms))
       std::cerr << program_name() + ": " + error + " Trying again for a few minutes.\n";
     offsite::pause(time, stop);
   };
@@ -519,7 +540,8 @@ int verify(const system_catalog& systems, const cli::verify_options& options) {
   const std::filesystem::path directory = options.settings.get_text("data.directory");
   require_finished_recovery(directory);
   if (options.rebuild_views && storage::has_backup(directory))
-    storage::throw_format_error(with_program_name("a backup is never changed; 'crema restore --replay' derives its rows again"));
+    storage::throw_format_error(with_program_name(
+        "--rebuild-views would change the backup; to rebuild its views, run 'crema restore --replay' into a new directory"));
   const cli::restore_options source{options.system, options.settings, directory, {}, {}, true, {}};
   return with_local_backup(real_environment(), source,
                            [&](const auto& local, const auto&) { return verify_directory(systems, options, local.backup); });
@@ -537,22 +559,23 @@ bool restore_own_backup(const system_catalog& systems, const config::values& set
                         const std::filesystem::path& work, const std::filesystem::path& to, const std::stop_token& stop) {
   const auto node = config::settings_of(settings);
   const auto place = offsite::open_object_store(node.backup, 0, stop);
-  storage::retrying_store objects(*place, patiently(stop));
-  const auto history = storage::find_backup(objects, folder);
-  if (!history) return false;
-  std::cout << "There are no data yet, so '" << system << "' is restored from " << node.backup.url << std::endl;
+  storage::retrying_store objects(*place, backup_retry_policy(stop));
+  const auto timeline = storage::find_backup(objects, folder);
+  if (!timeline) return false;
+  std::cout << "There is no data yet, so '" << system << "' is restored from " << node.backup.url << std::endl;
   auto groups = settings.get_list("cluster.microservices");
   groups.emplace_back(node.cluster.contexts.empty() ? "none" : "each");
   const storage::scratch_directory assembled(work / "backup");
   cli::restore_options options{system, settings, assembled.path, {}, {}, false, {}, node.cluster.shards, std::move(groups)};
   const auto progress = [&stop](const std::string& what, std::uint64_t per_mille) {
-    if (stop.stop_requested()) throw storage::storage_error(storage::storage_errc::stopped, "it was stopped; the next start resumes");
+    if (stop.stop_requested())
+      throw storage::storage_error(storage::storage_errc::stopped, "the restore was stopped; it resumes at the next start");
     storage::progress_to_stderr(what, per_mille);
   };
   restore_run run{real_environment(), to, {progress, process::available_cores()}, {}, {}, true};
-  run.download = storage::download_backup(objects, *history, assembled.path, download_options_of(options, work, run));
+  run.download = storage::download_backup(objects, *timeline, assembled.path, download_options_of(options, work, run));
   restore_directory(systems, options, run);
-  if (const auto later = storage::find_backup(objects, folder); later && later->last_written_ms() != history->last_written_ms())
+  if (const auto later = storage::find_backup(objects, folder); later && later->last_written_ms() != timeline->last_written_ms())
     storage::throw_format_error("another node still writes to this backup; stop it, or choose another backup.url");
   return true;
 }
@@ -565,7 +588,7 @@ int make_certificates(const std::filesystem::path& directory, const std::vector<
   cluster::make_development_certificates(directory, names);
   const auto at = [&](const std::string& name) { return (directory / name).string(); };
   const auto own = at(names.front() + ".pem"), key = at(names.front() + "-key.pem");
-  std::cout << "Made " << names.size() << (names.size() == 1 ? " certificate" : " certificates") << ". Use the first\n"
+  std::cout << "Made " << names.size() << (names.size() == 1 ? " certificate" : " certificates") << ". Use the first certificate\n"
             << "  for the HTTP API:         --set http.certificateFile=" << own << " --set http.keyFile=" << key << '\n'
             << "  for a node of a cluster:  --set cluster.certificateFile=" << own << " --set cluster.keyFile=" << key
             << " --set cluster.authorityFile=" << at("authority.pem") << '\n'
@@ -575,15 +598,16 @@ int make_certificates(const std::filesystem::path& directory, const std::vector<
 
 int verify_audit(const std::filesystem::path& file, const std::string& noted) {
   const auto report = identity::verify_audit_log(file, noted);
-  if (report.wrong_line != 0) {
-    std::cout << file.string() << " was changed: line " << report.wrong_line << " does not follow from the one before it.\n";
+  if (report.first_invalid_line != 0) {
+    std::cout << file.string() << " was changed: line " << report.first_invalid_line
+              << " does not match the digest of the line before it.\n";
     return cli::failed;
   }
   if (!noted.empty() && !report.found) {
     std::cout << file.string() << " was replaced: no line in it has the digest " << noted << ".\n";
     return cli::failed;
   }
-  std::cout << report.lines << " lines, each follows from the one before it. Note this digest elsewhere, for --noted next time:\n"
+  std::cout << report.lines << " lines are intact. Keep this digest in another place, and pass it with --noted next time:\n"
             << report.last << '\n';
   return cli::ok;
 }

@@ -1,5 +1,6 @@
-// Offline commands: `crema verify` and `restore`, which work on a data directory, and `crema certs`, `token`, `key` and
-// `audit verify`. Each returns the exit code; throws storage::storage_error, std::runtime_error.
+// The commands that need no running node: `crema verify`, `restore`, `check-upgrade`, `certs`, `token`, `key` and `audit verify`. The
+// command line calls them on the main thread. Each command returns the exit code, and may throw storage::storage_error or
+// std::runtime_error.
 #pragma once
 
 #include <stop_token>
@@ -11,16 +12,17 @@
 
 namespace crema::commands {
 
-/// For reading a backup: outlasts a store that fails for about five minutes.
-storage::retry_policy patiently(const std::stop_token& stop);
+/// Returns the retry policy for reading a backup. It tolerates an outage of the object store of about five minutes.
+storage::retry_policy backup_retry_policy(const std::stop_token& stop);
 
 int verify(const system_catalog& systems, const cli::verify_options& options);
 int restore(const system_catalog& systems, const offline_environment& env, const cli::restore_options& options);
-/// Restores `backup.url` with the shards and microservices that the settings give, into the new directory `to`. Returns false if that place
-/// has no backup. `folder`: empty, or "hotel/". `work` keeps what an interrupted call has downloaded.
+/// Restores the backup at `backup.url` into the new directory `to`, with the shards and microservices that the settings specify. Returns
+/// false if there is no backup at that URL. `folder` is the system's folder in the backup, such as "hotel/", or empty. Downloads are kept
+/// in the directory `work`, so that an interrupted restore can resume.
 bool restore_own_backup(const system_catalog& systems, const config::values& settings, const std::string& system, const std::string& folder,
                         const std::filesystem::path& work, const std::filesystem::path& to, const std::stop_token& stop);
-/// `options` are those of a dry run.
+/// Reports what this build would change in the data of a backup. `options.dry_run` must be set.
 int check_upgrade(const system_catalog& systems, const cli::restore_options& options);
 int make_certificates(const std::filesystem::path& directory, const std::vector<std::string>& names);
 int make_token(const cli::token_options& options);

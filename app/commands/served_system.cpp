@@ -40,7 +40,8 @@ namespace {
 
 void kill_this_process() { ::kill(::getpid(), SIGKILL); }
 
-// Where faults are enabled, the store fails when it is told to. A torn commit: another thread kills the process while this one writes.
+// Wraps the store so that injected faults can make it fail. A torn commit is simulated by a second thread, which kills the process while
+// the commit is being written.
 std::shared_ptr<storage::store> with_disk_faults(std::shared_ptr<storage::store> data, actors::shard_environment& parts) {
   const auto seed = process::random_number();
   auto plan = std::make_shared<storage::fault_plan>(seed);
@@ -50,21 +51,21 @@ std::shared_ptr<storage::store> with_disk_faults(std::shared_ptr<storage::store>
       kill_this_process();
     }).detach();
   });
-  parts.install_commit_hook = [plan](storage::commit_fault_hook ask) { plan->advise(std::move(ask)); };
+  parts.install_commit_hook = [plan](storage::commit_fault_hook ask) { plan->set_commit_hook(std::move(ask)); };
   return storage::make_faulty_store(std::move(data), plan);
 }
 
 std::function<void(const std::string&)> failure_handler(const system_declaration& system, const shared_dependencies& shared) {
-  return [name = system.name, tell = shared.on_failure](const std::string& why) { tell("the node of '" + name + "' stops: " + why); };
+  return [name = system.name, notify = shared.on_failure](const std::string& why) { notify("the node of '" + name + "' stops: " + why); };
 }
 
-// Logs the results of background flushes and of loading the filter.
+// Returns the store's options, with callbacks that log the results of background flushes and of loading the Bloom filter.
 storage::node_store_options store_options_of(const config::node_settings& s, const system_declaration& system, bool must_exist,
                                              const shared_dependencies& shared) {
   auto o = s.store;
   o.state.must_exist = must_exist;
   o.log.new_log_id = process::random_number();
-  o.filter_learnt = [](const std::string& why) {
+  o.on_filter_loaded = [](const std::string& why) {
     if (why.empty())
       telemetry::log(telemetry::level::debug, "the Bloom filter has loaded all index keys");
     else
@@ -73,7 +74,8 @@ storage::node_store_options store_options_of(const config::node_settings& s, con
                      {{"reason", why}});
   };
   o.log.on_disk_full = [](const std::string& why) {
-    telemetry::log(telemetry::level::error, "no space to flush to the data file; the changes remain in the log", {{"reason", why}});
+    telemetry::log(telemetry::level::error, "no space to flush to the data file; the changes remain in the log; free some disk space",
+                   {{"reason", why}});
   };
   o.log.purge.on_purge = [&system](const storage::store& data) {
     telemetry::redact_notifications(storage::forgotten_notifications(data, system));
@@ -88,8 +90,9 @@ storage::node_store_options store_options_of(const config::node_settings& s, con
   return o;
 }
 
-// A node that joins no others would recreate a lost shard as empty. All shard directories are created before any data, so one that is
-// missing next to a log or to the data of another shard was lost.
+// Fails the start if a shard's directory is lost, and there is no other node to fetch the shard from. The node would otherwise recreate the
+// shard as empty. A loss can be detected because all shard directories are created before any data is written: once the log or any shard
+// has data, every directory must exist.
 void require_all_shards(const std::filesystem::path& directory, const cluster::node_settings& c) {
   const auto is_own = [&c](const std::string& address) {
     return address == c.peer_connections.listen || address == c.peer_connections.advertise;
@@ -108,7 +111,8 @@ void require_all_shards(const std::filesystem::path& directory, const cluster::n
     storage::make_private_directories(directory / storage::name_of_shard(shard));
 }
 
-// Changes nothing where there are data. A node that never got past its first start with another number begins anew.
+// Fails the start if the stored data has a different number of shards than the settings. If the directories were left by a first start that
+// never stored any data, they are deleted instead, and the node starts from scratch.
 void require_shard_count(const std::filesystem::path& directory, const config::node_settings& s) {
   const auto found = storage::shards_in(directory);
   if (found == 0 || found == s.cluster.shards) return;
@@ -117,13 +121,15 @@ void require_shard_count(const std::filesystem::path& directory, const config::n
   if (stored != 0 && !s.cluster.contexts.empty())
     throw config::config_error(
         directory.string() + " has data in " + std::to_string(stored) + (stored == 1 ? " shard" : " shards") +
-        ", and these microservices have " + std::to_string(s.cluster.shards) +
-        with_program_name(" together. List a new context in cluster.addedMicroservices. Otherwise set cluster.shards, cluster.contexts, "
-                          "cluster.microservices and cluster.spareMicroservices back; only 'crema restore' changes them"));
+        ", but the configured microservices have " + std::to_string(s.cluster.shards) +
+        with_program_name(" shards in total. If you have added a context, list it in cluster.addedMicroservices. Otherwise set "
+                          "cluster.shards, cluster.contexts, cluster.microservices and cluster.reservedShardRanges back to their "
+                          "previous values; only 'crema restore' changes them"));
   if (stored != 0)
-    throw config::config_error(directory.string() + " has data in " + std::to_string(stored) + (stored == 1 ? " shard" : " shards") +
-                               ", and cluster.shards is " + std::to_string(s.cluster.shards) +
-                               with_program_name(". Set cluster.shards back; only 'crema restore --shards' changes the number"));
+    throw config::config_error(
+        directory.string() + " has data in " + std::to_string(stored) + (stored == 1 ? " shard" : " shards") + ", but cluster.shards is " +
+        std::to_string(s.cluster.shards) +
+        with_program_name(". Set cluster.shards back to its previous value; only 'crema restore --shards' changes the number"));
   const storage::directory_lock lock(directory);
   std::filesystem::remove_all(directory / storage::log_directory_name);
   for (auto shard = found; shard-- > 0;) std::filesystem::remove_all(directory / storage::name_of_shard(shard));
@@ -135,7 +141,7 @@ std::filesystem::path directory_of(const config::node_settings& s, const std::st
     throw config::config_error(directory.string() +
                                with_program_name(" is a backup; create a data directory from it with 'crema restore ") +
                                directory.string() + " --data NEW'");
-  storage::refuse_shard_directory(directory);
+  storage::reject_shard_directory(directory);
   if (must_exist && storage::shards_in(directory) == 0)
     throw config::config_error("there is no crema data in " + directory.string() + "; give the right directory, or restore a backup");
   require_shard_count(directory, s);
@@ -151,7 +157,8 @@ std::vector<std::filesystem::path> shard_directories_of(const config::node_setti
 }
 
 std::vector<std::shared_ptr<storage::commit_buffer>> commit_buffers_of(const config::node_settings& s, const system_declaration& system) {
-  // A node of a microservice fills only the buffers of its own shards, and that of the coordination shard.
+  // Count the shards that share the backup's buffer memory. A node of a microservice uses only the buffers of its own shards, and of shard
+  // 0 (the coordination shard).
   const auto filled = std::min(shards_per_microservice(system, s.cluster.shards) + 1, s.cluster.shards);
   std::vector<std::shared_ptr<storage::commit_buffer>> all(s.backup.url.empty() ? 0 : s.cluster.shards);
   for (auto& buffer : all) buffer = std::make_shared<storage::commit_buffer>(cluster::share_of(s.backup.buffer_bytes, filled, 16U << 20U));
@@ -162,7 +169,7 @@ std::string folder_in_backup(const std::string& system_prefix) { return system_p
 
 bool is_bootstrapped(served_system& s) {
   for (shard_id shard = 0; shard < s.settings.cluster.shards; ++shard)
-    if (!s.runs->host(shard).has_cluster()) return false;
+    if (!s.cluster_node->host(shard).has_cluster()) return false;
   return true;
 }
 
@@ -171,26 +178,28 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
   if (s.recent_commits.empty()) return nullptr;
   std::vector<offsite::continuous_backup::source> shards;
   for (shard_id shard = 0; const auto& directory : shard_directories_of(s.settings, system_prefix)) {
-    // Without peers, no other node can lead. So the backup does not end with the actors, and gets the last commits of any run.
+    // A standalone node is the only possible leader. So its backup continues after the actors have stopped, and uploads their last commits.
     const auto leads = [&s, shard] {
-      return s.settings.cluster.is_standalone() ? s.runs->host(shard).is_confirmed() : s.runs->is_confirmed_leader(shard);
+      return s.settings.cluster.is_standalone() ? s.cluster_node->host(shard).is_confirmed() : s.cluster_node->is_confirmed_leader(shard);
     };
-    shards.push_back({s.runs->host(shard).state(), *s.recent_commits[shard], directory, leads});
+    shards.push_back({s.cluster_node->host(shard).state(), *s.recent_commits[shard], directory, leads});
     ++shard;
   }
-  // A node that has yet to bootstrap a shard must not take the new history for one to restore.
-  const auto history = [&s] { return is_bootstrapped(s) ? std::string(s.runs->facade().history()) : std::string(); };
+  // The backup does not begin until all shards are bootstrapped, so until then it gets no timeline (the id of the journal's history).
+  // Otherwise a node that still has to bootstrap a shard could mistake the new backup for old data that it must restore.
+  const auto timeline = [&s] { return is_bootstrapped(s) ? std::string(s.cluster_node->facade().timeline()) : std::string(); };
   return std::make_unique<offsite::continuous_backup>(
-      offsite::continuous_backup::parts{s.settings.backup, s.settings.store, folder_in_backup(system_prefix), history, std::move(shards),
-                                        time, s.metrics, [&s] { return s.runs->facade().next_offset(); }});
+      offsite::continuous_backup::parts{s.settings.backup, s.settings.store, folder_in_backup(system_prefix), timeline, std::move(shards),
+                                        time, s.metrics, [&s] { return s.cluster_node->facade().next_offset(); }});
 }
 
-// From the file system, so that followers report it, too.
+// Registers the disk space metrics. They are read from the file system instead of the actors, so that followers report them too.
 void measure_space(telemetry::metrics& metrics, const std::vector<std::filesystem::path>& shards, const storage::lmdb_options& limits) {
-  metrics.make_gauge("crema_disk_data_file_limit_bytes", "data.mapBytesMax").set(static_cast<double>(limits.map_bytes_max));
+  metrics.make_gauge("crema_disk_data_file_limit_bytes", "Maximum size of a data file (data.mapBytesMax)")
+      .set(static_cast<double>(limits.map_bytes_max));
   metrics.add_refresh(
       [shards, reserve = limits.reserve_bytes,
-       free = metrics.make_gauge("crema_disk_free_bytes", "Free space on the data directory's disk, beyond data.reserveBytes"),
+       free = metrics.make_gauge("crema_disk_free_bytes", "Free space on the data directory's disk, minus data.reserveBytes"),
        file = metrics.make_gauge("crema_disk_data_file_bytes", "Size of the largest data file")] {
         std::error_code failed;
         std::uintmax_t largest = 0;
@@ -220,12 +229,13 @@ actors::runtime_settings runtime_settings_of(const config::node_settings& s) {
   return r;
 }
 
-// Replaces the declared permissions by the operator's, if any.
+// Replaces the declared permissions with the permissions in security.permissionsFile, if that setting is set.
 system_declaration with_permissions(const config::values& v, system_declaration system, const std::string& system_prefix) {
   const auto& file = v.get_text("security.permissionsFile");
   if (file.empty()) return system;
   if (!system_prefix.empty())
-    throw config::config_error("security.permissionsFile is set, but applies to one system: name it instead of --all");
+    throw config::config_error(
+        "security.permissionsFile is set, but applies to only one system: give the name of that system instead of --all");
   std::ifstream in(file, std::ios::binary);
   if (!in) throw config::config_error("security.permissionsFile: " + file + " cannot be read");
   try {
@@ -237,11 +247,11 @@ system_declaration with_permissions(const config::values& v, system_declaration 
 system_declaration with_microservices(const config::values& v, system_declaration system) try {
   const auto s = config::settings_of(v).cluster;
   if (!s.contexts.empty())
-    split_into_microservices(system, {s.microservices, s.spare_microservices, declared_microservices(system, s.added_microservices)});
+    split_into_microservices(system, {s.microservices, s.reserved_shard_ranges, declared_microservices(system, s.added_microservices)});
   return system;
 } catch (const std::invalid_argument& e) { throw config::config_error(std::string("cluster.microservices: ") + e.what()); }
 
-// Finds the node's own microservice, and counts the shards of all.
+// Sets the node's own microservice, and the total number of shards of all microservices.
 void place_microservice(cluster::node_settings& s, const config::values& v, const system_declaration& system) {
   if (system.microservices.empty()) return;
   s.shards = total_shards(system, config::shards_of_microservice(v, count_ranges(system)));
@@ -258,7 +268,8 @@ system_declaration with_formats(system_declaration system, const module_list& mo
   return system;
 }
 
-// A sync that never returns is in no histogram, so the gauge shows it. One that throws ends the process.
+// Measures the syncs of the write-ahead log. A sync that never returns does not appear in the histogram, so a gauge counts the syncs in
+// flight. The gauge needs no cleanup after an exception, because a failed sync ends the process.
 storage::sync_runner measured_syncs(const shared_dependencies& shared) {
   const auto seconds = shared.metrics.make_histogram("crema_disk_sync_seconds", "Duration of a log sync", telemetry::latency_bounds());
   const auto in_flight = shared.metrics.make_gauge("crema_disk_syncs_in_flight", "Log syncs that have not returned yet");
@@ -285,7 +296,8 @@ config::node_settings configure(const config::values& v, const system_declaratio
   return settings;
 }
 
-// An empty state has all its commits in the log, whose entries have checksums of their own.
+// Verifies a data file that may be damaged. An empty data file needs no verification: all of its commits are still in the log, whose
+// entries have their own checksums.
 void verify_suspect_state(const system_declaration& system, const std::function<bool()>& is_cancelled, storage::store& state) {
   const auto progress = [&](const std::string& what, std::uint64_t per_mille) {
     if (is_cancelled())
@@ -322,7 +334,8 @@ std::unique_ptr<cluster::node> deploy(served_system& s, const std::string& syste
     return started;
   };
   p.shard.threads = std::make_shared<actors::actor_threads>(s.system, p.runtime.threads, p.cluster.shards);
-  // During a sync, the journal's thread could serve other shards and peers. Without any, it syncs by itself, which saves two wake-ups.
+  // Disk syncs normally run on another thread, so that the journal's thread can serve other shards and peers meanwhile. A standalone node
+  // with one shard has neither other shards nor peers, so its journal thread syncs directly, which saves two wake-ups.
   const auto& journals = p.shard.threads->journals;
   p.env = cluster::make_system_environment(journals, p.cluster.is_standalone() && p.cluster.shards == 1 ? journals : nullptr);
   p.version = CREMA_VERSION;
@@ -358,14 +371,14 @@ served_system::served_system(const config::values& v, system_declaration declare
                                                                            std::filesystem::path(settings.data_directory) / system_prefix});
     if (settings.cluster.is_standalone()) std::exchange(restore, nullptr)->fill_empty_directory(shared.is_cancelled);
   }
-  runs = deploy(*this, system_prefix, must_exist, shared);
+  cluster_node = deploy(*this, system_prefix, must_exist, shared);
   discard_recovery_files(std::filesystem::path(settings.data_directory) / system_prefix);
   backup = backup_of(*this, system_prefix, shared.time);
   if (backup)
     offsite::remember_backup(std::filesystem::path(settings.data_directory) / system_prefix, settings.backup,
                              folder_in_backup(system_prefix));
   single_backups.emplace(offsite::single_backups::parts{settings.backup, settings.store, shard_directories_of(settings, system_prefix),
-                                                        runs->facade(), shared.time});
+                                                        cluster_node->facade(), shared.time});
   measure_space(metrics, shard_directories_of(settings, system_prefix), settings.store.state);
 }
 
@@ -376,10 +389,12 @@ served_system::~served_system() {
 served_systems::served_systems(std::vector<system_declaration> systems, bool with_prefixes, const config::values& v,
                                const shared_dependencies& shared) {
   if (with_prefixes && !v.get_text("cluster.node").empty())
-    throw config::config_error("cluster.node is set, and a cluster serves one system: name it instead of --all");
+    throw config::config_error("cluster.node is set, and a cluster serves one system: give the name of that system instead of --all");
   const std::filesystem::path root = v.get_text("data.directory");
   storage::require_finished_restore(root);
-  storage::require_finished_restore(std::filesystem::weakly_canonical(std::filesystem::absolute(root) / ".."));  // of microservices
+  // A restore into microservices creates each node's data directory inside the restore's destination. So also check the parent directory
+  // for an unfinished restore.
+  storage::require_finished_restore(std::filesystem::weakly_canonical(std::filesystem::absolute(root) / ".."));
   if (with_prefixes)
     directory.emplace(root);
   else
@@ -394,7 +409,7 @@ served_systems::served_systems(std::vector<system_declaration> systems, bool wit
 void served_systems::start() {
   std::vector<std::string> names;
   for (auto& s : all) {
-    s.runs->start();
+    s.cluster_node->start();
     s.actors_start.wait();
     if (s.restore) s.restore->watch([&s] { return is_bootstrapped(s); });
     if (s.backup) s.backup->start();

@@ -1,7 +1,8 @@
-// The systems that a process serves, each with its store, metrics, spans and deployment.
+// The systems that a process serves, each with its store, metrics, spans and cluster node. running_node creates them when it starts.
 //
-// A system is served alone at the root, or with others under a system prefix ("hotel"). The prefix is also its directory under
-// data.directory, its metrics label, and the start of its contexts' setting names.
+// A single system is served at the root path. If a process serves several systems, each has a system prefix, such as "hotel". The prefix is
+// the first segment of the system's paths, its directory under data.directory, its metrics label, and the start of the setting names of its
+// contexts.
 #pragma once
 
 #include <algorithm>
@@ -29,55 +30,59 @@
 
 namespace crema::commands {
 
-/// What all systems of a process share; it outlives them.
+/// The objects that all systems of a process share. They must outlive the systems.
 struct shared_dependencies {
   const actors::clock& time;
   telemetry::metrics& metrics;
-  module_list& modules;  ///< with their settings filled
+  module_list& modules;  ///< the modules, whose settings are already loaded
   client_source client;
   std::shared_ptr<tls::certificate_expiries> expiries;
   const system_catalog& systems;
-  std::function<bool()> is_cancelled;                  ///< asked during the long parts of a start
-  std::function<void(const std::string&)> on_failure;  ///< a system cannot go on, since its memory is ahead of its disk; any thread
+  std::function<bool()> is_cancelled;  ///< polled during the long parts of a start, so that the start can be cancelled
+  /// Called on any thread when a system must stop, because it has changes in memory that it could not write to disk.
+  std::function<void(const std::string&)> on_failure;
 };
 
 struct served_system {
-  /// Opens the store; with `must_exist`, only one that is there. Throws storage::storage_error.
+  /// Opens the store. If there is no store, creates it, or throws if `must_exist` is set. Throws storage::storage_error.
   served_system(const config::values& v, system_declaration declared, const std::string& system_prefix, bool must_exist,
                 const shared_dependencies& shared);
   ~served_system();
 
   const system_declaration system;
   const std::string prefix;
-  system_adapters adapters;  ///< filled while `settings` is initialized
+  system_adapters adapters;  ///< set by configure(), which runs in the initializer of `settings`
   const config::node_settings settings;
   const std::shared_ptr<outbound::service_client> services;
-  const std::vector<std::shared_ptr<storage::commit_buffer>> recent_commits;  ///< by shard; none without continuous backup
+  /// The commits that wait to be uploaded to the continuous backup, in one buffer for each shard. Empty if there is no continuous backup.
+  const std::vector<std::shared_ptr<storage::commit_buffer>> recent_commits;
   telemetry::metrics metrics;
   telemetry::trace_ring traces;
   telemetry::time_series recent_metrics;
   start_watch actors_start;
-  std::unique_ptr<automatic_restore> restore;          ///< may be absent
-  std::unique_ptr<cluster::node> runs;                 ///< it uses the members above, and ends before them
-  std::unique_ptr<offsite::continuous_backup> backup;  ///< of `runs`; may be absent
+  std::unique_ptr<automatic_restore> restore;  ///< null unless a cluster node may restore its backup automatically
+  /// Runs the system's shards. It uses the members above, so it must be destroyed before them.
+  std::unique_ptr<cluster::node> cluster_node;
+  std::unique_ptr<offsite::continuous_backup> backup;  ///< the continuous backup; null if backup.url is not set
   std::optional<offsite::single_backups> single_backups;
 };
 
 struct served_systems {
-  /// `with_prefixes`: as for --all. Locks their directories, restores into empty ones and verifies suspect data, which may take long.
-  /// Throws storage::storage_error.
+  /// Locks the systems' directories, restores backups into empty directories, and verifies data that may be damaged. This may take a long
+  /// time. `with_prefixes` serves each system under its own prefix, as --all does. Throws storage::storage_error.
   served_systems(std::vector<system_declaration> systems, bool with_prefixes, const config::values& v, const shared_dependencies& shared);
 
   void start();
   bool ready() const {
-    return std::ranges::all_of(all, [](const auto& s) { return s.runs->facade().ready(); });
+    return std::ranges::all_of(all, [](const auto& s) { return s.cluster_node->facade().ready(); });
   }
-  /// If false, the process must be restarted.
+  /// Returns the result of the liveness check. If it is false, the process must be restarted.
   bool live() const {
-    return std::ranges::all_of(all, [](const auto& s) { return s.runs->facade().live(); });
+    return std::ranges::all_of(all, [](const auto& s) { return s.cluster_node->facade().live(); });
   }
 
-  std::optional<storage::multi_system_directory> directory;  ///< of all together; nothing where one is served
+  /// The parent directory of all systems. Not set if a single system is served without a prefix.
+  std::optional<storage::multi_system_directory> directory;
   std::deque<served_system> all;
 };
 

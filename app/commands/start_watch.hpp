@@ -10,20 +10,21 @@
 
 namespace crema::commands {
 
-/// Lets the thread that starts a standalone node wait for the actors of all shards. They start on other threads, but no other node could
-/// take over, so a failure to start them is a failure of the node's start. Thread-safe.
+/// Lets the thread that starts a standalone node wait until the actors of all shards have started on their own threads. A standalone node
+/// has no peer that could take over a shard, so if the actors of a shard fail to start, the node's start must fail. Thread-safe.
 class start_watch {
  public:
-  /// With 0 shards, nothing is awaited.
+  /// If `shards` is 0, wait() returns at once.
   explicit start_watch(std::size_t shards) : starting_(shards), has_started_(shards == 0) {}
 
-  /// The actors of one more shard have started.
+  /// Records that the actors of one more shard have started.
   void note_start() {
     const lock_guard lock(mutex_);
     if (starting_ > 0 && --starting_ == 0 && !failure_) has_started_ = true;
     changed_.notify_all();
   }
-  /// Returns false if the node has started. Otherwise wait() reports the first failure.
+  /// Records a failure during the start, and returns true; wait() throws the first such failure. Returns false if the node has already
+  /// started, in which case the caller must handle the failure.
   bool note_failure(const std::string& why) {
     const lock_guard lock(mutex_);
     if (has_started_) return false;
@@ -31,7 +32,7 @@ class start_watch {
     changed_.notify_all();
     return true;
   }
-  /// Throws std::runtime_error if a shard has failed.
+  /// Blocks until all shards have started. Throws std::runtime_error if a shard has failed.
   void wait() {
     unique_lock lock(mutex_);
     changed_.wait(lock, [this]() REQUIRES(mutex_) { return has_started_ || failure_; });

@@ -1,4 +1,4 @@
-// The systems that a program can run, by name, and its modules.
+// The systems that a program can run, by name, and the modules that the program links.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +14,8 @@ namespace crema::commands {
 
 class system_catalog {
  public:
-  /// Builds each declaration once. Throws std::logic_error if one is wrong, if there is none, or if two have the same name.
+  /// Builds each declaration once, to check it. Throws std::logic_error if a declaration is invalid, if `systems` is empty, or if two
+  /// systems have the same name.
   explicit system_catalog(std::vector<declare_system> systems, std::vector<detail::linked_module> modules = {})
       : systems_(std::move(systems)), modules_(std::move(modules)) {
     if (systems_.empty()) throw std::invalid_argument("program.systems is empty; give crema::serve at least one system");
@@ -25,7 +26,7 @@ class system_catalog {
     }
   }
 
-  /// The first is the default.
+  /// The names of the systems. The first is the default system.
   const std::vector<std::string>& names() const noexcept { return names_; }
 
   /// Throws std::out_of_range for a name that is not in names().

@@ -28,10 +28,10 @@ definition::definition(const std::string& name) : system(name) {
   needs = j.value("needs", json::array());
   follow_up = next.value("collection", "");
   follow_up_status = next.value("status", "");
-  partner = (next.empty() ? j : next).at("partner");
-  stopped_partner = j.value("down", json::object()).value("partner", partner);
-  later = j.at("later");
-  root = j.at("diskLoss").at("root");
+  participant = (next.empty() ? j : next).at("participant");
+  stopped_participant = j.value("down", json::object()).value("participant", participant);
+  async_receiver = j.at("later");
+  coordinator = j.at("diskLoss").at("coordinator");
   const auto& c = j.at("diskLoss").at("change");
   change = {c.at("of"), c.value("collection", orders), c.at("method"), c.value("body", json())};
   const auto& b = j.at("breaker");

@@ -1,4 +1,4 @@
-// What the drills know about one example system. The source is definitions.json.
+// What the drills (failure and load experiments) know about one example system. The source is definitions.json.
 #pragma once
 
 #include <chrono>
@@ -15,19 +15,26 @@ struct definition {
   explicit definition(const std::string& name);
 
   std::string system;
-  std::vector<std::string> contexts;  ///< all but external services
+  std::vector<std::string> contexts;  ///< all contexts except external services
   std::string orders;                 ///< the collection to which customers post
-  std::string shard_key;              ///< the field of an order that selects its shard; empty if a row of `needs` selects it
-  json needs;                         ///< [{collection, as, body}]: rows that an order refers to, each by the field `as`
-  /// If an order calls no other context synchronously: the collection of the row that results from it, and a status change that does.
+  /// The field of an order that selects the order's shard. Empty if the shard is selected by a row to which the order refers (see `needs`).
+  std::string shard_key;
+  /// The rows that must exist before an order is placed, as [{collection, as, body}]. An order refers to each row in its field `as`.
+  json needs;
+  /// `follow_up` and `follow_up_status` are set only if an order calls no other context synchronously. The drill then needs a second
+  /// request to cause a synchronous call: it waits for the row that the order creates in the collection `follow_up`, and changes the row's
+  /// status to `follow_up_status`.
   std::string follow_up, follow_up_status;
-  std::string partner;          ///< the context that is called synchronously
-  std::string stopped_partner;  ///< the same, or a context that it calls, if the original stopped that one
-  std::string later;            ///< a context that receives a durable message for each order
+  std::string participant;  ///< the context that is called synchronously
+  /// The context whose process the drill `down` kills. This is normally `participant`. It differs if the project that the example
+  /// reimplements stopped another service in its own experiment: one that `participant` calls.
+  std::string stopped_participant;
+  std::string async_receiver;  ///< a context that receives a durable message for each order
 
-  std::string root;  ///< the context of the orders
+  std::string coordinator;  ///< the context of the orders
 
-  /// A request that changes an aggregate which an open item may fence.
+  /// A request that changes an aggregate. The drill `disk-loss` sends it to check that an aggregate affected by the data loss rejects
+  /// commands (is fenced).
   struct command {
     std::string context, collection, method;
     json body;
@@ -35,14 +42,16 @@ struct definition {
 
   struct overload {
     std::string config;          ///< a file in config/
-    json settings;               ///< of the one context in that file
-    std::vector<int> customers;  ///< one measurement for each
+    json settings;               ///< the settings of the only context in that file
+    std::vector<int> customers;  ///< the numbers of customers; each gets its own measurement
     std::chrono::milliseconds pause_max{};
-    std::string original_load;  ///< the command of the original's authors; empty: unknown
-    bool times_out = false;     ///< so many calls take longer than the timeout that the partner is not healthy
+    std::string original_load;  ///< the load command used by the authors of the reimplemented project; empty if it is unknown
+    bool times_out = false;     ///< true if so many calls exceed the timeout that the circuit opens
   } breaker;
 
-  json original;  ///< {drill: [{label, percent, perSecond, meanMs}]}: the reported results; only `label` is required
+  /// The results that were published for the project that this example reimplements, as {drill: [{label, percent, perSecond, meanMs}]}.
+  /// Only `label` is required.
+  json original;
 };
 
 std::vector<std::string> defined_systems();

@@ -51,7 +51,7 @@ deployment::deployment(const definition& system, const json& settings) : system_
 }
 
 void deployment::write_settings(json settings) {
-  settings["http"]["managementToken"] = token_;  // not an argument, which other users could read
+  settings["http"]["managementToken"] = token_;  // kept in the file, because other users can read a process's arguments
   std::ofstream(workspace_.directory() / "settings.json") << settings.dump();
 }
 
@@ -70,7 +70,7 @@ deployment::node& deployment::define_node(const std::string& name) {
   return n;
 }
 
-// The first certificate creates the authority.
+// Adds the node's cluster arguments, and creates its certificate. Creating the first certificate also creates the certificate authority.
 void deployment::configure_peer(node& n) {
   n.arguments.insert(n.arguments.end(),
                      {"--node=" + n.name, "--cluster-listen=" + n.peer_address, "--set=cluster.authorityFile=certs/authority.pem",
@@ -165,7 +165,7 @@ bool deployment::eventually(const std::function<bool()>& condition) {
   return true;
 }
 
-// Between two barriers, eventually() notices a node that has exited.
+// Each barrier request has a short timeout, so that eventually() can notice between two requests that a node has exited.
 bool deployment::pass_barrier() {
   return eventually([this] { return send("GET", "/actuator/barrier?timeoutMs=10000").status == 200; });
 }
@@ -265,7 +265,8 @@ elapsed deployment::cpu_time() const {
   return sum;
 }
 
-// The log is about to be removed with the workspace, so the error includes its end.
+// Throws an error about the named node. The message includes the end of the node's log, because the log is about to be deleted with the
+// temporary directory.
 void deployment::fail(const std::string& name, const std::string& problem) const {
   std::ifstream file(workspace_.directory() / (name + ".log"));
   std::string log(std::istreambuf_iterator<char>(file), {});

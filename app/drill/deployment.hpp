@@ -1,7 +1,7 @@
 // The nodes of a drill: one standalone node, a cluster with one shard per node, or microservices behind a gateway. It also acts as their
 // load balancer.
 //
-// Any thread may call send() and request(); the rest belongs to the main thread. Errors are std::runtime_error.
+// Any thread may call send() and request(). Only the main thread may call the other functions. Errors are thrown as std::runtime_error.
 #pragma once
 
 #include <atomic>
@@ -23,37 +23,41 @@ using elapsed = std::chrono::duration<double>;
 
 class deployment {
  public:
-  /// An existing directory, for the setting backup.url.
+  /// The name of a directory that the deployment creates, for use as the setting backup.url.
   static constexpr const char* backup_directory = "backup";
 
-  /// Returns when all nodes are ready, and each leads one shard. `settings` is the content of their settings file.
+  /// Starts `count` nodes. Returns when all nodes are ready, and each leads one shard. `settings` is the content of their settings file.
   deployment(const std::string& system, std::size_t count, const json& settings = json::object());
-  /// A gateway, and one node for each context, which has its name. Returns when all are ready, and all microservices are up.
+  /// Starts a gateway, and one node for each context, named after the context. Returns when all nodes are ready, and all microservices are
+  /// up.
   explicit deployment(const definition& system, const json& settings = json::object());
 
   /// Sends a request to the gateway or to the next ready node, on a new connection, without retries.
-  /// `key`: its Idempotency-Key; empty: a new one.
+  /// `key` is the request's Idempotency-Key. If it is empty, a new key is generated.
   response send(const std::string& method, const std::string& path, const json& body = nullptr, const std::string& key = {}) const;
-  /// For preparation and inspection: retries after 503, and throws unless the request succeeds.
+  /// Sends a request that prepares or inspects the system, and returns the response body. Retries after 503, and throws unless the request
+  /// succeeds.
   json request(const std::string& method, const std::string& path, const json& body = nullptr) const;
 
-  /// Probes readiness while it waits. False if the condition is not met within a minute. Throws if a node exits unexpectedly.
+  /// Waits until `condition` is true, and probes the nodes' readiness meanwhile. Returns false if the condition is not met within a minute.
+  /// Throws if a node exits unexpectedly.
   bool eventually(const std::function<bool()>& condition);
-  /// Waits until all acknowledged changes have had their effects, also under load. Fails like eventually().
+  /// Waits until all acknowledged changes have had their effects, even under load. Returns false if that takes more than a minute. Throws
+  /// if a node exits unexpectedly.
   bool pass_barrier();
   void wait_until(steady_clock::time_point end);
   /// Sends the signal, waits for the exit, starts the node again, and waits until it is ready.
   void restart(std::size_t index, int signal) { restart(nodes_.at(index).name, signal); }
   void restart(const std::string& name, int signal);
-  /// The same for a node that is about to end by itself.
+  /// Waits for a node that is about to crash to exit, starts the node again, and waits until it is ready.
   void restart_after_crash(std::size_t index);
   /// Sends SIGKILL, and waits for the exit.
   void kill(const std::string& name);
   /// Starts a node that was killed, and waits until it is ready.
   void start(const std::string& name);
-  /// Starts another node of the context's microservice, which cluster.join does not list, and waits until it is ready.
+  /// Starts an additional node of the context's microservice, and waits until it is ready. The other nodes do not list it in cluster.join.
   void add_node(const std::string& name, const std::string& context);
-  /// Sends SIGTERM to such a node, and waits for the exit.
+  /// Sends SIGTERM to a node that add_node() has started, and waits for the exit.
   void remove_node(const std::string& name);
   /// Stops a node, deletes its data directory, starts it again, and waits until it is ready.
   void replace(std::size_t index);
@@ -65,11 +69,11 @@ class deployment {
   void launch_all();
   /// Whether each node leads a shard.
   bool has_balanced_leaders() const;
-  /// The health component of each node.
+  /// Returns the named component of each node's health report.
   std::vector<json> health_of_each(const std::string& component) const;
   /// The complete lines that a node has logged, oldest first.
   std::vector<json> log_of(std::size_t index) const;
-  /// Of all running nodes together, since they started.
+  /// Returns the CPU time that all running nodes together have used since they started.
   elapsed cpu_time() const;
 
  private:
@@ -77,7 +81,7 @@ class deployment {
     std::string name, address, peer_address;
     std::vector<std::string> arguments;
     bool is_added = false;
-    pid_t pid = 0;  ///< 0: not expected to run
+    pid_t pid = 0;  ///< 0 if the node is not expected to be running
     std::atomic<bool> is_ready = false;
   };
 

@@ -24,28 +24,30 @@ using std::chrono::milliseconds;
 
 constexpr std::size_t cluster_size = 3;
 constexpr int seconds_max = 600;
-// A handler that hangs in `breaker` must keep its thread until the drill clears the fault.
+// A step timeout that no drill reaches. The drill `breaker` makes a handler hang, and the node must not abandon that handler before the
+// drill clears the fault.
 constexpr int long_step_timeout_ms = 1000 * seconds_max;
-// About 100 requests per second. The cafeteria's original handled 89 during its rolling update.
+// A steady load of about 100 requests per second. For comparison, the Spring project that the cafeteria example reimplements handled 89 per
+// second during its rolling update.
 constexpr int steady_customers = 100;
 constexpr milliseconds steady_pause_max{2000};
-// Accepted requests are compared only after this many requests, so that chance changes the result by a few percent at most.
+// Success rates are compared only after this many requests, so that chance changes the result by a few percent at most.
 constexpr std::size_t sample_requests_min = 200;
 
-// A phase lasts for its time, and then until it has shown its effect. So a slow machine makes a drill longer, but does not fail it.
+// Waits for `time`, and then until `has_effect` returns true. So a slow machine makes a drill longer, but does not make it fail.
 bool run_phase(deployment& nodes, milliseconds time, const std::function<bool()>& has_effect) {
   nodes.wait_until(steady_clock::now() + time);
   return nodes.eventually(has_effect);
 }
 
 bool keep_accepting(deployment& nodes, const workload& load, milliseconds time) {
-  const auto before = load.so_far().accepted;
-  return run_phase(nodes, time, [&] { return load.so_far().accepted > before; });
+  const auto before = load.current_tally().accepted;
+  return run_phase(nodes, time, [&] { return load.current_tally().accepted > before; });
 }
 
-void describe_overload(const std::string& partner, const definition::overload& overload) {
+void describe_overload(const std::string& participant, const definition::overload& overload) {
   const auto& slow = overload.settings.at("slow");
-  print_line("Calls to " + partner + " take " + slow.at("minMs").dump() + " to " + slow.at("maxMs").dump() + " ms, at most " +
+  print_line("Calls to " + participant + " take " + slow.at("minMs").dump() + " to " + slow.at("maxMs").dump() + " ms, at most " +
              overload.settings.at("bulkhead").at("maxConcurrent").dump() + " at a time (as in config/" + overload.config + ")");
 }
 
@@ -55,23 +57,24 @@ json circuit_of(const deployment& nodes, const std::string& context) {
 
 bool has_opened(const deployment& nodes, const std::string& context) { return circuit_of(nodes, context).contains("opened"); }
 
-// The calls per second that the partner completes while all its slots are busy.
+// The calls per second that the participant completes while all its slots are busy.
 double capacity_per_s(const definition::overload& overload) {
   const auto& slow = overload.settings.at("slow");
   const auto mean_call_ms = (slow.at("minMs").get<double>() + slow.at("maxMs").get<double>()) / 2;
   return 1000 * overload.settings.at("bulkhead").at("maxConcurrent").get<double>() / mean_call_ms;
 }
 
-std::string share_of_capacity(const std::string& partner, const definition::overload& overload, const tally& counted) {
+std::string share_of_capacity(const std::string& participant, const definition::overload& overload, const tally& counted) {
   const auto capacity = capacity_per_s(overload);
-  return decimal(100 * counted.accepted_per_second() / capacity, 0) + " % of the capacity of " + partner + ": " +
+  return decimal(100 * counted.accepted_per_second() / capacity, 0) + " % of the capacity of " + participant + ": " +
          decimal(counted.accepted_per_second(), 1) + " of " + decimal(capacity, 1) + " requests per second";
 }
 
-// Requests arrive at random, so even a good node leaves some slots idle.
-void check_capacity(const std::string& partner, const definition::overload& overload, const tally& counted, report& out) {
+// Requests arrive at random times, so even a healthy node leaves some slots idle. The check therefore asks for only two thirds of the
+// capacity.
+void check_capacity(const std::string& participant, const definition::overload& overload, const tally& counted, report& out) {
   out.check(counted.accepted_per_second() >= capacity_per_s(overload) * 2 / 3,
-            "The node uses at least two thirds of its capacity (" + share_of_capacity(partner, overload, counted) + ")");
+            "The node uses at least two thirds of its capacity (" + share_of_capacity(participant, overload, counted) + ")");
 }
 
 void describe_load(const definition::overload& overload, report& out) {
@@ -83,67 +86,68 @@ void describe_load(const definition::overload& overload, report& out) {
       "Without pauses, a rejected customer sends again at once. The success rate is then far lower, but the capacity is the same.");
 }
 
-void overload_partner(deployment& nodes, workload& load, const definition& system, milliseconds time, report& out) {
+void overload_participant(deployment& nodes, workload& load, const definition& system, milliseconds time, report& out) {
   const auto& overload = system.breaker;
   const bool is_compared = system.original.contains(json::json_pointer("/breaker/0/percent"));
   for (const int customers : overload.customers) {
     const auto has_effect = [&] {
-      const auto so_far = load.so_far();
-      if (customers == 1) return so_far.requests() > 0;
-      if (is_compared && so_far.requests() < sample_requests_min) return false;
-      return so_far.rejected > 0 && (overload.times_out ? has_opened(nodes, system.partner) : so_far.accepted > 0);
+      const auto current_tally = load.current_tally();
+      if (customers == 1) return current_tally.requests() > 0;
+      if (is_compared && current_tally.requests() < sample_requests_min) return false;
+      return current_tally.rejected > 0 && (overload.times_out ? has_opened(nodes, system.participant) : current_tally.accepted > 0);
     };
     const auto counted =
         load.run(customers, overload.pause_max, [&] { run_phase(nodes, time / std::ssize(overload.customers), has_effect); });
     const auto label = std::to_string(customers) + (customers == 1 ? " customer" : " customers");
     out.add_row(label, counted);
-    out.add_note("Accepted from " + label + ": " + share_of_capacity(system.partner, overload, counted) + ".");
+    out.add_note("Accepted from " + label + ": " + share_of_capacity(system.participant, overload, counted) + ".");
     if (customers == 1) {
       out.check(counted.all_accepted(), "All requests of a single customer are accepted");
       continue;
     }
     out.check(counted.rejected > 0, "Excess requests are rejected with 503");
-    if (is_compared) check_capacity(system.partner, overload, counted, out);
+    if (is_compared) check_capacity(system.participant, overload, counted, out);
   }
 }
 
-void hang_partner(deployment& nodes, workload& load, const definition& system, milliseconds phase, report& out) {
-  const auto& partner = system.partner;
+void hang_participant(deployment& nodes, workload& load, const definition& system, milliseconds phase, report& out) {
+  const auto& participant = system.participant;
   const auto measure = [&](const std::string& label, const std::function<bool()>& has_effect, const std::string& expectation) {
     out.add_row(label, load.run(system.breaker.customers.back(), system.breaker.pause_max, [&] {
       out.check(nodes.eventually(has_effect), expectation);
       nodes.wait_until(steady_clock::now() + phase);
     }));
   };
-  print_line("Injecting a fault: " + partner + " hangs");
-  nodes.request("POST", "/actuator/faults", {{"target", partner}, {"kind", "hang"}});
+  print_line("Injecting a fault: " + participant + " hangs");
+  nodes.request("POST", "/actuator/faults", {{"target", participant}, {"kind", "hang"}});
   measure(
-      partner + " hangs", [&] { return circuit_of(nodes, partner).at("state") == "OPEN"; },
-      "The circuit opens, because calls to " + partner + " time out");
+      participant + " hangs", [&] { return circuit_of(nodes, participant).at("state") == "OPEN"; },
+      "The circuit opens, because calls to " + participant + " time out");
   print_line("Clearing the fault");
   nodes.request("DELETE", "/actuator/faults");
   measure(
-      partner + " works again", [&] { return circuit_of(nodes, partner).at("state") == "CLOSED" && load.so_far().accepted > 0; },
+      participant + " works again",
+      [&] { return circuit_of(nodes, participant).at("state") == "CLOSED" && load.current_tally().accepted > 0; },
       "The circuit closes, and requests are accepted again");
 }
 
 void breaker(const definition& system, milliseconds time, report& out) {
-  const auto& partner = system.partner;
-  describe_overload(partner, system.breaker);
-  deployment nodes(system.system, 1, {{partner, system.breaker.settings}, {"runtime", {{"stepTimeoutMs", long_step_timeout_ms}}}});
-  workload load(nodes, system, workload::kind::partner_calls);
+  const auto& participant = system.participant;
+  describe_overload(participant, system.breaker);
+  deployment nodes(system.system, 1, {{participant, system.breaker.settings}, {"runtime", {{"stepTimeoutMs", long_step_timeout_ms}}}});
+  workload load(nodes, system, workload::kind::participant_calls);
   if (system.breaker.times_out) {
-    overload_partner(nodes, load, system, time, out);
-    out.check(has_opened(nodes, partner), "The circuit opens, because calls to " + partner + " time out");
+    overload_participant(nodes, load, system, time, out);
+    out.check(has_opened(nodes, participant), "The circuit opens, because calls to " + participant + " time out");
   } else {
-    overload_partner(nodes, load, system, time * 4 / 5, out);
-    out.check(!has_opened(nodes, partner), "The circuit stays closed, because " + partner + " is only busy");
-    hang_partner(nodes, load, system, time / 10, out);
+    overload_participant(nodes, load, system, time * 4 / 5, out);
+    out.check(!has_opened(nodes, participant), "The circuit stays closed, because " + participant + " is only busy");
+    hang_participant(nodes, load, system, time / 10, out);
   }
   load.verify(out);
   describe_load(system.breaker, out);
-  out.add_note("Each time the circuit opens, it rejects all requests for " + circuit_of(nodes, partner).at("limits").at("openMs").dump() +
-               " ms.");
+  out.add_note("Each time the circuit opens, it rejects all requests for " +
+               circuit_of(nodes, participant).at("limits").at("openMs").dump() + " ms.");
 }
 
 json microservice_status(const json& cluster, const std::string& name) {
@@ -159,7 +163,8 @@ bool is_spread_over_nodes(const deployment& nodes, const std::string& microservi
   return leaders == status.at("nodes").get<std::set<json>>() && leaders.size() == cluster_size;
 }
 
-// A new leader counts from zero, so these are the calls that the present leaders have executed.
+// Returns whether the current leader of each shard has executed a call. Calls to earlier leaders do not count, because a new leader's
+// counters start at zero.
 bool is_called_in_every_shard(const deployment& nodes, const std::string& context) {
   const auto status = microservice_status(nodes.request("GET", "/actuator/cluster"), context);
   return std::ranges::all_of(status.at("shards"), [&](const json& shard) {
@@ -170,7 +175,7 @@ bool is_called_in_every_shard(const deployment& nodes, const std::string& contex
 
 tally measure_overload(deployment& nodes, workload& load, const definition::overload& overload, milliseconds time) {
   return load.run(overload.customers.back(), overload.pause_max,
-                  [&] { run_phase(nodes, time, [&] { return load.so_far().requests() >= sample_requests_min; }); });
+                  [&] { run_phase(nodes, time, [&] { return load.current_tally().requests() >= sample_requests_min; }); });
 }
 
 std::string name_of_added(const std::string& microservice, std::size_t number) { return microservice + "-" + std::to_string(number); }
@@ -184,53 +189,56 @@ void scale_out(deployment& nodes, const std::string& microservice, report& out) 
             "Each of the " + std::to_string(cluster_size) + " nodes of " + microservice + " leads one of its shards");
 }
 
-// Figures for scaling out are known only of the cafeteria's original, so all systems use its limits and its load.
+// Overloads a microservice, and then adds nodes to it. Of the projects that the examples reimplement, only the cafeteria has published
+// figures for scaling out, so this drill uses the cafeteria's limits and load for every system.
 void scale_under_overload(const definition& system, milliseconds time, report& out) {
   const auto overload = definition("cafeteria").breaker;
-  const auto& partner = system.partner;
+  const auto& participant = system.participant;
   const auto count = std::to_string(cluster_size);
-  describe_overload(partner, overload);
-  deployment nodes(system, {{partner, overload.settings}, {"cluster", {{"shards", cluster_size}}}});
-  workload load(nodes, system, workload::kind::partner_calls);
+  describe_overload(participant, overload);
+  deployment nodes(system, {{participant, overload.settings}, {"cluster", {{"shards", cluster_size}}}});
+  workload load(nodes, system, workload::kind::participant_calls);
   const auto one_node = measure_overload(nodes, load, overload, time / 2);
   out.add_row("1 node", one_node);
-  // A gain over a node that wastes its slots would prove nothing.
-  out.check(!has_opened(nodes, partner), "The circuit of the single node stays closed");
-  check_capacity(partner, overload, one_node, out);
-  out.add_row("while nodes join", load.run(overload.customers.back(), overload.pause_max, [&] { scale_out(nodes, partner, out); }));
+  // The single node must use its capacity. Otherwise a gain from more nodes would prove nothing.
+  out.check(!has_opened(nodes, participant), "The circuit of the single node stays closed");
+  check_capacity(participant, overload, one_node, out);
+  out.add_row("while nodes join", load.run(overload.customers.back(), overload.pause_max, [&] { scale_out(nodes, participant, out); }));
   const auto cpu_before = nodes.cpu_time();
   const auto scaled = measure_overload(nodes, load, overload, time / 2);
   const auto cores = decimal((nodes.cpu_time() - cpu_before) / scaled.duration, 2);
   out.add_row(count + " nodes", scaled);
-  out.check(is_called_in_every_shard(nodes, partner), "Every shard of " + partner + " executes calls");
+  out.check(is_called_in_every_shard(nodes, participant), "Every shard of " + participant + " executes calls");
   out.check(scaled.accepted_percent() > one_node.accepted_percent(), count + " nodes accept a larger share than the single node");
   load.verify(out);
-  out.add_note("The rows count the nodes of " + partner + ". Each other microservice has one node throughout.");
-  out.add_note("A microservice leads with one node for each of its shards, so this drill sets cluster.shards to " + count + ".");
-  out.add_note("The limit here is the bulkhead of " + partner + ", of which each node has its own.");
+  out.add_note("The rows count the nodes of " + participant + ". Each other microservice has one node throughout.");
+  out.add_note("Only one node executes the commands of each shard, so this drill sets cluster.shards to " + count + ".");
+  out.add_note("The limit here is the bulkhead of " + participant + ". Each node has its own bulkhead.");
   out.add_note(count + " nodes have more capacity than these customers need, so the gain is less than the number of nodes.");
   out.add_note("This drill does not measure CPU scaling: with " + count + " nodes, all processes together used " + cores + " of the " +
                std::to_string(process::available_cores()) + " cores that they share.");
 }
 
 void grow_and_shrink(const definition& system, milliseconds time, report& out) {
-  constexpr int remove_after_ms = 1000 * seconds_max;  // so that only their own stop removes the added nodes
-  const auto& partner = system.partner;
-  print_line("A new deployment follows, in which " + partner + " is not slow");
+  // Long, so that an added node leaves the cluster by stopping, and not by this timeout.
+  constexpr int remove_after_ms = 1000 * seconds_max;
+  const auto& participant = system.participant;
+  print_line("A new deployment follows, in which " + participant + " is not slow");
   deployment nodes(system, {{"cluster", {{"shards", cluster_size}, {"removeAfterMs", remove_after_ms}}}});
-  workload load(nodes, system, workload::kind::partner_calls);
+  workload load(nodes, system, workload::kind::participant_calls);
   const auto counted = load.run(steady_customers, steady_pause_max, [&] {
     keep_accepting(nodes, load, time / 4);
-    scale_out(nodes, partner, out);
+    scale_out(nodes, participant, out);
     for (auto i = cluster_size; i > 1; --i) {
       keep_accepting(nodes, load, time / 4);
-      print_line("Stopping the node " + name_of_added(partner, i) + " with SIGTERM");
-      nodes.remove_node(name_of_added(partner, i));
+      print_line("Stopping the node " + name_of_added(participant, i) + " with SIGTERM");
+      nodes.remove_node(name_of_added(participant, i));
     }
     const auto has_one_node = [&] {
-      return microservice_status(nodes.request("GET", "/actuator/cluster"), partner).at("nodes").size() == 1;
+      return microservice_status(nodes.request("GET", "/actuator/cluster"), participant).at("nodes").size() == 1;
     };
-    out.check(nodes.eventually(has_one_node) && keep_accepting(nodes, load, time / 4), partner + " goes on with its first node");
+    out.check(nodes.eventually(has_one_node) && keep_accepting(nodes, load, time / 4),
+              participant + " keeps serving with only its first node");
   });
   out.add_row("to " + std::to_string(cluster_size) + " nodes and back", counted);
   out.check(counted.all_accepted(), "All requests are accepted");
@@ -308,18 +316,18 @@ void start_microservice(deployment& nodes, const std::string& name, report& out)
   out.check(nodes.eventually([&] { return reports_as_down(nodes, {}); }), "All microservices are up");
 }
 
-void partner_down(const definition& system, milliseconds phase, report& out) {
-  const auto& partner = system.stopped_partner;
+void participant_down(const definition& system, milliseconds phase, report& out) {
+  const auto& participant = system.stopped_participant;
   deployment nodes(system);
-  workload load(nodes, system, workload::kind::partner_calls);
-  kill_microservice(nodes, partner, out);
+  workload load(nodes, system, workload::kind::participant_calls);
+  kill_microservice(nodes, participant, out);
   const auto killed =
-      load.run(steady_customers, steady_pause_max, [&] { run_phase(nodes, phase, [&] { return load.so_far().rejected > 0; }); });
-  out.add_row(partner + " killed", killed);
-  out.check(killed.accepted == 0 && killed.rejected > 0, "Requests are rejected, because they call " + partner + " synchronously");
-  start_microservice(nodes, partner, out);
+      load.run(steady_customers, steady_pause_max, [&] { run_phase(nodes, phase, [&] { return load.current_tally().rejected > 0; }); });
+  out.add_row(participant + " killed", killed);
+  out.check(killed.accepted == 0 && killed.rejected > 0, "Requests are rejected, because they call " + participant + " synchronously");
+  start_microservice(nodes, participant, out);
   const auto started = load.run(steady_customers, steady_pause_max, [&] { keep_accepting(nodes, load, phase); });
-  out.add_row(partner + " started again", started);
+  out.add_row(participant + " started again", started);
   out.check(started.accepted > 0, "Requests are accepted again");
   if (started.rejected > 0) out.add_note("A circuit breaker that opens during an outage rejects requests for some time after it.");
   load.verify(out);
@@ -328,21 +336,21 @@ void partner_down(const definition& system, milliseconds phase, report& out) {
 void receiver_down(const definition& system, milliseconds phase, report& out) {
   deployment nodes(system);
   workload load(nodes, system, workload::kind::orders);
-  kill_microservice(nodes, system.later, out);
+  kill_microservice(nodes, system.async_receiver, out);
   const auto killed = load.run(steady_customers, steady_pause_max, [&] { keep_accepting(nodes, load, phase); });
-  out.add_row(system.later + " killed", killed);
-  out.check(killed.all_accepted(), "All requests are accepted, because " + system.later + " works asynchronously");
-  // No barrier can pass while a microservice is down.
-  const auto waiting = [&] { return context_status(nodes, system.later).at("outbox").get<std::size_t>(); };
+  out.add_row(system.async_receiver + " killed", killed);
+  out.check(killed.all_accepted(), "All requests are accepted, because " + system.async_receiver + " works asynchronously");
+  // Poll the size of the outbox. pass_barrier() cannot be used here, because it waits for all microservices, and one is down.
+  const auto waiting = [&] { return context_status(nodes, system.async_receiver).at("outbox").get<std::size_t>(); };
   const bool queued = nodes.eventually([&] { return waiting() >= killed.accepted; });
   out.check(queued, "Their messages wait in the outbox (" + std::to_string(waiting()) + ")");
-  start_microservice(nodes, system.later, out);
+  start_microservice(nodes, system.async_receiver, out);
   out.check(nodes.pass_barrier(), "All messages are delivered");
   load.verify(out);
 }
 
 void down(const definition& system, milliseconds time, report& out) {
-  partner_down(system, time / 3, out);
+  participant_down(system, time / 3, out);
   receiver_down(system, time / 3, out);
 }
 
@@ -369,7 +377,8 @@ void zombie(const definition& system, milliseconds time, report& out) {
   load.verify(out);
 }
 
-// With the default intensity, the growing backoff would spread the crashes over seconds.
+// The number of restarts after which a supervisor escalates. It is low, because with the default, the growing backoff would spread the
+// crashes over several seconds.
 constexpr std::size_t restart_intensity = 3;
 
 struct crash {
@@ -386,7 +395,8 @@ void print_decision(const supervisor_decision& d, const supervision_tree& tree, 
   print_line("          " + (d.child == context ? context + "/supervisor" : d.child) + " ended: " + tree.supervisor_of(d.child) + reaction);
 }
 
-// A partition does not log the restart of an entity, but its context counts it.
+// Injects a crash, and checks how the supervisors react. The restart of an entity is not logged, so it is detected through the restart
+// counter of its context.
 void crash_and_observe(deployment& nodes, const std::string& context, const crash& c, report& out) {
   const auto restarts = [&] { return context_status(nodes, context).at("restarts").get<std::size_t>(); };
   const auto restarts_before = restarts(), logged_before = supervisor_decisions(nodes).size();
@@ -412,26 +422,28 @@ void crash_and_observe(deployment& nodes, const std::string& context, const cras
 }
 
 void crash_actors(const definition& system, milliseconds time, report& out) {
-  const auto& context = system.partner;
+  const auto& context = system.participant;
   const auto partition = context + "/partition-0", bulkhead = context + "/bulkhead";
   std::vector<std::string> escalation(restart_intensity, "restart " + partition);
   escalation.insert(escalation.end(), {"escalate " + partition, "restart " + bulkhead});
-  // The restart of the context's supervisor resets the counts of the supervisors below it, so the escalation starts from zero.
+  // The order of these cases matters. Restarting the context's supervisor resets the restart counts of the supervisors below it, so the
+  // last case, the escalation, starts counting from zero.
   const crash crashes[] = {
       {"entity", context, 1, {}, "The entity is restarted, and no supervisor is affected"},
       {"partition", partition, 1, {"restart " + partition}, "Only this partition is restarted"},
       {"bulkhead", bulkhead, 1, {"restart " + bulkhead}, "The bulkhead is restarted, with its partitions"},
       {"context's supervisor", context + "/supervisor", 1, {"restart " + context}, "Only this context is restarted"},
       {"escalation", partition, restart_intensity + 1, escalation, "The failure escalates by one level, and the bulkhead is restarted"}};
-  // Slow calls and few partitions, so that a crash interrupts calls.
+  // The calls are slow and the partitions are few, so that a crash is likely to interrupt calls.
   deployment nodes(system.system, 1,
                    {{context, {{"slow", {{"minMs", 50}, {"maxMs", 100}}}}},
                     {"node", {{"partitions", 2}}},
                     {"runtime", {{"restartIntensity", restart_intensity}}}});
-  workload load(nodes, system, workload::kind::partner_calls);
+  workload load(nodes, system, workload::kind::participant_calls);
   print_line("Each actor supervises those below it, and a partition supervises its entities:\n" + supervision_tree(nodes).text_of(context));
-  print_line("A supervisor allows " + std::to_string(restart_intensity) +
-             " restarts in a short time (runtime.restartIntensity). At the next failure it ends itself: it escalates.");
+  print_line(
+      "A supervisor allows " + std::to_string(restart_intensity) +
+      " restarts in a short time (runtime.restartIntensity). At the next failure it escalates: it exits, and its parent restarts it.");
   const auto phase = time / (2 * std::ssize(crashes));
   for (const auto& c : crashes) {
     out.add_row(c.label, load.run(steady_customers, steady_pause_max, [&] {
@@ -443,7 +455,7 @@ void crash_actors(const definition& system, milliseconds time, report& out) {
   load.verify(out);
 }
 
-// A step is reported as stuck after two seconds, and abandoned a second later.
+// With this step timeout, a step is reported as stuck after two seconds, and abandoned a second later.
 constexpr int short_step_timeout_ms = 3000;
 constexpr int block_ms = 500;
 
@@ -485,7 +497,7 @@ bool is_named_as_stuck(const deployment& node, const std::string& aggregate) {
   return stuck.size() == 1 && stuck.front().at("aggregate") == aggregate && std::ranges::any_of(node.log_of(0), is_logged);
 }
 
-// The node must be new: then one of the first orders creates the aggregate.
+// The node must have no data yet, so that one of the first orders creates the aggregate that the fault targets.
 void loop_in_one_aggregate(deployment& node, workload& load, const std::string& context, milliseconds time, report& out) {
   const auto aggregate = context + "/5";
   print_line("Injecting a fault: a rule of " + aggregate + " never returns");
@@ -514,17 +526,18 @@ void block_context(deployment& node, workload& load, const std::string& context,
   out.check(node.pass_barrier(), "All messages are handled");
 }
 
-// Only a durable message becomes a dead letter after a crash. So the context is stopped first, until its messages are on disk.
+// Makes a rule crash the process, and checks that the message becomes a dead letter. That works only for a message that is already on disk,
+// so the context is first stopped until messages wait for it.
 void crash_process(deployment& node, workload& load, const std::string& context, milliseconds time, report& out) {
   const auto path = "/actuator/contexts/" + context;
   out.add_row(context + " crashes", load.run(steady_customers, steady_pause_max, [&] {
     print_line("Stopping " + context + " until messages wait for it");
     node.request("POST", path + "/stop", json::object());
     out.check(run_phase(node, time / 2, [&] { return has_backlog(node, context); }), "Messages wait for " + context);
-    node.request("POST", path + "/stop", json::object());  // responds once everything before it is durable
+    node.request("POST", path + "/stop", json::object());  // repeated as a barrier: it responds only when all earlier changes are durable
     print_line("Injecting a fault: a rule of " + context + " crashes the process. The drill starts it again");
     node.request("POST", "/actuator/faults", {{"target", context}, {"kind", "segfault"}, {"count", 1}});
-    node.send("POST", path + "/start", json::object());  // the node may die before it has stored this
+    node.send("POST", path + "/start", json::object());  // the node may crash before it has stored this change
     node.restart_after_crash(0);
     node.request("POST", path + "/start", json::object());
     check_dead_letter(node, context, "crashed with SIGSEGV", out);
@@ -533,11 +546,12 @@ void crash_process(deployment& node, workload& load, const std::string& context,
   replay_dead_letter(node, out);
 }
 
-// No order waits for this context, so none of its bugs may fail one while the process lives.
+// Injects bugs into the rules of a context that receives only durable messages. No order waits for that context, so no order may fail as
+// long as the process keeps running.
 void break_rules(const definition& system, milliseconds time, report& out) {
   deployment node(system.system, 1, {{"runtime", {{"stepTimeoutMs", short_step_timeout_ms}}}});
   workload load(node, system, workload::kind::orders);
-  for (const auto step : {loop_in_one_aggregate, block_context, crash_process}) step(node, load, system.later, time / 3, out);
+  for (const auto step : {loop_in_one_aggregate, block_context, crash_process}) step(node, load, system.async_receiver, time / 3, out);
   load.verify(out);
 }
 
@@ -547,7 +561,8 @@ void supervisor(const definition& system, milliseconds time, report& out) {
   out.add_note("Each row covers the time around one fault. A request that a crash interrupts may fail, and then has no effect.");
 }
 
-// The check is against the nodes' own claim, so that a slow machine does not fail it.
+// Deletes the data of all nodes, and checks the restored orders. Every order that the nodes had reported as backed up must be there. The
+// drill does not assume a fixed backup delay, which would make it fail on a slow machine.
 void lose_all_disks(const definition& system, milliseconds time, report& out) {
   constexpr std::size_t nodes = 3;
   deployment cluster(system.system, nodes, {{"backup", {{"url", deployment::backup_directory}}}});
@@ -560,7 +575,7 @@ void lose_all_disks(const definition& system, milliseconds time, report& out) {
       if (backup.value("status", "") != "UP") return false;
       age_ms = std::max(age_ms, backup.at("ageMs").get<std::int64_t>());
     }
-    if (!cluster.has_balanced_leaders()) return false;  // a shard without a leader is in no node's report
+    if (!cluster.has_balanced_leaders()) return false;  // no node reports the backup of a shard that has no leader
     restorable_until = asked_at - milliseconds(age_ms + 1);
     return restorable_until > moment;
   };
@@ -572,7 +587,7 @@ void lose_all_disks(const definition& system, milliseconds time, report& out) {
     for (std::size_t i = 0; i < nodes; ++i) cluster.restart(i, SIGTERM);
     out.check(accepts && run_phase(cluster, time, std::bind_front(has_backup_of, steady_clock::now())),
               "Orders are accepted and backed up");
-    cluster.wait_until(restorable_until + milliseconds(850));  // near the worst moment: shortly before the next upload
+    cluster.wait_until(restorable_until + milliseconds(850));  // wait until shortly before the next upload, when the loss is greatest
     print_line("Killing all nodes, and deleting their data directories");
     lost_at = steady_clock::now();
     cluster.lose_disks();
@@ -590,21 +605,23 @@ void lose_all_disks(const definition& system, milliseconds time, report& out) {
 
 json open_items(const deployment& nodes) { return nodes.request("GET", "/actuator/losses").at("open"); }
 
-// "order/7" is 7 in the context "order".
-std::optional<std::uint64_t> number_in(const std::string& context, const std::string& aggregate) {
+// Returns the id in an aggregate's name, such as 7 for "order/7", or nullopt if the aggregate belongs to another context.
+std::optional<std::uint64_t> id_in(const std::string& context, const std::string& aggregate) {
   if (!aggregate.starts_with(context + "/")) return std::nullopt;
   return std::stoull(aggregate.substr(context.size() + 1));
 }
 
-// A book differs for each conversation that is neither whole nor absent. It lists only its oldest differences, but counts all.
+// Returns whether every difference in an invariant is listed as an open item (an inconsistency for an operator to settle). A saga that was
+// only partly lost causes such a difference. An invariant lists only its oldest differences but counts all of them, so the count is
+// compared too.
 bool are_all_differences_open_items(const deployment& nodes) {
-  std::map<std::string, std::set<std::uint64_t>> numbers;  // by book
+  std::map<std::string, std::set<std::uint64_t>> ids;  // by invariant
   for (const auto& item : open_items(nodes))
-    for (const auto& [book, of_item] : item.at("numbers").items()) numbers[book].merge(of_item.get<std::set<std::uint64_t>>());
-  const auto report = nodes.request("GET", "/actuator/books");
-  return std::ranges::all_of(report.at("books"), [&](const json& book) {
-    const auto& open = numbers[book.at("name")];
-    return book.at("open") <= open.size() && std::ranges::all_of(book.at("differences"), [&](const json& difference) {
+    for (const auto& [invariant, of_item] : item.at("aggregateIds").items()) ids[invariant].merge(of_item.get<std::set<std::uint64_t>>());
+  const auto report = nodes.request("GET", "/actuator/invariants");
+  return std::ranges::all_of(report.at("invariants"), [&](const json& invariant) {
+    const auto& open = ids[invariant.at("name")];
+    return invariant.at("open") <= open.size() && std::ranges::all_of(invariant.at("differences"), [&](const json& difference) {
              const std::string of = difference.at("of");
              return open.contains(std::stoull(of.substr(of.rfind('/') + 1)));
            });
@@ -615,10 +632,10 @@ void check_fences(const deployment& nodes, const definition::command& change, co
   std::size_t named = 0, fenced = 0;
   for (const auto& item : items)
     for (const auto& aggregate : item.at("aggregates")) {
-      const auto number = number_in(change.context, aggregate);
-      if (!number) continue;
-      const auto path = "/" + change.collection + "/" + std::to_string(*number);
-      if (nodes.send("GET", path).status == 404) continue;  // it was lost
+      const auto id = id_in(change.context, aggregate);
+      if (!id) continue;
+      const auto path = "/" + change.collection + "/" + std::to_string(*id);
+      if (nodes.send("GET", path).status == 404) continue;  // the aggregate was lost
       ++named;
       if (nodes.send(change.method, path, change.body).is_fenced()) ++fenced;
     }
@@ -627,7 +644,8 @@ void check_fences(const deployment& nodes, const definition::command& change, co
                                    " of " + std::to_string(named) + ")");
 }
 
-// Whether an item is open depends on the moment of the loss. The others list them before a recovered shard serves.
+// Checks the open items (inconsistencies for an operator to settle) after a recovery. Their number depends on the moment of the loss, and
+// may be zero. The list is already complete, because the other shards build it before a recovered shard serves requests.
 void check_open_items(deployment& nodes, workload& load, const definition& system, report& out) {
   const bool are_covered = nodes.eventually([&] { return are_all_differences_open_items(nodes); });
   const auto items = open_items(nodes);
@@ -635,7 +653,7 @@ void check_open_items(deployment& nodes, workload& load, const definition& syste
   check_fences(nodes, system.change, items, out);
   std::set<std::uint64_t> orders;
   for (const auto& item : items)
-    if (const auto number = number_in(system.root, item.at("id"))) orders.insert(*number);
+    if (const auto id = id_in(system.coordinator, item.at("id"))) orders.insert(*id);
   print_line("Repeating the accepted requests, each under its Idempotency-Key");
   load.repeat_accepted(orders, out);
 }
@@ -653,7 +671,7 @@ void write_off_open_items(deployment& nodes, report& out) {
 
 void recover_microservice(deployment& nodes, workload& load, const definition& system, const std::string& name, milliseconds phase,
                           report& out) {
-  const auto is_backed_up = [&, since = steady_clock::now()] {  // a node has an age only once all its shards have a base backup
+  const auto is_backed_up = [&, since = steady_clock::now()] {  // a node reports ageMs only when all of its shards have a base backup
     return std::ranges::all_of(nodes.health_of_each("backup"), [&, asked_at = steady_clock::now()](const json& backup) {
       return backup.value("status", "") == "UP" && backup.contains("ageMs") && asked_at - milliseconds(backup.at("ageMs")) > since;
     });
@@ -667,7 +685,8 @@ void recover_microservice(deployment& nodes, workload& load, const definition& s
     nodes.wait_until(steady_clock::now() + phase);
   });
   out.add_row(name + " loses its disk", counted);
-  if (name == system.later) out.check(counted.all_accepted(), "All orders are accepted meanwhile, because they do not need " + name);
+  if (name == system.async_receiver)
+    out.check(counted.all_accepted(), "All orders are accepted meanwhile, because they do not need " + name);
   check_open_items(nodes, load, system, out);
   write_off_open_items(nodes, out);
   out.check(nodes.pass_barrier(), "All messages are delivered");
@@ -677,10 +696,10 @@ void lose_microservice_disks(const definition& system, milliseconds time, report
   deployment nodes(system, {{"backup", {{"url", deployment::backup_directory}}}});
   workload load(nodes, system, workload::kind::orders);
   const auto phase = time / 6;
-  recover_microservice(nodes, load, system, system.later, phase, out);
-  if (system.follow_up.empty()) recover_microservice(nodes, load, system, system.partner, phase, out);
-  out.check(load.write_off_missing().empty(), "No accepted order is missing, because " + system.root + " has kept its disk");
-  recover_microservice(nodes, load, system, system.root, phase, out);
+  recover_microservice(nodes, load, system, system.async_receiver, phase, out);
+  if (system.follow_up.empty()) recover_microservice(nodes, load, system, system.participant, phase, out);
+  out.check(load.write_off_missing().empty(), "No accepted order is missing, because " + system.coordinator + " has kept its disk");
+  recover_microservice(nodes, load, system, system.coordinator, phase, out);
   load.write_off_missing();
   load.run(steady_customers, steady_pause_max,
            [&] { out.check(keep_accepting(nodes, load, milliseconds(0)), "Orders are accepted after the recoveries"); });
@@ -719,7 +738,7 @@ int run_drill(const std::string& name, const std::string& system_name, const std
 
 constexpr const char* help_footer = R"(Drills:
   breaker     Overload a slow context, then make it fail. Its bulkhead rejects the excess, and its circuit opens.
-  scale       Overload a slow microservice, and add two nodes to it alone. Then grow and shrink it without a failed request.
+  scale       Overload a slow microservice, and add two nodes to it. Then add and remove nodes without a failed request.
   rolling     Restart the three nodes of a cluster under load, one at a time. Then do the same with each microservice.
   down        Kill the process of a microservice that is called synchronously, then of one that works asynchronously.
   zombie      Make the liveness probe fail, then kill and restart the node.

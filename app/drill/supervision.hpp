@@ -12,21 +12,22 @@ namespace crema::drill {
 /// A supervisor's reaction to the failure of a child.
 struct supervisor_decision {
   std::string child;                      ///< "payment/partition-0", or "payment" for a context's supervisor
-  std::optional<std::string> backoff_ms;  ///< before the restart; none: the supervisor escalated
+  std::optional<std::string> backoff_ms;  ///< the delay before the restart; nullopt if the supervisor escalated
 };
 
-/// All that the node has logged, oldest first.
+/// Returns all decisions that the node has logged, oldest first.
 std::vector<supervisor_decision> supervisor_decisions(const deployment& nodes);
 
 class supervision_tree {
  public:
   explicit supervision_tree(const deployment& nodes) : root_(nodes.request("GET", "/actuator/supervisors")) {}
 
-  /// `child` as in supervisor_decision. The result is "root", or a fault target.
+  /// Returns the name of the child's supervisor, which is "root" or a fault target such as "payment/bulkhead". `child` has the format of
+  /// supervisor_decision::child.
   std::string supervisor_of(const std::string& child) const;
   /// Whether the context's supervisor and all actors below it are running.
   bool is_running(const std::string& context) const;
-  /// One indented line for each of these actors.
+  /// Returns the context's supervisor and all actors below it, with one indented line for each.
   std::string text_of(const std::string& context) const;
 
  private:

@@ -13,7 +13,7 @@ namespace crema::drill {
 
 namespace {
 
-constexpr std::size_t order_templates = 30;  // enough for their rows to reach all shards
+constexpr std::size_t order_templates = 30;  // enough that the rows to which the orders refer are spread over all shards
 constexpr std::size_t page_size = 1000;
 constexpr std::chrono::milliseconds progress_period{2000}, row_poll_period{10};
 
@@ -31,7 +31,7 @@ std::uint64_t id_of(const json& row) {
 workload::workload(deployment& nodes, const definition& system, kind requests)
     : nodes_(nodes),
       system_(system),
-      follows_up_(requests == kind::partner_calls && !system.follow_up.empty()),
+      follows_up_(requests == kind::participant_calls && !system.follow_up.empty()),
       collection_(follows_up_ ? system.follow_up : system.orders) {
   const auto openapi = nodes.request("GET", "/openapi.json");
   orders_.assign(order_templates, example_of(openapi, system.orders));
@@ -43,7 +43,7 @@ workload::workload(deployment& nodes, const definition& system, kind requests)
   }
 }
 
-tally workload::run(int customers, std::chrono::milliseconds pause_max, const std::function<void()>& meanwhile) {
+tally workload::run(int customers, std::chrono::milliseconds pause_max, const std::function<void()>& scenario) {
   std::cout << "Load: " << (follows_up_ ? "PATCH /" + collection_ + "/ID" : "POST /" + collection_) << " from " << customers
             << (customers == 1 ? " customer" : " customers") << ", with pauses of up to " << pause_max.count() << " ms and no retries"
             << std::endl;
@@ -54,9 +54,9 @@ tally workload::run(int customers, std::chrono::milliseconds pause_max, const st
   std::vector<std::jthread> threads(static_cast<std::size_t>(customers));
   for (auto& thread : threads) thread = std::jthread([this, pause_max](const std::stop_token& stop) { run_customer(stop, pause_max); });
   threads.emplace_back([this, start](const std::stop_token& stop) {
-    while (pause(stop, progress_period)) print_progress(steady_clock::now() - start, so_far());
+    while (pause(stop, progress_period)) print_progress(steady_clock::now() - start, current_tally());
   });
-  meanwhile();
+  scenario();
   for (auto& thread : threads) thread.request_stop();
   threads.clear();
   lock.lock();
@@ -65,12 +65,12 @@ tally workload::run(int customers, std::chrono::milliseconds pause_max, const st
   return tally_;
 }
 
-tally workload::so_far() const {
+tally workload::current_tally() const {
   const lock_guard lock(mutex_);
   return tally_;
 }
 
-// False: the run is over.
+// Sleeps for `time`. Returns false if the run is over.
 bool workload::pause(const std::stop_token& stop, elapsed time) {
   unique_lock lock(mutex_);
   stopped_.wait_for(lock, stop, time, [] { return false; });
@@ -80,7 +80,8 @@ bool workload::pause(const std::stop_token& stop, elapsed time) {
 void workload::run_customer(const std::stop_token& stop, std::chrono::milliseconds pause_max) try {
   std::mt19937_64 random(process::random_number());
   std::uniform_real_distribution<double> share;
-  // The smaller of two draws is distributed like the rest of a pause in progress, so the request rate is steady from the start.
+  // The first pause is the smaller of two random values. That is the distribution of the time that remains of a pause already in progress.
+  // The customers thus behave as if they had been running for a while, and the request rate is steady from the start.
   for (auto next = std::min(share(random), share(random)); pause(stop, next * pause_max); next = share(random)) {
     if (follows_up_)
       send_follow_up(stop);
@@ -92,7 +93,8 @@ void workload::run_customer(const std::stop_token& stop, std::chrono::millisecon
   error_ = std::current_exception();
 }
 
-// Each order has its own shard key. With the example's key, one shard would execute all orders.
+// Returns the next order to send. Each order gets a different value in the field that selects the shard. Otherwise one shard would execute
+// all orders.
 json workload::next_order() {
   const auto number = ++sequence_;
   auto order = orders_[number % orders_.size()];
@@ -102,7 +104,7 @@ json workload::next_order() {
   return order;
 }
 
-// The row is created asynchronously, with the id of its order.
+// Places an order, waits for the row that the order creates asynchronously under the same id, and measures the change of that row's status.
 void workload::send_follow_up(const std::stop_token& stop) {
   const auto path = "/" + collection_ + "/" + std::to_string(id_of(nodes_.request("POST", "/" + system_.orders, next_order())));
   while (nodes_.send("GET", path).status != 200)
@@ -149,7 +151,8 @@ std::vector<steady_clock::time_point> workload::write_off_missing() {
   return times;
 }
 
-// A request that was lost in all microservices is executed again, which is its first effect.
+// A repeated request whose first execution was lost in all microservices is executed again. That is correct, because the first execution
+// has left no effect.
 void workload::repeat_accepted(const std::set<std::uint64_t>& in_open_items, report& to) {
   auto with_effect = in_open_items;
   for (const auto id : stored_ids()) with_effect.insert(id);
@@ -181,18 +184,19 @@ void workload::repeat_accepted(const std::set<std::uint64_t>& in_open_items, rep
 
 void workload::verify(report& to) {
   const bool has_passed_barrier = nodes_.pass_barrier();
-  // A restarted node takes its leaderships back, possibly after the barrier. A new leader reports "pending" until it has recounted.
-  json books;
+  // Wait until the invariants have a result. A restarted node may become leader again even after the barrier, and a new leader reports its
+  // invariants as "pending" until it has recounted them.
+  json invariants;
   const auto have_result = [&] {
-    books = nodes_.request("GET", "/actuator/books");
-    return books.at("status") != "pending";
+    invariants = nodes_.request("GET", "/actuator/invariants");
+    return invariants.at("status") != "pending";
   };
-  const bool balanced = has_passed_barrier && nodes_.eventually(have_result) && books.at("status") == "balanced";
+  const bool satisfied = has_passed_barrier && nodes_.eventually(have_result) && invariants.at("status") == "satisfied";
   auto stored = stored_ids();
   std::ranges::sort(stored);
   const lock_guard lock(mutex_);
   std::ranges::sort(accepted_ids_);
-  std::vector<std::uint64_t> found;  // an id that was returned twice is found once
+  std::vector<std::uint64_t> found;  // an id that was returned twice is found only once, which fails the check
   std::ranges::set_intersection(accepted_ids_, stored, std::back_inserter(found));
   const auto others = stored.size() - found.size();
   const auto share = " (" + std::to_string(found.size()) + " of " + std::to_string(accepted_ids_.size() + lost_) + ")";
@@ -203,8 +207,9 @@ void workload::verify(report& to) {
                                             ? "No request is stored twice, and no other request is stored"
                                             : "Other requests are stored only if their outcome was unknown (" + std::to_string(others) +
                                                   " of " + std::to_string(unknown_outcomes_) + ")");
-  to.check(balanced, "The contexts agree with each other (the books balance)");
-  if (!balanced) print_line(has_passed_barrier ? "The books: " + books.dump() : "The requests have not had all their effects in time.");
+  to.check(satisfied, "The contexts agree with each other (the invariants hold)");
+  if (!satisfied)
+    print_line(has_passed_barrier ? "The invariants: " + invariants.dump() : "The requests have not had all their effects in time.");
 }
 
 }  // namespace crema::drill

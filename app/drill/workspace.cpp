@@ -21,7 +21,7 @@ namespace {
 [[noreturn]] void throw_errno(const std::string& action) { throw std::system_error(errno, std::generic_category(), "cannot " + action); }
 
 [[noreturn]] void remove_when_closed(int pipe_end, const std::filesystem::path& directory) {
-  // It has to survive a signal to the drill's process group, or to all processes with the program's name.
+  // The cleanup process must survive a signal to the drill's process group, or to all processes with the program's name.
   setsid();
   prctl(PR_SET_NAME, "drill-cleanup");
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) std::signal(number, SIG_IGN);
@@ -31,9 +31,11 @@ namespace {
   _exit(error ? EXIT_FAILURE : EXIT_SUCCESS);
 }
 
-// A user's settings could connect the drill's nodes to real data, or to a real payment provider.
+// Returns this process's environment without Crema's settings. A user's settings could connect the drill's nodes to real data, or to a real
+// payment provider.
 std::vector<char*> environment_without_settings() {
-  static std::string vary_constants = "CREMA_VARY_CONSTANTS=yes";  // a drill's nodes are smaller than real ones
+  // Lets the drill change settings that are normally fixed, because its nodes are smaller than real ones.
+  static std::string vary_constants = "CREMA_VARY_CONSTANTS=yes";
   std::vector<char*> kept{vary_constants.data()};
   for (char** entry = environ; *entry != nullptr; ++entry)
     if (const std::string_view text = *entry;
@@ -73,7 +75,7 @@ workspace::~workspace() {
   waitpid(cleaner_, nullptr, 0);
 }
 
-// A socket that is bound but does not listen shares its port with a listener, if both have SO_REUSEADDR.
+// Reserves the port by binding a socket that never listens. A node can still listen on that port, because both sockets have SO_REUSEADDR.
 std::string workspace::reserve_address() {
   const int holder = descriptors_.emplace_back(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)), on = 1;
   sockaddr_in address{};

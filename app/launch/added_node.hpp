@@ -8,9 +8,9 @@ namespace crema::launch {
 
 /// A node that `crema scale` has added. Every later launch must start it too, because its microservice may need its vote.
 struct added_node {
-  std::string microservice{};   ///< the name of its first node
-  std::uint32_t number = 0;     ///< from 2
-  std::size_t port_offset = 0;  ///< from the configured port of each listener
+  std::string microservice{};   ///< the node's microservice, which is named after its first node
+  std::uint32_t number = 0;     ///< the node's position in its microservice; the first added node is 2
+  std::size_t port_offset = 0;  ///< added to the configured port of each listener
 };
 
 }  // namespace crema::launch

@@ -16,17 +16,20 @@ namespace crema::launch {
 
 namespace {
 
-constexpr std::size_t line_bytes_max = 64U << 10U;  // a longer line is broken
-constexpr int not_executed = 127;                   // as in a shell
+constexpr std::size_t line_bytes_max = 64U << 10U;  // a longer line is split
+constexpr int not_executed = 127;                   // the exit code if the program cannot be executed, as in a shell
 
-// No other thread of the launcher changes the environment, so none holds its lock at the fork.
+// Runs in the child after fork(). Calling unsetenv() is safe here: no other thread of the launcher changes the environment, so no thread
+// holds the environment's lock at the fork.
 [[noreturn]] void become_child(const char* executable, char* const* argv, int output, pid_t launcher) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // nobody would be left to kill a process that hangs after SIGTERM
+  // Have the kernel kill this process when the launcher dies. SIGTERM would not be enough: if the process hung during its shutdown, no
+  // launcher would be left to kill it.
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != launcher || ::dup2(output, STDOUT_FILENO) < 0 || ::dup2(output, STDERR_FILENO) < 0) ::_exit(not_executed);
   sigset_t none;
   sigemptyset(&none);
   ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
-  ::unsetenv("NOTIFY_SOCKET");  // the launcher speaks to the service manager
+  ::unsetenv("NOTIFY_SOCKET");  // only the launcher notifies the service manager
   ::execvp(executable, argv);
   std::perror(argv[0]);
   ::_exit(not_executed);
@@ -69,7 +72,7 @@ std::optional<process_end> child_process::update() {
   return WIFSIGNALED(status) ? process_end{.signal = WTERMSIG(status)} : process_end{.exit_code = WEXITSTATUS(status)};
 }
 
-// Returns whether there was any.
+// Reads the available output. Returns whether any output was read.
 bool child_process::read_output() {
   if (output_.get() < 0) return false;
   std::array<char, 16U << 10U> buffer{};

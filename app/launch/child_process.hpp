@@ -1,6 +1,7 @@
-// A process of the launcher, with its output as lines. The kernel kills it when the thread that started it ends, also by SIGKILL.
+// A child process of the launcher, whose output is delivered line by line. The kernel kills the child when the thread that started it ends,
+// even if the launcher is killed with SIGKILL.
 //
-// It stays in the launcher's process group and shares its standard input, so the terminal treats all processes as one job.
+// The child stays in the launcher's process group and shares its standard input, so the terminal treats all processes as one job.
 #pragma once
 
 #include <sys/types.h>
@@ -18,19 +19,20 @@ namespace crema::launch {
 
 class child_process {
  public:
-  /// The program is looked up now, as a shell does it. If that fails, the process says so and exits. `executable`: a file to run under the
-  /// program's name instead. Throws std::system_error.
+  /// Starts `command`, and searches PATH for its program as a shell does. If the program cannot be executed, the child prints an error and
+  /// exits. If `executable` is set, that file is executed instead, under the program's name. Throws std::system_error.
   child_process(std::vector<std::string> command, std::function<void(std::string_view)> on_line, const std::string& executable = {});
-  /// Kills it, unless it has ended.
+  /// Kills the process, unless it has already exited.
   ~child_process();
   child_process(const child_process&) = delete;
   child_process& operator=(const child_process&) = delete;
 
   pid_t pid() const noexcept { return pid_; }
-  /// For poll(). Negative once the process has closed its output, which it does as it ends.
+  /// Returns the file descriptor of the process's output, for poll(). It is negative once the process has closed its output, which happens
+  /// when the process exits.
   int output() const noexcept { return output_.get(); }
   void signal(int number) const noexcept;
-  /// Passes on new output. Returns how the process has ended, if it has; do not use this object after that. Does not block.
+  /// Passes new output to `on_line`. If the process has exited, returns how it ended; do not use this object after that. Does not block.
   std::optional<process_end> update();
 
  private:

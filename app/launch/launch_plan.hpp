@@ -1,4 +1,4 @@
-// What `launch` starts: the nodes, with their addresses, directories and settings. Pure.
+// Computes what `launch` starts: the nodes, with their addresses, directories and settings. These functions do no I/O.
 #pragma once
 
 #include <filesystem>
@@ -15,38 +15,42 @@ namespace crema::launch {
 
 struct planned_node {
   std::string name{};
-  std::string url{};  ///< of its HTTP API, as this machine reaches it
+  std::string url{};  ///< the URL at which this machine reaches the node's HTTP API
   std::filesystem::path directory{};
-  std::vector<std::string> addresses{};           ///< all that it listens on
-  std::map<std::string, std::string> settings{};  ///< they override the user's
-  std::string microservice{};                     ///< the name of its first node; empty in a cluster that is not split
-  std::uint32_t number = 1;                       ///< among the nodes of its microservice; the later nodes were added
-  std::size_t port_offset = 0;                    ///< from the configured port of each listener
+  std::vector<std::string> addresses{};           ///< all addresses that the node listens on
+  std::map<std::string, std::string> settings{};  ///< settings that override the user's settings
+  /// The node's microservice, which is named after its first node. Empty if the system is not split into microservices.
+  std::string microservice{};
+  /// The node's position in its microservice. Nodes after the first were added by `crema scale`.
+  std::uint32_t number = 1;
+  std::size_t port_offset = 0;  ///< added to the configured port of each listener
 };
 
 struct launch_plan {
   static constexpr std::size_t nodes_max = 64;
 
-  std::filesystem::path directory{};     ///< has those of the nodes
-  std::filesystem::path certificates{};  ///< empty: the nodes need no development certificates
-  std::vector<planned_node> nodes{};     ///< all of the layout, also with --only
+  std::filesystem::path directory{};     ///< the parent of the nodes' data directories
+  std::filesystem::path certificates{};  ///< the directory of the development certificates; empty if none are needed
+  std::vector<planned_node> nodes{};     ///< all nodes of the system, including those that --only does not start
 };
 
-/// Throws config::config_error, which says what to change.
+/// Plans the nodes for the options. Throws a config::config_error that says what to change.
 launch_plan make_plan(system_declaration system, const cli::launch_options& options);
 
-/// Plans a further node of a microservice, without changing the plan. It gets the first ports from `added.port_offset` on that no planned
-/// node has, and for which `is_free` holds. Throws config::config_error.
+/// Plans an additional node of a microservice, without changing `plan`. The node gets the lowest port offset, starting at
+/// `added.port_offset`, whose ports no planned node uses and for which `is_free` returns true. Throws config::config_error.
 planned_node plan_added_node(const launch_plan& plan, const added_node& added, const std::function<bool(const planned_node&)>& is_free);
 
-/// The added nodes as the text of their file, and the inverse. `file` is for the message of config::config_error.
+/// Returns the content of the file `added-nodes`, which lists the nodes that `crema scale` has added.
 std::string encode_added_nodes(const launch_plan& plan);
+/// Adds to the plan the nodes that `crema scale` has added earlier. `text` is the content of the file `added-nodes`. Its path, `file`, is
+/// used only in the message of a config::config_error.
 void plan_added_nodes(launch_plan& plan, const std::string& text, const std::filesystem::path& file);
 
-/// The nodes to start: all, or the one of this name. Throws config::config_error.
+/// Returns the nodes to start: the node named `only`, or all nodes if `only` is empty. Throws config::config_error.
 std::vector<planned_node> select_nodes(const launch_plan& plan, const std::string& only);
 
-/// The words, quoted where a shell needs it.
+/// Joins the words into a command line, and quotes them where a shell needs it.
 std::string shell_command(const std::vector<std::string>& words);
 
 }  // namespace crema::launch

@@ -32,7 +32,7 @@ constexpr milliseconds exit_tick{1};
 constexpr std::string_view own_name = "launcher";
 constexpr auto added_nodes_file = "added-nodes";  // FROZEN: docs/launcher.md
 
-// Of a log line in the text format: "2027-01-02 12:05:18.369 info  …".
+// Returns whether a log line in the text format has this level. Such a line looks like "2027-01-02 12:05:18.369 info  …".
 bool has_level(std::string_view line, std::string_view level) {
   constexpr std::size_t time_bytes = 24;
   return line.size() > time_bytes && line[4] == '-' && line[13] == ':' && line.substr(time_bytes).starts_with(level);
@@ -46,7 +46,7 @@ void make_missing_certificates(const launch_plan& plan, const std::vector<planne
       cluster::make_development_certificates(plan.certificates, {node.name});
 }
 
-// Of the nodes that cannot be removed.
+// Returns the URLs of the nodes that `crema scale` cannot remove.
 std::vector<std::string> permanent_urls(const launch_plan& plan) {
   std::vector<std::string> urls;
   for (const auto& node : plan.nodes)
@@ -63,8 +63,8 @@ class launcher {
         socket_(options.only.empty() ? permanent_urls(plan_) : std::vector<std::string>()) {}
 
   int run(const std::vector<planned_node>& chosen) {
-    output_.write_line("The data are in " + plan_.directory.string() + (std::filesystem::exists(plan_.directory) ? "" : ", which is new") +
-                       ". Each system and layout has its own.");
+    output_.write_line("The data is in " + plan_.directory.string() + (std::filesystem::exists(plan_.directory) ? "" : ", which is new") +
+                       ". Each system and layout has its own directory.");
     make_missing_certificates(plan_, plan_.nodes);
     for (const auto& node : chosen) supervise(node);
     for (update_nodes(); !exit_code_; update_nodes()) {
@@ -83,13 +83,14 @@ class launcher {
   void show(std::string_view name, std::string_view line) const {
     output_.write_line(padded(name, name_width_) + " | " + std::string(line));
   }
-  void say(const std::string& text) const {
+  void announce(const std::string& text) const {
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);) show(own_name, line);
   }
 
-  // Each node logs each of its connections, which would bury the rest. Its log file has all lines. The line of a notification is its
-  // delivery, so it is shown.
+  // Shows a line of a node's output, unless it is routine. Each node logs each of its connections at the level info, and these lines would
+  // hide the important ones. The node's log file still has all lines. A notification to a person is always shown, because printing it is
+  // how it is delivered.
   void show_output(const std::string& name, std::string_view line) const {
     const bool is_routine = (has_level(line, "info ") && line.find(" notificationId=") == std::string_view::npos) ||
                             (exit_code_ && has_level(line, "warning "));
@@ -102,12 +103,13 @@ class launcher {
       failures_file_.replace(failures_.encode());
     };
     nodes_.emplace_back(node,
-                        supervised_node::ports{options_, probes_, [this](const std::string& text) { say(text); },
+                        supervised_node::ports{options_, probes_, [this](const std::string& text) { announce(text); },
                                                [this, name = node.name](std::string_view line) { show_output(name, line); }, note_failure});
     name_width_ = std::max(name_width_, node.name.size());
   }
 
-  // An added node may be drained, and then is never ready.
+  // Whether the launch waits for this node to become ready. It does not wait for nodes that `crema scale` has added, because one of them
+  // may be drained, and a drained node never becomes ready.
   bool is_needed_for_start(const supervised_node& node) const { return node.plan().number == 1 || !options_.only.empty(); }
 
   void check_readiness() {
@@ -116,7 +118,7 @@ class launcher {
     if (options_.only.empty())
       print_summary();
     else
-      say(nodes_.front().plan().name + " is ready at " + nodes_.front().plan().url + ". Ctrl-C stops it.");
+      announce(nodes_.front().plan().name + " is ready at " + nodes_.front().plan().url + ". Ctrl-C stops it.");
     process::notify_service_manager(process::phase::ready, "all nodes are ready");
   }
 
@@ -130,10 +132,12 @@ class launcher {
       text += "  " + padded(node.plan().name, name_width_) + "  " + node.plan().url + "  process " +
               padded(node.process() ? std::to_string(node.process()->pid()) : "none", 7) + "  " + node.plan().directory.string() + "\n";
     const auto pid = "$(cat " + shell_command({(plan_.nodes[permanent - 1].directory / "lock").string()}) + ")";
-    text += "\nEach serves the whole API, and has its full log in logs/crema.log. Ctrl-C stops all. To see one fail:\n\n  kill -9 " + pid;
+    text +=
+        "\nEach node serves the whole API, and has its full log in logs/crema.log. Ctrl-C stops all. To see a node fail:\n\n  kill -9 " +
+        pid;
     text += options_.restarts ? "    # it is restarted, unless you add --no-restart\n" : "    # it stays down\n";
-    text += "  " + shell_command({options_.typed.front(), "ps", "--url", plan_.nodes.front().url}) + "\n";
-    text += "  " + shell_command({options_.typed.front(), "cluster", "status", "--url", plan_.nodes.front().url}) + "\n";
+    text += "  " + shell_command({options_.invocation.front(), "ps", "--url", plan_.nodes.front().url}) + "\n";
+    text += "  " + shell_command({options_.invocation.front(), "cluster", "status", "--url", plan_.nodes.front().url}) + "\n";
     output_.write_line(text);
   }
 
@@ -148,7 +152,7 @@ class launcher {
       }
     ::poll(awaited.data(), awaited.size(), static_cast<int>(limit.count()));
     socket_.answer([this](const cli::launcher_request& request) {
-      if (request.is != cli::launcher_request::kind::list) carry_out(request);
+      if (request.is != cli::launcher_request::kind::list) execute(request);
       std::vector<cli::launched_node> all;
       for (const auto now = steady_clock::now(); const auto& node : nodes_)
         all.push_back(node.describe(now, failures_.is_looping(node.plan().name, now)));
@@ -156,7 +160,7 @@ class launcher {
     });
   }
 
-  void carry_out(const cli::launcher_request& request) {
+  void execute(const cli::launcher_request& request) {
     using kind = cli::launcher_request::kind;
     if (exit_code_) throw std::runtime_error("The launcher is stopping.");
     const auto node = std::ranges::find_if(nodes_, [&](const supervised_node& n) {
@@ -167,10 +171,13 @@ class launcher {
     if (request.is == kind::add) return node == nodes_.end() ? add({request.name, request.number}) : node->start(now);
     if (node == nodes_.end()) throw std::runtime_error("There is no node '" + request.name + "'.");
     if (request.is == kind::restart) return node->restart(now);
-    if (node->plan().number == 1) throw std::runtime_error(request.name + " was not added, so it cannot be removed.");
+    if (node->plan().number == 1)
+      throw std::runtime_error(request.name + " cannot be removed, because only nodes that 'scale' has added can be removed.");
     if (request.is == kind::stop) return node->stop(now);
-    if (request.is != kind::forget) throw std::runtime_error("The launcher is older than this command. Start the launcher again.");
-    if (!node->is_down() || address_in_use(node->plan())) throw std::runtime_error(request.name + " runs again, so it is not removed.");
+    if (request.is != kind::forget)
+      throw std::runtime_error("The launcher runs an older version that does not support this command. Restart the launcher.");
+    if (!node->is_down() || address_in_use(node->plan()))
+      throw std::runtime_error(request.name + " is running again, so it is not removed.");
     forget(node);
   }
 
@@ -180,7 +187,7 @@ class launcher {
     plan_ = std::move(next);
   }
 
-  // The node is stored before it can get a vote.
+  // The plan is saved before the node starts. The node may become a voter, and later launches must then start it too.
   void add(const added_node& added) {
     const auto node = plan_added_node(plan_, added, [](const planned_node& n) { return !address_in_use(n); });
     make_missing_certificates(plan_, {node});
@@ -189,10 +196,10 @@ class launcher {
     store_plan(std::move(next));
     supervise(node);
     nodes_.back().start(steady_clock::now());
-    say(node.name + " is added, at " + node.url + ".");
+    announce(node.name + " is added, at " + node.url + ".");
   }
 
-  // The directory goes first. If the launcher is killed in between, the node joins again as an empty node.
+  // The directory is deleted before the plan is saved. If the launcher is killed in between, the node joins again as an empty node.
   void forget(std::list<supervised_node>::iterator node) {
     const auto name = node->plan().name;
     std::filesystem::remove_all(node->plan().directory);
@@ -202,7 +209,7 @@ class launcher {
     nodes_.erase(node);
     failures_.forget(name);
     failures_file_.replace(failures_.encode());
-    say(name + " is removed.");
+    announce(name + " is removed.");
   }
 
   void update_nodes() {
@@ -213,29 +220,30 @@ class launcher {
   void on_end(supervised_node& node, const supervised_node::ended_process& ended) {
     const auto end = ended.end;
     if (exit_code_) {
-      if (!end.is_clean() && end.signal != SIGINT) say(ended.sentence);
+      if (!end.is_clean() && end.signal != SIGINT) announce(ended.message);
       if (ended.was_killed_for_delay) exit_code_ = cli::failed;
     } else if (!has_started_ && is_needed_for_start(node) && (end.exit_code != 0 || !options_.restarts)) {
-      say(ended.sentence + " The launch is given up; the node's last lines have the cause.");  // the other nodes might wait for ever
+      // Abort, because the other nodes might wait for this node forever.
+      announce(ended.message + " The launch is aborted; the node's last lines of output show the cause.");
       exit_code_ = end.exit_code == cli::usage ? cli::usage : cli::failed;
     } else {
-      node.follow_up(ended, steady_clock::now());
-      if (are_all_down()) exit_code_ = end.is_clean() ? cli::ok : cli::failed;
+      node.handle_exit(ended, steady_clock::now());
+      if (is_everything_down()) exit_code_ = end.is_clean() ? cli::ok : cli::failed;
     }
   }
 
-  bool are_all_down() const { return std::ranges::all_of(nodes_, &supervised_node::is_down); }
+  bool is_everything_down() const { return std::ranges::all_of(nodes_, &supervised_node::is_down); }
 
   int stop() {
     exit_code_ = exit_code_.value_or(cli::ok);
     process::notify_service_manager(process::phase::stopping, "the nodes stop");
     for (auto& node : nodes_) node.stop(steady_clock::now());
-    for (; !are_all_down(); update_nodes()) await_input();
+    for (; !is_everything_down(); update_nodes()) await_input();
     return *exit_code_;
   }
 
   const cli::launch_options& options_;
-  const process::signals signals_;  // before the threads
+  const process::signals signals_;  // blocks the signals, so it must be created before any thread starts
   output_queue output_{STDOUT_FILENO};
   outbound::client probes_;
   launch_plan plan_;
@@ -245,7 +253,7 @@ class launcher {
   std::list<supervised_node> nodes_;
   std::size_t name_width_ = own_name.size();
   bool has_started_ = false;      ///< all nodes have been ready
-  std::optional<int> exit_code_;  ///< set: it is stopping
+  std::optional<int> exit_code_;  ///< set once the launcher is stopping
 };
 
 void require_free_addresses(const std::vector<planned_node>& nodes, bool is_whole_layout) {

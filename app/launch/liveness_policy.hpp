@@ -1,6 +1,7 @@
-// Decides from the answers to its liveness probes when one process must be replaced. Pure.
+// Decides from the results of liveness probes when a node's process must be replaced. It does no I/O; supervised_node sends the probes.
 //
-// It counts probes instead of measuring time, so a launcher that was suspended does not blame its nodes.
+// The policy counts probes instead of measuring time. So if the launcher itself was suspended, it does not mistake the lost time for a
+// failure of its nodes.
 #pragma once
 
 #include <chrono>
@@ -10,39 +11,41 @@ namespace crema::launch {
 
 class liveness_policy {
  public:
-  static constexpr std::chrono::seconds period{3};  ///< also the time limit of a probe
-  static constexpr std::int64_t failures_max = 5;   ///< in a row
+  static constexpr std::chrono::seconds period{3};  ///< the time between probes, and the time limit of each probe
+  static constexpr std::int64_t failures_max = 5;   ///< the consecutive failed probes after which the process is replaced
 
   enum class probe : std::uint8_t {
     live,
     not_live,
-    silent,   ///< the time limit has passed
-    refused,  ///< the process does not listen, so it is starting or stopping
+    timed_out,      ///< the process did not respond within the time limit
+    not_listening,  ///< the process does not listen, so it is starting or stopping
   };
-  /// A process that still answers can stop gracefully.
+  /// What to do with the process. A process that still responds is terminated, so that it can stop gracefully. A process that does not
+  /// respond is killed.
   enum class action : std::uint8_t { none, terminate, kill };
 
   /// `stop_time_max`: how long a graceful stop may take.
-  explicit liveness_policy(std::chrono::milliseconds stop_time_max) : refusals_max_(stop_time_max / period + 1) {}
+  explicit liveness_policy(std::chrono::milliseconds stop_time_max) : probes_not_listening_max_(stop_time_max / period + 1) {}
 
-  /// A start has no time limit before the process listens, because a restore or a verification may take hours.
+  /// Records the result of a probe, and returns the action to take. There is no time limit before the process first listens, because a
+  /// restore or a verification may take hours.
   action after(probe result) {
-    has_listened_ = has_listened_ || result != probe::refused;
-    refusals_ = result == probe::refused && has_listened_ ? refusals_ + 1 : 0;
-    failures_ = result == probe::not_live || result == probe::silent ? failures_ + 1 : 0;
-    if (failures_ >= failures_max) return result == probe::silent ? action::kill : action::terminate;
-    return refusals_ > refusals_max_ ? action::kill : action::none;
+    has_listened_ = has_listened_ || result != probe::not_listening;
+    probes_not_listening_ = result == probe::not_listening && has_listened_ ? probes_not_listening_ + 1 : 0;
+    failures_ = result == probe::not_live || result == probe::timed_out ? failures_ + 1 : 0;
+    if (failures_ >= failures_max) return result == probe::timed_out ? action::kill : action::terminate;
+    return probes_not_listening_ > probes_not_listening_max_ ? action::kill : action::none;
   }
-  /// The process has answered another request.
+  /// Records that the process has responded to another request, such as a readiness probe.
   void note_listening() noexcept { has_listened_ = true; }
 
   bool has_listened() const noexcept { return has_listened_; }
   bool is_failing() const noexcept { return failures_ > 0; }
   /// The process has closed its listener.
-  bool is_stopping() const noexcept { return refusals_ > 0; }
+  bool is_stopping() const noexcept { return probes_not_listening_ > 0; }
 
  private:
-  std::int64_t refusals_max_, refusals_ = 0, failures_ = 0;
+  std::int64_t probes_not_listening_max_, probes_not_listening_ = 0, failures_ = 0;
   bool has_listened_ = false;
 };
 

@@ -7,12 +7,13 @@
 
 namespace crema::launch {
 
-/// A file that is only in memory, and ends with the launcher. The nodes open it by its path, and no disk can block them.
+/// A file that exists only in memory, and disappears when the launcher exits. The nodes open it by its path. Reading it cannot block on a
+/// slow disk.
 class memory_file {
  public:
-  /// Both throw std::system_error.
+  /// The constructor and replace() throw std::system_error.
   explicit memory_file(std::string_view text) { replace(text); }
-  /// A reader gets either the old or the new text.
+  /// Replaces the content atomically: a reader gets either the old or the new text.
   void replace(std::string_view text);
   std::string path() const { return path_of(file_); }
 

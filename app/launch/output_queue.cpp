@@ -31,7 +31,7 @@ class output_queue::shared_state {
     for (std::string text; !(text = take()).empty();) write(file, text);
   }
 
-  // Returns false if the thread still writes.
+  // Closes the queue, and waits for the remaining output. Returns false if the thread is still writing after flush_time_max.
   bool close() {
     unique_lock lock(mutex_);
     is_closed_ = true;
@@ -40,7 +40,7 @@ class output_queue::shared_state {
   }
 
  private:
-  // Empty: the queue is closed, and everything is written.
+  // Waits for text to write. Returns an empty string once the queue is closed and all text is written.
   std::string take() {
     unique_lock lock(mutex_);
     changed_.wait(lock, [this]() REQUIRES(mutex_) { return is_closed_ || dropped_ > 0 || !queued_.empty(); });
@@ -51,7 +51,7 @@ class output_queue::shared_state {
     return std::exchange(queued_, {});
   }
 
-  // If the reader has gone, the text is discarded.
+  // If the reader has closed its end, the text is discarded.
   static void write(int file, std::string_view text) {
     while (!text.empty()) {
       const auto size = ::write(file, text.data(), text.size());

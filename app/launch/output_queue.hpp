@@ -1,6 +1,7 @@
-// The launcher's output. A thread writes it, so a reader that pauses, as after Ctrl-S or behind `| less`, never stops the supervision.
+// The launcher's output. A separate thread writes it, so a reader that pauses, as after Ctrl-S or with `| less`, never blocks the
+// supervision of the nodes.
 //
-// The descriptor cannot be made non-blocking instead: that flag would also reach the shell, which shares the terminal.
+// Making the descriptor non-blocking is not an option, because that flag would also affect the shell, which shares the terminal.
 #pragma once
 
 #include <chrono>
@@ -13,15 +14,16 @@ namespace crema::launch {
 
 class output_queue {
  public:
-  static constexpr std::size_t bytes_max = 1U << 20U;  ///< that wait; further lines are dropped, and the output says how many
+  /// The limit of the output that waits to be written. Further lines are dropped, and the output says how many.
+  static constexpr std::size_t bytes_max = 1U << 20U;
   static constexpr std::chrono::seconds flush_time_max{2};
 
-  /// `file` stays open as long as the process runs.
+  /// The descriptor `file` must stay open as long as the process runs.
   explicit output_queue(int file);
-  /// Gives up what is not written after flush_time_max.
+  /// Waits up to flush_time_max for the remaining output to be written, and then abandons it.
   ~output_queue();
 
-  /// Adds the end of the line, and escapes control characters. Does not block.
+  /// Queues a line for output. Appends a newline, and escapes control characters. Does not block.
   void write_line(std::string_view line) const;
 
  private:

@@ -1,7 +1,7 @@
-// The recent failures of a launcher's processes, from which crash loops follow. Pure, except for of_launcher().
+// The recent failures of a launcher's processes, from which crash loops are detected. Only of_launcher() does I/O.
 //
-// The launcher keeps them in a file, and every node reports them. A report of the failing node alone would end with each of its processes,
-// and so never last long enough for an alert.
+// The launcher writes the failures to a file, and every node reads the file for its health report. If only the failing node reported its
+// crash loop, the report would disappear at each crash, and would never last long enough to trigger an alert.
 #pragma once
 
 #include <chrono>
@@ -23,7 +23,7 @@ class recent_failures {
   /// The environment variable with the path of the file.
   static constexpr const char* variable = "LAUNCHER_FAILURES";
 
-  /// `how`: "was killed by SIGSEGV"
+  /// Records a failure of the node's process. `how` describes the failure, such as "was killed by SIGSEGV".
   void add(const std::string& node, const std::string& how, time now);
   void forget(const std::string& node);
 
@@ -32,7 +32,7 @@ class recent_failures {
 
   std::string encode() const;
   static recent_failures decode(const std::string& text);
-  /// Those of the launcher that has started this process; none without a launcher. Does not block.
+  /// Reads the failures from the launcher that started this process. The result is empty if no launcher started it. Does not block.
   static recent_failures of_launcher();
 
  private:
@@ -42,7 +42,7 @@ class recent_failures {
   };
   std::size_t count(const std::string& node, time now) const;
 
-  std::vector<failure> all_;  // the newest last
+  std::vector<failure> all_;  // oldest first
 };
 
 }  // namespace crema::launch

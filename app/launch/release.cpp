@@ -15,7 +15,7 @@ namespace crema::launch {
 
 namespace {
 
-// As execvp() finds it.
+// Searches PATH for the program in the same way as execvp().
 std::filesystem::path find_program(const std::string& name) {
   const char* const path = std::getenv("PATH");
   std::istringstream directories(path != nullptr && name.find('/') == std::string::npos ? path : "");

@@ -1,4 +1,5 @@
-// The program and the settings file as they are at one moment. It keeps both, so a node can go back to them after they were replaced.
+// A release: the program and its settings file as they were at one moment. This class holds the program's file open and copies the
+// settings, so that a node can roll back to them after the files have been replaced.
 #pragma once
 
 #include <optional>
@@ -11,12 +12,13 @@ namespace crema::launch {
 
 class release {
  public:
-  /// `command`: the program, as a shell looks it up, and its arguments, which may have `--config FILE`. Throws std::system_error.
+  /// `command` is the program, which is looked up as a shell does, and its arguments, which may include `--config FILE`. Throws
+  /// std::system_error.
   explicit release(std::vector<std::string> command);
 
-  /// The kept program, for child_process.
+  /// Returns a path to this release's program, for child_process.
   std::string executable() const { return memory_file::path_of(program_); }
-  /// With the kept settings file.
+  /// Returns the command, with `--config` pointing to this release's copy of the settings file.
   const std::vector<std::string>& command() const noexcept { return command_; }
   bool is_same(const release& other) const noexcept { return program_id_ == other.program_id_ && settings_text_ == other.settings_text_; }
 

@@ -1,4 +1,4 @@
-// Decides when one process starts again. Pure.
+// Decides how long the launcher waits before it restarts a node's process. It does no I/O.
 #pragma once
 
 #include <chrono>
@@ -12,9 +12,10 @@ namespace crema::launch {
 class restart_policy {
  public:
   static constexpr std::chrono::seconds delay_min{1}, delay_max{30};
-  static constexpr std::chrono::seconds stable_after{60};  ///< a run this long resets the backoff
+  static constexpr std::chrono::seconds stable_after{60};  ///< a process that ran this long resets the backoff
 
-  /// A clean stop is a redeployment, and is not delayed. A process that exits as soon as it starts gets the backoff, too.
+  /// Returns the delay before the next start. A clean stop is treated as a redeployment, and has no delay. A failure gets an exponential
+  /// backoff, and so does a process that exits cleanly right after its start.
   std::chrono::milliseconds delay_after(process_end end, std::chrono::milliseconds uptime) {
     const bool is_planned = end.is_clean() && uptime >= delay_min;
     if (is_planned || uptime >= stable_after) failures_ = 0;

@@ -15,40 +15,41 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr seconds stop_margin{30};  // after a node's own limits, for its handover and its last flush
+constexpr seconds stop_margin{30};  // added to a node's drain time, for its leadership transfer and its last flush
 constexpr seconds check_time_max{30};
 constexpr milliseconds readiness_period{100};
 constexpr seconds wait_reported_after{5}, wait_reported_every{30};
-constexpr std::size_t quoted_characters_max = 400;  // of a process's output
+constexpr std::size_t quoted_characters_max = 400;  // the limit for quoting a process's output in a message
 
 bool is_in_use(const std::string& address) {
   const auto found = process::resolve(address);
-  if (!found) return false;  // the node reports that
+  if (!found) return false;  // the node itself reports an address that cannot be resolved
   const storage::file_descriptor socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const int on = 1;
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   return ::bind(socket.get(), found->ai_addr, found->ai_addrlen) != 0 && errno == EADDRINUSE;
 }
 
-std::string words_for(process_end end) {
+std::string to_words(process_end end) {
   if (end.signal == 0) return end.exit_code == 0 ? "has stopped" : "has failed with exit code " + std::to_string(end.exit_code);
   const char* const name = ::sigabbrev_np(end.signal);
   return "was killed by " + (name != nullptr ? "SIG" + std::string(name) : "signal " + std::to_string(end.signal));
 }
 
-std::string words_for(std::chrono::steady_clock::duration time) { return std::to_string(std::chrono::floor<seconds>(time).count()) + " s"; }
+std::string to_words(std::chrono::steady_clock::duration time) { return std::to_string(std::chrono::floor<seconds>(time).count()) + " s"; }
 
-std::optional<outbound::answer> take_answer(std::future<outbound::answer>& probe) {
+std::optional<outbound::response> poll_response(std::future<outbound::response>& probe) {
   if (!probe.valid() || probe.wait_for(seconds(0)) != std::future_status::ready) return std::nullopt;
   return probe.get();
 }
 
-// Any other answer comes from a process that works, such as the 503 of a node that has too many connections.
-liveness_policy::probe result_of(const outbound::answer& a) {
+// Classifies the response to a liveness probe. Only a 503 with the status DOWN is a failure. Any other response shows that the process
+// works, such as the 503 of a node that has too many connections.
+liveness_policy::probe result_of(const outbound::response& a) {
   using enum liveness_policy::probe;
   if (a.status == 503 && a.body.find(R"("status":"DOWN")") != std::string::npos) return not_live;
-  if (a.error == "timeout") return silent;
-  return a.connected ? live : refused;
+  if (a.error == "timeout") return timed_out;
+  return a.connected ? live : not_listening;
 }
 
 }  // namespace
@@ -95,9 +96,9 @@ cli::launched_node supervised_node::describe(time now, bool is_looping) const {
           .microservice = plan_.microservice,
           .number = plan_.number,
           .status = status(),
-          .note = process_ && goes_back_  ? "runs the previous program and settings"
-                  : last_failure_.empty() ? ""
-                                          : "last failure: " + last_failure_,
+          .note = process_ && is_rolled_back_ ? "runs the previous program and settings"
+                  : last_failure_.empty()     ? ""
+                                              : "last failure: " + last_failure_,
           .process = process_ ? process_->pid() : 0,
           .up_seconds = process_ ? std::chrono::floor<seconds>(now - started_at_).count() : 0,
           .restarts = restarts_,
@@ -115,7 +116,7 @@ void supervised_node::report_wait(time now) {
   if (awaited_.empty() || now < wait_report_due_at_) return;
   wait_report_due_at_ = now + wait_reported_every;
   const auto log = process_ && !check_ ? " Its log is " + (plan_.directory / "logs" / "crema.log").string() + "." : "";
-  ports_.say("Waiting for " + awaited_ + " (" + words_for(now - awaited_since_) + ")." + log);
+  ports_.announce("Waiting for " + awaited_ + " (" + to_words(now - awaited_since_) + ")." + log);
 }
 
 // Requested changes
@@ -129,7 +130,8 @@ void supervised_node::fail_change(const std::string& why) {
   if (std::exchange(is_changing_, false) && change_failure_.empty()) change_failure_ = why;
 }
 
-// `config explain` runs the program, and checks its declaration and all settings, but opens no data.
+// Before the process is replaced, `config explain` checks the new program. That command checks the declaration and all settings, but opens
+// no data, so it can run next to the old process.
 void supervised_node::restart(time now) {
   if (check_ || (process_ && stop_reason_ == stop_reason::restart)) return;
   auto command = with_own_settings(ports_.options.serve_command);
@@ -150,12 +152,12 @@ void supervised_node::update_check(time now) {
   if (!end || end->exit_code != 0 || end->signal != 0) {
     const auto why =
         plan_.name + (process_ ? " keeps its process" : " is not started") + ", because the check of the program and the settings " +
-        (end ? words_for(*end) : "has not ended in " + words_for(check_time_max)) + (check_output_.empty() ? "." : ":") + check_output_;
-    ports_.say(why);
+        (end ? to_words(*end) : "has not ended in " + to_words(check_time_max)) + (check_output_.empty() ? "." : ":") + check_output_;
+    ports_.announce(why);
     return fail_change(why);
   }
   if (process_) return end_process(stop_reason::restart, now);
-  goes_back_ = false;
+  is_rolled_back_ = false;
   due_at_ = now;
 }
 
@@ -165,7 +167,7 @@ void supervised_node::start(time now) {
   begin_change();
   if (!process_)
     due_at_ = now;
-  else if (stop_reason_ == stop_reason::for_good)
+  else if (stop_reason_ == stop_reason::permanent)
     stop_reason_ = stop_reason::restart;
 }
 
@@ -174,7 +176,7 @@ void supervised_node::stop(time now) {
   due_at_.reset();
   change_failure_.clear();
   is_changing_ = process_.has_value();
-  if (process_) end_process(stop_reason::for_good, now);
+  if (process_) end_process(stop_reason::permanent, now);
 }
 
 // The process
@@ -193,21 +195,23 @@ std::string supervised_node::start_command() const {
   return command;
 }
 
-// Somebody may have used cluster.startCommand during the backoff.
+// Starts the node's process, unless another process listens on its addresses. That can happen if an operator has started the node by hand
+// while the launcher was waiting to restart it.
 void supervised_node::start_process(time now) {
   if (const auto address = address_in_use(plan_)) {
-    const auto why = "Another process listens on " + *address + ". " + plan_.name + " starts here when that has ended.";
-    if (!std::exchange(runs_elsewhere_, true)) ports_.say(why);
+    const auto why = "Another process listens on " + *address + ". " + plan_.name + " starts when that process has exited.";
+    if (!std::exchange(runs_elsewhere_, true)) ports_.announce(why);
     due_at_ = now + restart_policy::delay_min;
     return fail_change(why);
   }
   const auto& command = ports_.options.serve_command;
-  release_ = goes_back_ ? last_ready_release_ : std::make_shared<const release>(command);
-  const auto take_line = [this](std::string_view line) {
+  release_ = is_rolled_back_ ? last_ready_release_ : std::make_shared<const release>(command);
+  const auto handle_line = [this](std::string_view line) {
     if (!line.empty()) last_line_ = cli::first_characters(line, quoted_characters_max);
     ports_.show(line);
   };
-  process_.emplace(with_own_settings(goes_back_ ? release_->command() : command), take_line, goes_back_ ? release_->executable() : "");
+  process_.emplace(with_own_settings(is_rolled_back_ ? release_->command() : command), handle_line,
+                   is_rolled_back_ ? release_->executable() : "");
   started_at_ = readiness_due_at_ = now;
   liveness_due_at_ = now + liveness_policy::period;
   liveness_ = liveness_policy(stop_time_max_);
@@ -217,11 +221,12 @@ void supervised_node::start_process(time now) {
   stop_reason_ = stop_reason::none;
   is_ready_ = runs_elsewhere_ = false;
   last_line_.clear();
-  if (std::exchange(has_run_, true)) ports_.say(plan_.name + " runs again, as process " + std::to_string(process_->pid()) + ".");
+  if (std::exchange(has_run_, true)) ports_.announce(plan_.name + " runs again, as process " + std::to_string(process_->pid()) + ".");
 }
 
 void supervised_node::end_process(stop_reason why, time now) {
-  if (std::exchange(stop_reason_, why) != stop_reason::none) return;  // a second signal would skip http.drainDelayMs
+  // Already stopping; a second SIGTERM would make the node skip http.drainDelayMs.
+  if (std::exchange(stop_reason_, why) != stop_reason::none) return;
   kill_at_ = now + stop_time_max_;
   process_->signal(SIGTERM);
   process_->signal(SIGCONT);
@@ -233,14 +238,14 @@ std::optional<supervised_node::ended_process> supervised_node::update(time now) 
   report_wait(now);
   if (!process_) return std::nullopt;
   if (const auto end = process_->update()) {
-    const auto sentence = plan_.name + " (process " + std::to_string(process_->pid()) + ") " + words_for(*end) + ".";
+    const auto message = plan_.name + " (process " + std::to_string(process_->pid()) + ") " + to_words(*end) + ".";
     const bool was_killed_for_delay = stop_reason_ != stop_reason::none && !kill_at_;
     kill_at_.reset();
     process_.reset();
-    return ended_process{*end, sentence, was_killed_for_delay};
+    return ended_process{*end, message, was_killed_for_delay};
   }
   if (kill_at_ && *kill_at_ <= now) {
-    ports_.say(plan_.name + " has not stopped in " + words_for(stop_time_max_) + ", and is killed.");
+    ports_.announce(plan_.name + " has not stopped in " + to_words(stop_time_max_) + ", and is killed.");
     process_->signal(SIGKILL);
     kill_at_.reset();
   }
@@ -249,51 +254,52 @@ std::optional<supervised_node::ended_process> supervised_node::update(time now) 
   return std::nullopt;
 }
 
-void supervised_node::follow_up(const ended_process& ended, time now) {
+void supervised_node::handle_exit(const ended_process& ended, time now) {
   const auto reason = std::exchange(stop_reason_, stop_reason::none);
-  const bool went_back = std::exchange(goes_back_, false);
-  if (reason == stop_reason::for_good) {
+  const bool was_rolled_back = std::exchange(is_rolled_back_, false);
+  if (reason == stop_reason::permanent) {
     is_changing_ = false;
-    return ports_.say(ended.sentence);
+    return ports_.announce(ended.message);
   }
   if (reason == stop_reason::restart) {
     due_at_ = now;
-    return ports_.say(ended.sentence + " It restarts now.");
+    return ports_.announce(ended.message + " It restarts now.");
   }
   const bool has_failed = reason == stop_reason::not_live || !ended.end.is_clean();
-  if (has_failed) last_failure_ = reason == stop_reason::not_live ? "has failed its liveness probe" : words_for(ended.end);
-  goes_back_ = has_failed && !is_ready_ && !went_back && last_ready_release_ && !last_ready_release_->is_same(*release_);
-  if (has_failed && (goes_back_ || ports_.options.restarts)) {
+  if (has_failed) last_failure_ = reason == stop_reason::not_live ? "has failed its liveness probe" : to_words(ended.end);
+  is_rolled_back_ = has_failed && !is_ready_ && !was_rolled_back && last_ready_release_ && !last_ready_release_->is_same(*release_);
+  if (has_failed && (is_rolled_back_ || ports_.options.restarts)) {
     ++restarts_;
     ports_.on_failure(last_failure_);
   }
   const auto cause = last_line_.empty() ? "" : " Its last line:\n" + last_line_;
-  if (goes_back_) {
-    const auto what = ended.sentence + " It was not ready, so it goes back to the previous program and settings.";
+  if (is_rolled_back_) {
+    const auto what = ended.message + " It was not ready, so it rolls back to the previous program and settings.";
     if (is_changing_) change_failure_ = what + cause;
     due_at_ = now;
-    return ports_.say(what);
+    return ports_.announce(what);
   }
-  if (!check_) fail_change(ended.sentence + cause);
+  if (!check_) fail_change(ended.message + cause);
   if (!ports_.options.restarts) {
     const auto command = start_command();
-    return ports_.say(ended.sentence + (command.empty() ? "" : " Start it with: " + command));
+    return ports_.announce(ended.message + (command.empty() ? "" : " Start it with: " + command));
   }
   const auto delay = restart_policy_.delay_after(has_failed ? process_end{.exit_code = 1} : ended.end,
                                                  std::chrono::floor<milliseconds>(now - started_at_));
   due_at_ = now + delay;
-  ports_.say(ended.sentence +
-             (delay.count() == 0 ? " It restarts now." : " It restarts in " + words_for(std::chrono::ceil<seconds>(delay)) + "."));
+  ports_.announce(ended.message +
+                  (delay.count() == 0 ? " It restarts now." : " It restarts in " + to_words(std::chrono::ceil<seconds>(delay)) + "."));
 }
 
 // Probes
 
-// The node's certificate need not name this address, and a probe has no secret. The launcher has no client certificate. If
-// the node requires one, the probe goes without TLS, and the node's redirect shows at least that it listens and is not frozen.
-std::future<outbound::answer> supervised_node::send_probe(const std::string& name) const {
+// The probe does not verify the node's certificate: the certificate need not name this address, and a probe contains no secret. The
+// launcher has no client certificate. If the node requires one, the probe is sent without TLS. The node then responds with a redirect,
+// which shows at least that it listens and is not frozen.
+std::future<outbound::response> supervised_node::send_probe(const std::string& name) const {
   const bool needs_certificate = !ports_.options.settings.get_text("http.clientAuthorityFile").empty();
   const auto url = needs_certificate ? "http" + plan_.url.substr(plan_.url.find(':')) : plan_.url;
-  const auto answered = std::make_shared<std::promise<outbound::answer>>();
+  const auto answered = std::make_shared<std::promise<outbound::response>>();
   auto answer = answered->get_future();
   ports_.probes.send({.method = "GET",
                       .url = url + "/actuator/health/" + name,
@@ -301,12 +307,12 @@ std::future<outbound::answer> supervised_node::send_probe(const std::string& nam
                       .bypasses_proxies = true,
                       .follows_redirects = false,
                       .verifies_server = false},
-                     [answered](outbound::answer a) { answered->set_value(std::move(a)); });
+                     [answered](outbound::response a) { answered->set_value(std::move(a)); });
   return answer;
 }
 
 void supervised_node::probe_readiness(time now) {
-  if (const auto a = take_answer(readiness_probe_); a && a->status != 0) {
+  if (const auto a = poll_response(readiness_probe_); a && a->status != 0) {
     liveness_.note_listening();
     is_ready_ = a->status < 500;
   }
@@ -319,14 +325,14 @@ void supervised_node::probe_readiness(time now) {
   }
 }
 
-// With --no-restart, a process is left as it is, for an experiment or a debugger.
+// With --no-restart, a process that fails its probes is left running, for an experiment or a debugger.
 void supervised_node::probe_liveness(time now) {
-  const auto a = take_answer(liveness_probe_);
+  const auto a = poll_response(liveness_probe_);
   const auto action = a ? liveness_.after(result_of(*a)) : liveness_policy::action::none;
   if (action != liveness_policy::action::none && ports_.options.restarts) {
     const bool kills = action == liveness_policy::action::kill;
-    ports_.say(plan_.name + " (process " + std::to_string(process_->pid()) + ") " +
-               (kills ? "does not answer its liveness probe, and is killed." : "fails its liveness probe, and is stopped."));
+    ports_.announce(plan_.name + " (process " + std::to_string(process_->pid()) + ") " +
+                    (kills ? "does not answer its liveness probe, and is killed." : "fails its liveness probe, and is stopped."));
     if (kills) process_->signal(SIGKILL);
     end_process(stop_reason::not_live, now);
   } else if (!liveness_probe_.valid() && liveness_due_at_ <= now) {

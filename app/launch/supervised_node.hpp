@@ -1,9 +1,9 @@
-// One node of the launcher: it starts the node's process, probes it, and replaces it (docs/launcher.md#supervision). No function waits for
-// the process.
+// One node of the launcher: it starts the node's process, probes it, and replaces it (docs/launcher.md#supervision). It runs on the
+// launcher's main thread, and no function waits for the process.
 //
 //   due ──▶ starting ──▶ running ──▶ stopping ──▶ due
-//               │           └─ a requested restart first checks the program and the settings, beside the running process
-//               └─ a new release that fails here is followed at once by the last release that was ready
+//               │           └─ a requested restart first checks the program and the settings, while the old process keeps running
+//               └─ if a new release fails here, the node rolls back at once to the last release that was ready
 #pragma once
 
 #include <chrono>
@@ -29,17 +29,17 @@ class supervised_node {
  public:
   using time = std::chrono::steady_clock::time_point;
 
-  /// Its references outlive the node.
+  /// What the node needs from the launcher. The referenced objects must outlive the node.
   struct ports {
     const cli::launch_options& options;
     outbound::client& probes;
-    std::function<void(const std::string&)> say;             ///< a sentence of the launcher
-    std::function<void(std::string_view)> show;              ///< a line of the process
-    std::function<void(const std::string& how)> on_failure;  ///< of a process that is restarted
+    std::function<void(const std::string&)> announce;        ///< prints a message of the launcher
+    std::function<void(std::string_view)> show;              ///< prints a line of the process's output
+    std::function<void(const std::string& how)> on_failure;  ///< called when a process has failed and will be restarted
   };
   struct ended_process {
     process_end end;
-    std::string sentence;  ///< "drink (process 7) has stopped."
+    std::string message;  ///< a message for the user, such as "drink (process 7) has stopped."
     bool was_killed_for_delay = false;
   };
 
@@ -48,28 +48,28 @@ class supervised_node {
 
   const planned_node& plan() const noexcept { return plan_; }
   const std::optional<child_process>& process() const noexcept { return process_; }
-  /// The present process has been ready.
+  /// Returns whether the current process has passed its readiness probe at least once.
   bool is_ready() const noexcept { return process_ && is_ready_; }
-  /// No process runs, and none is due.
+  /// Returns whether no process is running and no start is scheduled.
   bool is_down() const noexcept { return !process_ && !due_at_ && !check_; }
-  /// For poll(). Negative for a process that is ending.
+  /// Returns the output descriptors of the node's processes, for poll(). A descriptor is negative while its process is exiting.
   std::vector<int> outputs() const;
   cli::launched_node describe(time now, bool is_looping) const;
 
-  /// Takes the steps that are due. If the process has ended, it returns that, and the node stays down until follow_up() is called.
+  /// Runs the steps that are due. If the process has exited, returns how it ended. The node then stays down until handle_exit() is called.
   std::optional<ended_process> update(time now);
-  /// Decides whether and when the next process starts, and says so.
-  void follow_up(const ended_process& ended, time now);
+  /// Decides whether and when the next process starts, and prints the decision.
+  void handle_exit(const ended_process& ended, time now);
 
-  // A change that a command has requested. describe() tells when it has ended.
+  // The next three functions begin a change that a command has requested. describe() reports when the change has ended.
   void restart(time now);
-  /// Starts a process now, unless one runs.
+  /// Starts a process now, unless a process is already running.
   void start(time now);
-  /// The node then stays down.
+  /// Stops the process. The node is not restarted.
   void stop(time now);
 
  private:
-  enum class stop_reason : std::uint8_t { none, restart, not_live, for_good };
+  enum class stop_reason : std::uint8_t { none, restart, not_live, permanent };
 
   std::vector<std::string> with_own_settings(std::vector<std::string> command) const;
   std::string start_command() const;
@@ -81,7 +81,7 @@ class supervised_node {
   void update_check(time now);
   void probe_readiness(time now);
   void probe_liveness(time now);
-  std::future<outbound::answer> send_probe(const std::string& name) const;
+  std::future<outbound::response> send_probe(const std::string& name) const;
   void report_wait(time now);
 
   const planned_node plan_;
@@ -91,17 +91,17 @@ class supervised_node {
   std::optional<child_process> process_;
   std::shared_ptr<const release> release_, last_ready_release_;
   time started_at_;
-  std::optional<time> due_at_ = time();  // of the next start
+  std::optional<time> due_at_ = time();  // when the next process starts; nullopt if no start is scheduled
   std::optional<time> kill_at_;
   stop_reason stop_reason_ = stop_reason::none;
   restart_policy restart_policy_;
   bool is_ready_ = false, has_run_ = false, runs_elsewhere_ = false;
-  bool goes_back_ = false;  // the present or the due process is of last_ready_release_
+  bool is_rolled_back_ = false;  // true after a rollback: the current or the next process runs last_ready_release_
   std::uint64_t restarts_ = 0;
   std::string last_line_, last_failure_;
 
   liveness_policy liveness_;
-  std::future<outbound::answer> readiness_probe_, liveness_probe_;
+  std::future<outbound::response> readiness_probe_, liveness_probe_;
   time readiness_due_at_, liveness_due_at_;
 
   std::optional<child_process> check_;
@@ -114,7 +114,7 @@ class supervised_node {
   time awaited_since_, wait_report_due_at_;
 };
 
-/// An address of the node on which another process listens.
+/// Returns an address of the node on which another process is listening, or nullopt if all of its addresses are free.
 std::optional<std::string> address_in_use(const planned_node& node);
 
 }  // namespace crema::launch

@@ -12,10 +12,11 @@ namespace crema {
 
 struct module_command {
   struct context {
-    const std::vector<std::string>& values;  ///< one for each argument
-    /// Sends a request to the node, and returns the body of the response. A refusal ends the command with the node's reason.
+    const std::vector<std::string>& values;  ///< the value of each argument, in the order of `arguments`
+    /// Sends a request to the node, and returns the body of the response. A rejection ends the command with the node's reason.
     std::function<std::string(const http_request&)> ask_node;
-    /// Sends a GET without credentials to any URL, and follows no redirect. Returns its status or why it failed, as text.
+    /// Sends a GET request without credentials to any URL, and follows no redirect. Returns the status, such as "HTTP 200", or the reason
+    /// why the request failed.
     std::function<std::string(const std::string& url)> visit;
     std::ostream& out;
     bool prints_json;

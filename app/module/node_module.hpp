@@ -1,5 +1,5 @@
-// The extension points through which a module (modules/README.md) joins a node. The engine calls them in the order of their declaration, on
-// the main thread. An exception ends the start, and its text is shown to the operator.
+// The extension points through which a module (modules/README.md) extends a node. The engine calls the functions of node_module on the main
+// thread, in the order in which they are declared here. An exception aborts the node's start, and its message is shown to the operator.
 #pragma once
 
 #include <cstddef>
@@ -11,11 +11,11 @@
 
 #include <crema/declaration.hpp>
 #include "app/module/module_command.hpp"
-#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/background_job.hpp"
 
 namespace crema {
 
-// A module includes the definitions of those that it uses.
+// Forward declarations. A module includes the headers of the types that it uses.
 class notification_sink;
 class system_facade;
 class view_copy;
@@ -50,7 +50,7 @@ struct system_adapters {
   std::function<std::shared_ptr<view_copy>(shard_position)> make_copy;  ///< called for each shard
 };
 
-/// The parts of a process that is about to serve. All outlive a module's task.
+/// The parts of a process that is about to serve. All of them outlive a module's task.
 struct process_parts {
   struct system {
     system_facade* facade;
@@ -65,21 +65,21 @@ struct process_parts {
   client_source client;
 };
 
-/// Work that a module does beside the node.
+/// Background work that a module runs while the node serves, such as an extra listener.
 class module_task {
  public:
   virtual ~module_task() = default;
 
-  /// The number of file descriptors that it may need.
+  /// Returns the number of file descriptors that the task may need.
   virtual std::size_t descriptors_max() const { return 0; }
   /// The HTTP server has begun to listen. Browsers on this machine reach the first system at `url`, which is empty if the
   /// node has no HTTP port.
   virtual void on_listening(const std::string& /*url*/) {}
-  /// Its background work, for health and the alert. Called on any thread until on_stopped(), and must not block.
-  virtual std::vector<telemetry::duty> duties() const { return {}; }
-  /// The shutdown begins: accept no more work. Also called if the server has never listened.
+  /// Returns the task's background jobs, for health reports and alerts. Called on any thread until on_stopped(), and must not block.
+  virtual std::vector<telemetry::background_job> jobs() const { return {}; }
+  /// Called when the shutdown begins: the task must accept no more work. It is called even if the server never listened.
   virtual void on_draining() {}
-  /// The systems have stopped.
+  /// Called after the systems have stopped.
   virtual void on_stopped() {}
 };
 
@@ -87,18 +87,18 @@ class node_module {
  public:
   virtual ~node_module() = default;
 
-  /// Extends the command line.
+  /// Returns the commands that the module adds to the command line.
   virtual std::vector<module_command> commands() const { return {}; }
-  /// Binds the module's settings to its own members, or to those of `node`. It is called both to declare and to fill them, possibly several
-  /// times. `systems`: those that the settings are for.
+  /// Binds the module's settings to its own members, or to members of `node`. It is called both to declare the settings and to load their
+  /// values, possibly several times. `systems` are the systems that the settings apply to.
   virtual void bind_settings(const config::binder&, config::node_settings& /*node*/, std::span<const system_declaration> /*systems*/) {}
   /// Adds routes, or ways to authenticate (http/extension/).
   virtual void extend_api(http::server_settings&, std::span<const system_declaration> /*systems*/) const {}
-  /// Adds parsers to `system.formats`. At a restore, its settings are already those of the data.
+  /// Adds parsers to `system.formats`. During a restore, `system.formats` already has the settings that are stored with the data.
   virtual void add_formats(system_declaration& /*system*/) const {}
-  /// Called for each served system, which outlives the adapters.
+  /// Adds the module's adapters, such as a notification sink. Called for each served system, which outlives the adapters.
   virtual void add_adapters(const system_declaration&, actors::runtime_settings&, system_adapters&, const client_source&) const {}
-  /// Returns null if there is nothing to do.
+  /// Creates the module's background task. Returns null if the module has no background work.
   virtual std::unique_ptr<module_task> make_task(const process_parts&) const { return nullptr; }
 };
 

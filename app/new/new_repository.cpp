@@ -24,7 +24,7 @@ constexpr template_file template_files[] = {
 
 constexpr std::size_t name_length_max = 32;
 
-// The name becomes a CMake target, and the name of a program beside `crema`.
+// Names that a system cannot have. Its name becomes a CMake target, and the name of a program that may be installed beside `crema`.
 constexpr std::string_view reserved_names =
     " all clean crema debug depend edit_cache general help install optimized package package_source preinstall rebuild_cache test ";
 
@@ -38,7 +38,7 @@ void check_name(const std::string& name) {
     throw std::invalid_argument("'" + name + "' is reserved by CMake or Crema; choose another name, such as my_" + name);
 }
 
-// A directory with nothing but .git is a repository that was just created or cloned.
+// A directory that contains only .git counts as empty, because it is a repository that was just created or cloned.
 void check_is_empty(const fs::path& directory) {
   if (!fs::exists(directory)) return;
   if (!fs::is_directory(directory)) throw std::invalid_argument(directory.string() + " is a file; name a new or empty directory");
@@ -75,7 +75,7 @@ int write_repository(const fs::path& directory) {
 program_command new_repository_command() {
   return {"new",
           "Create a repository for a system of your own",
-          {{"DIRECTORY", "New or empty. Its name is the name of the system"}},
+          {{"DIRECTORY", "A new or empty directory. Its name becomes the name of the system"}},
           [](const std::vector<std::string>& values) { return write_repository(values.front()); }};
 }
 

@@ -1,4 +1,5 @@
-// `crema new DIRECTORY`: writes the files of template/ for a new system, which is named after the directory.
+// The command `crema new DIRECTORY`. It creates the repository of a new system from the files in template/. The system gets the name of the
+// directory.
 #pragma once
 
 #include <crema/serve.hpp>

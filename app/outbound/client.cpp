@@ -26,7 +26,7 @@ namespace crema::outbound {
 
 struct trust {
   std::unique_ptr<X509_STORE, void (*)(X509_STORE*)> store{X509_STORE_new(), X509_STORE_free};
-  std::string mark;  // a nonexistent path that is unique to this trust store
+  std::string mark;  // a unique dummy CA path, which keeps libcurl from sharing connections between trust stores
   bool has_system_file = false;
 };
 
@@ -36,7 +36,9 @@ std::shared_ptr<const trust> read_trust(const std::string& setting, const std::s
   auto* const store = made->store.get();
   made->mark = "/nonexistent/crema-trust-" + std::to_string(++count);
   X509_STORE_set_default_paths(store);  // on a machine without system CAs, only the CAs of the file are trusted
-  made->has_system_file = sk_X509_OBJECT_num(X509_STORE_get0_objects(store)) > 0;  // its directory is read when it is needed
+  // Check whether the system's CA file was loaded. Certificates in the system's CA directory are not counted here, because OpenSSL reads
+  // them on demand.
+  made->has_system_file = sk_X509_OBJECT_num(X509_STORE_get0_objects(store)) > 0;
   ERR_clear_error();
   if (ca_file.empty() || X509_STORE_load_locations(store, ca_file.c_str(), nullptr) == 1) return made;
   const auto error = ERR_peek_error();
@@ -46,28 +48,28 @@ std::shared_ptr<const trust> read_trust(const std::string& setting, const std::s
                               ", which does not hold CA certificates in PEM: " + (reason != nullptr ? reason : "it holds none"));
 }
 
-std::shared_ptr<const trust> reloadable_trust::present() const {
+std::shared_ptr<const trust> reloadable_trust::current() const {
   const lock_guard lock(mutex_);
-  return present_;
+  return current_;
 }
 
 void reloadable_trust::reload() {
   auto next = read_trust(setting_, ca_file_);
   const lock_guard lock(mutex_);
-  if (present_->has_system_file && !next->has_system_file) {
+  if (current_->has_system_file && !next->has_system_file) {
     const std::string variable = X509_get_default_cert_file_env(), usual = X509_get_default_cert_file();
     const char* named = std::getenv(variable.c_str());
     throw std::invalid_argument((named != nullptr ? variable + " names " + named : "The system's CAs are in " + usual) +
                                 ", which does not hold CA certificates in PEM any more");
   }
-  present_ = std::move(next);
+  current_ = std::move(next);
 }
 
 namespace {
 
 using steady = std::chrono::steady_clock;
 
-// libcurl is prepared once a process, before its first handle is made.
+// Initializes libcurl once per process. This must happen before the first handle is created.
 void prepare_libcurl() { [[maybe_unused]] static const auto prepared = curl_global_init(CURL_GLOBAL_DEFAULT); }
 
 CURL* make_handle() {
@@ -95,7 +97,7 @@ struct url_parts {
   }
 };
 
-std::string_view error_word(CURLcode result) {
+std::string_view error_code_of(CURLcode result) {
   switch (result) {
     case CURLE_OPERATION_TIMEDOUT: return "timeout";
     case CURLE_COULDNT_RESOLVE_HOST:
@@ -117,7 +119,7 @@ bool is_safe_to_repeat(const request& r) {
   return r.method == "GET" || std::ranges::any_of(r.headers, [](const std::string& h) { return h.starts_with("Idempotency-Key: "); });
 }
 
-// A request as libcurl carries it out. It belongs to one thread at a time.
+// One request while libcurl executes it. Only one thread uses a transfer at a time.
 class transfer {
  public:
   explicit transfer(request r, chunk_handler on_chunk = nullptr) : request_(std::move(r)), on_chunk_(std::move(on_chunk)) {
@@ -149,7 +151,8 @@ class transfer {
 
   CURL* handle() const noexcept { return easy_; }
 
-  // What libcurl has done ended with `result`. True: it goes on with what the answer redirects to.
+  // Called when libcurl has finished with `result`. If the response is a redirect that may be followed, prepares the handle for the new URL
+  // and returns true. The caller must then run the handle again.
   bool is_redirected(CURLcode result) {
     const auto s = status();
     if (!request_.follows_redirects || result != CURLE_OK || (s != 307 && s != 308) || redirects_ >= redirects_max) return false;
@@ -171,17 +174,17 @@ class transfer {
     return true;
   }
 
-  // Throws what a callback threw.
-  answer finish(CURLcode result) {
-    if (result == CURLE_ABORTED_BY_CALLBACK) result = CURLE_OPERATION_TIMEDOUT;  // by on_sending
+  // Returns the response. Rethrows an exception that a callback has thrown.
+  response finish(CURLcode result) {
+    if (result == CURLE_ABORTED_BY_CALLBACK) result = CURLE_OPERATION_TIMEDOUT;  // on_sending() aborts a request that is past its deadline
     if (thrown_) std::rethrow_exception(std::exchange(thrown_, nullptr));
-    answer a;
+    response a;
     a.status = status();
     a.sent = sent_;
     a.connected = sent_ || tls_begun_ || happened(CURLINFO_CONNECT_TIME_T) || happened(CURLINFO_PRETRANSFER_TIME_T);
     if (result != CURLE_OK) {
-      a.failure_reason = trouble_of(result);
-      a.error = error_word(result);
+      a.failure_reason = failure_reason_of(result);
+      a.error = error_code_of(result);
       if (sent_ && is_failure_to_connect(result))
         a.failure_reason = "the request got no response, and a second connection failed: " + a.failure_reason;
     }
@@ -232,8 +235,9 @@ class transfer {
     curl_easy_setopt(easy_, CURLOPT_READDATA, this);
   }
 
-  // libcurl does not know the store that on_tls gives it. It uses a connection again where the paths of the CAs are the same, so each trust
-  // has a path of its own. A resumed session would show no certificate.
+  // Makes libcurl reuse a connection only for requests with the same trust store. libcurl cannot see the store that on_tls() installs, but
+  // it does compare CA paths, so each store has a unique dummy path. TLS session resumption is off, because a resumed session presents no
+  // certificate to verify.
   void set_trust() {
     const char* const mark = request_.trusted ? request_.trusted->mark.c_str() : nullptr;
     curl_easy_setopt(easy_, CURLOPT_CAPATH, mark);
@@ -247,12 +251,13 @@ class transfer {
     for (const auto& h : request_.headers) add(h);
     for (const auto& h : request_.secret_headers) add(h);
     if (request_.method != "GET" && !request_.content_type.empty()) add("Content-Type: " + request_.content_type);
-    // The body goes along at once, however long it is. libcurl 7 would sign this header, although it does not send it.
+    // Suppress "Expect: 100-continue", so that even a long body is sent at once. Signed requests are an exception, because libcurl 7 would
+    // sign this header although it does not send it.
     if (!request_.signing) add("Expect:");
     curl_easy_setopt(easy_, CURLOPT_HTTPHEADER, headers_);
   }
 
-  // One deadline for the whole, redirects included.
+  // One deadline applies to the whole exchange, including redirects.
   void set_time_limits() {
     curl_easy_setopt(easy_, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request_.connect_limit.count()));
     if (request_.time_limit.count() == 0) return;
@@ -271,18 +276,19 @@ class transfer {
 
   bool happened(CURLINFO what) const { return info<curl_off_t>(what) > 0; }
 
-  // Neither 1xx nor half a header is an answer.
+  // Returns the status of the response, or 0 if only a 1xx response or an incomplete header has arrived.
   unsigned status() const { return header_done_ || request_.mail ? static_cast<unsigned>(info<long>(CURLINFO_RESPONSE_CODE)) : 0; }
 
-  std::string trouble_of(CURLcode result) const {
+  std::string failure_reason_of(CURLcode result) const {
     if (too_long_) return "the response is too long";
     std::string why = error_[0] != '\0' ? error_ : curl_easy_strerror(result);
     switch (result) {
-      case CURLE_OPERATION_TIMEDOUT: return "timed out while " + doing();
+      case CURLE_OPERATION_TIMEDOUT: return "timed out while " + current_phase();
       case CURLE_PEER_FAILED_VERIFICATION: {
-        const auto verdict = info<long>(CURLINFO_SSL_VERIFYRESULT);
+        const auto verify_result = info<long>(CURLINFO_SSL_VERIFYRESULT);
         const std::string failed = "certificate verify failed: ", of_curl = "SSL: ";
-        if (verdict != X509_V_OK && verdict != X509_V_ERR_UNSPECIFIED) return failed + X509_verify_cert_error_string(verdict);
+        if (verify_result != X509_V_OK && verify_result != X509_V_ERR_UNSPECIFIED)
+          return failed + X509_verify_cert_error_string(verify_result);
         return failed + why.substr(why.starts_with(of_curl) ? of_curl.size() : 0);
       }
       case CURLE_SSL_CONNECT_ERROR: return "TLS handshake failed: " + why;
@@ -293,14 +299,14 @@ class transfer {
     }
   }
 
-  std::string doing() const {
+  std::string current_phase() const {
     if (happened(CURLINFO_STARTTRANSFER_TIME_T)) return "reading the response";
     if (sent_ || happened(CURLINFO_PRETRANSFER_TIME_T)) return "waiting for the response";
     if (tls_begun_) return "performing the TLS handshake";
     return happened(CURLINFO_NAMELOOKUP_TIME_T) ? "connecting" : "resolving the host name";
   }
 
-  // Nothing may be thrown through libcurl. False: it threw.
+  // Runs `call`, and stores any exception, because exceptions must not propagate through libcurl. Returns false if `call` threw.
   bool guarded(const auto& call) {
     try {
       call();
@@ -311,7 +317,8 @@ class transfer {
     }
   }
 
-  // What libcurl reports itself is only of its last try.
+  // Called before each attempt to send the request. It records that the request may have been sent, because libcurl's own information
+  // covers only its last attempt.
   static int on_sending(void* self, char*, char*, int, int) {
     auto& t = *static_cast<transfer*>(self);
     if (t.is_overdue()) return CURL_PREREQFUNC_ABORT;
@@ -332,11 +339,11 @@ class transfer {
     t.too_long_ = t.header_bytes_ > header_bytes_max;
     const std::string_view text(line, size * n);
     if (text == "\r\n" || text == "\n") t.header_done_ = t.info<long>(CURLINFO_RESPONSE_CODE) >= 200;
-    return !t.too_long_ && t.guarded([&] { t.tell_of_header(text); }) ? size * n : 0;
+    return !t.too_long_ && t.guarded([&] { t.handle_header(text); }) ? size * n : 0;
   }
 
-  void tell_of_header(std::string_view line) {
-    if (line.starts_with("HTTP/")) received_headers_.clear();  // they were of a 1xx or a redirect
+  void handle_header(std::string_view line) {
+    if (line.starts_with("HTTP/")) received_headers_.clear();  // the earlier headers belong to a 1xx response or a redirect
     const auto colon = line.find(':');
     if (colon == std::string_view::npos) return;
     const auto begin = std::min(line.find_first_not_of(" \t", colon + 1), line.size());
@@ -351,15 +358,15 @@ class transfer {
     const std::string_view piece(bytes, size * n);
     t.body_bytes_ += piece.size();
     t.too_long_ = t.body_bytes_ > t.request_.body_bytes_max;
-    return !t.too_long_ && t.guarded([&] { t.take_chunk(piece); }) ? piece.size() : 0;
+    return !t.too_long_ && t.guarded([&] { t.handle_chunk(piece); }) ? piece.size() : 0;
   }
 
-  void take_chunk(std::string_view piece) {
+  void handle_chunk(std::string_view piece) {
     if (on_chunk_) return on_chunk_(status(), piece);
     body_ += piece;
   }
 
-  // Or a child process would keep the connection open.
+  // Sets close-on-exec, because a child process would otherwise keep the connection open.
   static int on_socket(void*, curl_socket_t socket, curlsocktype) {
     ::fcntl(socket, F_SETFD, FD_CLOEXEC);
     return CURL_SOCKOPT_OK;
@@ -368,7 +375,7 @@ class transfer {
   static CURLcode on_tls(CURL*, void* ssl_context, void* self) {
     auto& t = *static_cast<transfer*>(self);
     t.tls_begun_ = true;
-    SSL_CTX_set_mode(static_cast<SSL_CTX*>(ssl_context), SSL_MODE_RELEASE_BUFFERS);  // 32 KiB of each connection that waits
+    SSL_CTX_set_mode(static_cast<SSL_CTX*>(ssl_context), SSL_MODE_RELEASE_BUFFERS);  // saves 32 KiB for each idle connection
     if (t.request_.trusted) SSL_CTX_set1_cert_store(static_cast<SSL_CTX*>(ssl_context), t.request_.trusted->store.get());
     return CURLE_OK;
   }
@@ -376,7 +383,7 @@ class transfer {
   request request_;
   const chunk_handler on_chunk_;
   CURL* const easy_ = make_handle();
-  curl_slist* headers_ = nullptr;  // of an e-mail: its recipient
+  curl_slist* headers_ = nullptr;  // for an e-mail, this list holds the recipient
   int redirects_ = 0;
   std::size_t header_bytes_ = 0, body_bytes_ = 0, sent_bytes_ = 0;
   bool tls_begun_ = false, sent_ = false, header_done_ = false, too_long_ = false;
@@ -394,7 +401,7 @@ struct exchange {
 
 }  // namespace
 
-answer send_and_wait(request r, chunk_handler on_chunk) {
+response send_and_wait(request r, chunk_handler on_chunk) {
   transfer t(std::move(r), std::move(on_chunk));
   CURLcode result = CURLE_OK;
   do result = curl_easy_perform(t.handle());
@@ -404,15 +411,15 @@ answer send_and_wait(request r, chunk_handler on_chunk) {
 
 void check_url(const std::string& setting, const std::string& url, const std::string& scheme) {
   const auto no_url = "is not a URL; the format is " + scheme + "s://host:port/path";
-  const auto refuse = [&](const std::string& why) { throw std::invalid_argument(setting + " " + why); };
-  if (url.find("://") == std::string::npos) refuse(no_url);
+  const auto reject = [&](const std::string& why) { throw std::invalid_argument(setting + " " + why); };
+  if (url.find("://") == std::string::npos) reject(no_url);
   if (!url.starts_with(scheme + "://") && !url.starts_with(scheme + "s://"))
-    refuse("must begin with " + scheme + ":// or " + scheme + "s://");
+    reject("must begin with " + scheme + ":// or " + scheme + "s://");
   const auto host_at = url.find("://") + 3;
-  if (host_at == url.size() || url[host_at] == '/' || url[host_at] == ':') refuse("names no host");
+  if (host_at == url.size() || url[host_at] == '/' || url[host_at] == ':') reject("names no host");
   url_parts parts;
-  if (!parts.read(url)) refuse(no_url);
-  if (!parts.part(CURLUPART_USER).empty() || !parts.part(CURLUPART_PASSWORD).empty()) refuse("must not contain a user name or password");
+  if (!parts.read(url)) reject(no_url);
+  if (!parts.part(CURLUPART_USER).empty() || !parts.part(CURLUPART_PASSWORD).empty()) reject("must not contain a user name or password");
 }
 
 bool is_loopback(const std::string& url) {
@@ -429,9 +436,9 @@ class client::loop {
     stopping_ = true;
     transfers_.wake();
     thread_.join();
-    for (auto& [easy, e] : under_way_) transfers_.remove(easy);
-    for (auto& [easy, e] : under_way_) e->done({.sent = true});
-    for (auto& [r, done] : handed_over_) done({});
+    for (auto& [easy, e] : in_flight_) transfers_.remove(easy);
+    for (auto& [easy, e] : in_flight_) e->done({.sent = true});
+    for (auto& [r, done] : submitted_) done({});
   }
   loop(const loop&) = delete;
   loop& operator=(const loop&) = delete;
@@ -442,14 +449,14 @@ class client::loop {
         --exchanges_;
         return done({0, "too many requests are in flight"});
       }
-      done = [this, tell = std::move(done)](answer a) {
+      done = [this, callback = std::move(done)](response a) {
         --exchanges_;
-        tell(std::move(a));
+        callback(std::move(a));
       };
     }
     unique_lock lock(mutex_);
-    handed_over_.emplace_back(std::move(r), std::move(done));
-    const bool is_first = handed_over_.size() == 1;
+    submitted_.emplace_back(std::move(r), std::move(done));
+    const bool is_first = submitted_.size() == 1;
     lock.unlock();
     if (is_first) transfers_.wake();
   }
@@ -466,22 +473,22 @@ class client::loop {
   void run() {
     ::pthread_setname_np(::pthread_self(), "outbound");
     while (!stopping_) {
-      begin_handed_over();
+      start_submitted();
       call_due();
       for (const auto& [easy, result] : transfers_.advance(time_to_next_timer())) finish(easy, result);
     }
   }
 
-  void begin_handed_over() {
+  void start_submitted() {
     std::vector<std::pair<request, response_callback>> taken;
     {
       const lock_guard lock(mutex_);
-      taken.swap(handed_over_);
+      taken.swap(submitted_);
     }
     for (auto& [r, done] : taken) {
       auto e = std::make_unique<exchange>(std::move(r), std::move(done));
       auto* const easy = e->what.handle();
-      under_way_.emplace(easy, std::move(e));
+      in_flight_.emplace(easy, std::move(e));
       curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, receive_buffer_bytes);
       transfers_.add(easy);
     }
@@ -501,10 +508,10 @@ class client::loop {
   }
 
   void finish(CURL* easy, CURLcode result) {
-    const auto at = under_way_.find(easy);
+    const auto at = in_flight_.find(easy);
     if (at->second->what.is_redirected(result)) return transfers_.add(easy);
     const auto e = std::move(at->second);
-    under_way_.erase(at);
+    in_flight_.erase(at);
     e->done(e->what.finish(result));
   }
 
@@ -513,16 +520,17 @@ class client::loop {
     return timers_.empty() ? milliseconds::max() : std::chrono::ceil<milliseconds>(timers_.begin()->first - steady::now());
   }
 
-  static constexpr long receive_buffer_bytes = 4096;  // each exchange has one while it waits; libcurl's own size is 16 KiB
+  // The size of each request's receive buffer. It is smaller than libcurl's default of 16 KiB, because every waiting request holds one.
+  static constexpr long receive_buffer_bytes = 4096;
 
   transfer_set transfers_;
-  std::unordered_map<CURL*, std::unique_ptr<exchange>> under_way_;
+  std::unordered_map<CURL*, std::unique_ptr<exchange>> in_flight_;
   mutex mutex_;
-  std::vector<std::pair<request, response_callback>> handed_over_ GUARDED_BY(mutex_);
+  std::vector<std::pair<request, response_callback>> submitted_ GUARDED_BY(mutex_);
   std::multimap<steady::time_point, std::function<void()>> timers_ GUARDED_BY(mutex_);
   std::atomic<std::size_t> exchanges_{0};
   std::atomic<bool> stopping_{false};
-  std::thread thread_;  // last: it uses all of the above
+  std::thread thread_;  // declared last, because the thread uses all other members
 };
 
 client::client() {

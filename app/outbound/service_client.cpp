@@ -14,29 +14,30 @@ namespace crema::outbound {
 namespace {
 
 constexpr std::size_t secret_bytes_max = 4096;
-constexpr std::size_t hidden_bytes_min = 8;  // a shorter text may be in a response by chance
+constexpr std::size_t redacted_bytes_min = 8;  // a shorter secret is not redacted, because it may occur in a response by chance
 constexpr milliseconds connect_limit_max{10000};
 
 bool is_control(char c) noexcept { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F; }
 
-// RFC 9110, 5.6.2.
+// Returns whether the text is an HTTP token (RFC 9110, 5.6.2).
 bool is_token(std::string_view text) noexcept {
   constexpr std::string_view marks = "!#$%&'*+^`|";
   return !text.empty() && std::ranges::all_of(text, [&](char c) { return is_unreserved(c) || marks.find(c) != std::string_view::npos; });
 }
 
-// Nothing: it could end the header, or begin another one.
+// Formats a header for libcurl. Returns nullopt if the header has a character that could end it early, or inject another header.
 std::optional<std::string> header_line(const http_header& h) {
   if (!is_token(h.name) || std::ranges::any_of(h.value, is_control)) return std::nullopt;
-  return h.value.empty() ? h.name + ";" : h.name + ": " + h.value;  // for libcurl, "Name:" removes a header
+  // Libcurl sends "Name;" as an empty header, while "Name:" would remove the header.
+  return h.value.empty() ? h.name + ";" : h.name + ": " + h.value;
 }
 
-// Without the slash, a target could name another host.
+// A target must begin with a slash, because it is appended to the service's URL and could otherwise change the host.
 bool is_target(std::string_view target) noexcept {
   return target.starts_with('/') && std::ranges::all_of(target, [](char c) { return c > ' ' && c < 0x7F && c != '#'; });
 }
 
-// The path is in no message: it may be the secret itself, given by mistake.
+// Reads a secret from a file. Error messages never include the path, because the operator may have given the secret itself by mistake.
 result<std::string> read_secret(const std::string& path) {
   const auto unusable = [](std::string why) { return rejection::invalid({}, std::move(why)); };
   if (path.empty()) return unusable("is not set");
@@ -46,7 +47,7 @@ result<std::string> read_secret(const std::string& path) {
   in.read(secret.data(), static_cast<std::streamsize>(secret.size()));
   secret.resize(static_cast<std::size_t>(in.gcount()));
   if (in.bad() || secret.size() > secret_bytes_max)
-    return unusable("names no file of at most " + std::to_string(secret_bytes_max) + " bytes");
+    return unusable("must name a readable file of at most " + std::to_string(secret_bytes_max) + " bytes");
   while (secret.ends_with('\n') || secret.ends_with('\r')) secret.pop_back();
   if (secret.empty() || std::ranges::any_of(secret, is_control)) return unusable("names a file that must contain one line of text");
   return secret;
@@ -61,20 +62,20 @@ void check_endpoint(const endpoint_settings& s) {
                                 "url is an http:// URL of another machine, so secrets would be sent unencrypted; use https://, or set " +
                                 at + "allowPlainHttp=true");
   if (!s.ca_file.empty())
-    throw std::invalid_argument(at + "caFile is set, but " + at + "url is not an https:// URL; change that, or leave the file out");
+    throw std::invalid_argument(at + "caFile is set, but " + at + "url is not an https:// URL; use an https:// URL, or remove caFile");
 }
 
-// Some services quote the key that they refuse, and what a response says may be logged and stored.
-void hide(std::string& body, const std::vector<std::string>& secrets) {
+// Redacts the secrets in a response body. Some services quote the key that they reject, and the body may be logged and stored.
+void redact(std::string& body, const std::vector<std::string>& secrets) {
   constexpr std::string_view mask = "********";
   for (const auto& secret : secrets) {
-    if (secret.size() < hidden_bytes_min) continue;
+    if (secret.size() < redacted_bytes_min) continue;
     for (auto at = body.find(secret); at != std::string::npos; at = body.find(secret, at + mask.size()))
       body.replace(at, secret.size(), mask);
   }
 }
 
-exchange_report report_of(answer a, std::string method, std::string url) {
+exchange_report report_of(response a, std::string method, std::string url) {
   const auto http = std::make_shared<http_exchange>();
   http->method = std::move(method);
   http->status = a.status;
@@ -107,7 +108,7 @@ service_client::service_client(const system_declaration& system, const std::map<
   }
 }
 
-// Returns what is wrong with the files that are named.
+// Loads the service's secrets. Returns one message for each configured file that cannot be used.
 std::vector<std::string> service_client::load(endpoint& e) {
   const auto before = credentials_of(e);
   const auto next = std::make_shared<credentials>();
@@ -130,7 +131,7 @@ std::vector<std::string> service_client::load(endpoint& e) {
       }
       secret = before->secrets.at(declared.name);
     }
-    next->hidden_texts.push_back(next->secrets[declared.name] = std::move(*secret));
+    next->redacted_texts.push_back(next->secrets[declared.name] = std::move(*secret));
   }
   if (next->missing_for_calls.empty() && e.declared->check_secrets) {
     const auto why = e.declared->check_secrets({next->secrets, settings_, requires_sign_in_});
@@ -143,16 +144,16 @@ std::vector<std::string> service_client::load(endpoint& e) {
         next->header_lines.push_back(std::move(*line));
       else
         miss("a header with the secrets of " + e.settings.section + " is not valid", true);
-      next->hidden_texts.push_back(h.value.substr(h.value.rfind(' ') + 1));  // as in "Basic c2VjcmV0Og=="
+      next->redacted_texts.push_back(h.value.substr(h.value.rfind(' ') + 1));  // also redact the encoded form, as in "Basic c2VjcmV0Og=="
     }
   }
   if (next->missing_for_calls.empty()) {
     if (!e.authorities && e.settings.url.starts_with("https://")) e.authorities.emplace(at + "caFile", std::string());
-    if (e.authorities) next->trusted = e.authorities->present();
+    if (e.authorities) next->trusted = e.authorities->current();
     if (!e.sender) e.sender.emplace();
   }
   const lock_guard lock(mutex_);
-  e.present = next;
+  e.current = next;
   return errors;
 }
 
@@ -170,7 +171,7 @@ std::vector<std::string> service_client::reload() {
 
 std::shared_ptr<const service_client::credentials> service_client::credentials_of(const endpoint& e) const {
   const lock_guard lock(mutex_);
-  return e.present;
+  return e.current;
 }
 
 std::string service_client::missing_setting(const context_declaration& service) const {
@@ -192,21 +193,22 @@ void service_client::send(const context_declaration& service, const http_request
   auto with = credentials_of(e);
   if (!with->missing_for_calls.empty())
     return done({.failure_reason = with->missing_for_calls, .may_have_been_sent = false, .is_misconfigured = true});
-  const auto refuse = [&](const std::string& why) {
+  const auto reject = [&](const std::string& why) {
     done({.failure_reason = "the request was not sent: " + why, .may_have_been_sent = false});
   };
-  if (time_limit.count() <= 0) return refuse("its deadline has passed");
-  if (!is_token(wanted.method) || !is_target(wanted.target)) return refuse("its method or its target is not valid");
+  if (time_limit.count() <= 0) return reject("its deadline has passed");
+  if (!is_token(wanted.method) || !is_target(wanted.target))
+    return reject("its method or its target is not valid; a target is a percent-encoded path that begins with a slash");
 
   request r{.method = wanted.method, .url = e.settings.url + wanted.target, .secret_headers = with->header_lines, .body = wanted.body};
   r.headers.reserve(wanted.headers.size() + 2);
   for (const auto& h : wanted.headers) {
     auto line = header_line(h);
-    if (!line) return refuse("a header has a line break or another character that is not allowed");
+    if (!line) return reject("a header has a line break or another character that is not allowed");
     r.headers.push_back(std::move(*line));
   }
   r.headers.push_back("traceparent: " + to_traceparent(trace));
-  if (!wanted.header("Content-Type")) r.headers.emplace_back("Content-Type:");  // else libcurl adds one
+  if (!wanted.header("Content-Type")) r.headers.emplace_back("Content-Type:");  // otherwise libcurl adds a default
   r.content_type.clear();
   r.trusted = with->trusted;
   r.connect_limit = std::min(time_limit, connect_limit_max);
@@ -218,8 +220,8 @@ void service_client::send(const context_declaration& service, const http_request
   r.keeps_headers = true;
   auto shown_url = r.url.substr(0, r.url.find('?'));  // a query may have tokens and personal data
   e.sender->send(std::move(r),
-                 [with = std::move(with), method = wanted.method, url = std::move(shown_url), done = std::move(done)](answer a) mutable {
-                   if (a.status / 100 != 2) hide(a.body, with->hidden_texts);
+                 [with = std::move(with), method = wanted.method, url = std::move(shown_url), done = std::move(done)](response a) mutable {
+                   if (a.status / 100 != 2) redact(a.body, with->redacted_texts);
                    done(report_of(std::move(a), std::move(method), std::move(url)));
                  });
 }

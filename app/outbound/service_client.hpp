@@ -1,7 +1,8 @@
-// Sends the requests of calls to a system's external services. It alone knows their URLs and reads their secrets.
+// Sends the HTTP requests of calls to a system's external services. It is the only component that knows the services' URLs and reads their
+// secrets.
 //
-// Each service has a client, and so a thread, of its own from when it is configured: TLS handshakes with one hold up no other. The
-// service's bulkhead limits how many requests are under way. Redirects are not followed. Thread-safe.
+// Each configured service has its own client, and therefore its own thread, so TLS handshakes with one service do not delay another
+// service. The service's bulkhead limits how many requests are in flight. Redirects are not followed. Thread-safe.
 #pragma once
 
 #include <deque>
@@ -20,9 +21,9 @@ namespace crema::outbound {
 
 class service_client final : public service_transport {
  public:
-  /// `system` outlives it, and `endpoints` has each of its services. A secret that is missing is no error: see missing_settings(). Throws
-  /// std::invalid_argument, which names the setting, for a URL or a CA file that cannot be used, and for secrets that their service
-  /// refuses.
+  /// `system` must outlive this object, and `endpoints` must have an entry for each of its services. A missing secret is not an error: see
+  /// missing_settings(). Throws a std::invalid_argument that names the setting if a URL or a CA file cannot be used, or if the service's
+  /// declaration rejects the secrets.
   service_client(const system_declaration& system, const std::map<std::string, endpoint_settings>& endpoints, system_settings settings = {},
                  bool requires_sign_in = false);
 
@@ -32,20 +33,20 @@ class service_client final : public service_transport {
 
   /// The service's current secrets. Never null.
   std::shared_ptr<const service_secrets> secrets_of(const context_declaration& service) const;
-  /// One sentence for each setting that calls or webhooks need, and that is missing.
+  /// Returns one message for each missing setting that the service's calls or webhooks need.
   std::vector<std::string> missing_settings(const context_declaration& service) const;
-  /// Reads secrets and CA files again. Returns one sentence for each file that cannot be used; what it held before stays in force.
-  /// One thread at a time.
+  /// Reads the secrets and CA files again. Returns one message for each file that cannot be used; the previous content of that file stays
+  /// in use. Only one thread may call this at a time.
   std::vector<std::string> reload();
 
  private:
-  // The most recently loaded values. Immutable.
+  // The secrets and the trust store of one service, as they were last loaded. Immutable.
   struct credentials {
     service_secrets secrets;
     std::vector<std::string> missing;
     std::string missing_for_calls;
     std::vector<std::string> header_lines;
-    std::vector<std::string> hidden_texts;  // redacted from error responses
+    std::vector<std::string> redacted_texts;  // secrets to mask in the bodies of error responses
     std::shared_ptr<const trust> trusted;
   };
   struct endpoint {
@@ -53,8 +54,8 @@ class service_client final : public service_transport {
     endpoint_settings settings;
     bool is_local = false;
     std::optional<reloadable_trust> authorities;
-    std::optional<client> sender;  // there before any credentials without missing_for_calls are
-    std::shared_ptr<const credentials> present GUARDED_BY(&service_client::mutex_);
+    std::optional<client> sender;  // the HTTP client; created once the URL and all secrets that calls need are available
+    std::shared_ptr<const credentials> current GUARDED_BY(&service_client::mutex_);
   };
 
   std::shared_ptr<const credentials> credentials_of(const endpoint& e) const;

@@ -19,7 +19,8 @@ namespace {
 
 using pool_clock = std::chrono::steady_clock;
 
-// An epoll event carries its pool's index above its socket, or else this.
+// The data of an epoll event holds the pool's index in the upper 32 bits and the socket in the lower 32 bits. This special value marks the
+// event of wake().
 constexpr std::uint64_t wake_up_event = std::numeric_limits<std::uint64_t>::max();
 constexpr unsigned pool_index_shift = 32;
 
@@ -38,7 +39,8 @@ struct transfer_set::pool {
   pool(const pool&) = delete;
   pool& operator=(const pool&) = delete;
 
-  // A socket that cannot be watched leaves its transfer to its time limit; an error from here would end all transfers of the pool.
+  // Errors are ignored here, because returning an error would end all transfers of the pool. If a socket cannot be watched, its transfer
+  // times out.
   static int on_socket(CURL*, curl_socket_t socket, int what, void* self, void*) {
     const auto& p = *static_cast<pool*>(self);
     epoll_event wanted{};
@@ -117,7 +119,7 @@ std::vector<transfer_set::ended> transfer_set::advance(std::chrono::milliseconds
       eventfd_read(wake_up_, &wakes);
       continue;
     }
-    // An error shows when the socket is read or written, and then with its reason.
+    // A broken socket is reported as ready, so that libcurl reads or writes it and gets the actual error.
     const bool is_broken = (e.events & (EPOLLERR | EPOLLHUP)) != 0;
     const int ready =
         (is_broken || (e.events & EPOLLIN) != 0 ? CURL_CSELECT_IN : 0) | (is_broken || (e.events & EPOLLOUT) != 0 ? CURL_CSELECT_OUT : 0);

@@ -1,8 +1,8 @@
 // Runs libcurl's transfers on one thread, at a cost per transfer that does not grow with their number.
 //
-// libcurl searches all connections of a multi handle whenever a transfer begins or ends. So the transfers are spread over pools, each
-// with a multi handle and its connections, and one epoll instance tells which of them can go on. The first pool with room is used, so that
-// a light load keeps few connections.
+// libcurl searches all connections of a multi handle whenever a transfer begins or ends. So the transfers are spread over pools, each with
+// its own multi handle and connections, and one epoll instance reports which pools can make progress. A new transfer goes to the first pool
+// that has room, so that a light load keeps few connections open.
 #pragma once
 
 #include <curl/curl.h>
@@ -17,7 +17,7 @@ namespace crema::outbound {
 /// Only wake() may be called by other threads. curl_global_init must have been called.
 class transfer_set {
  public:
-  static constexpr std::size_t pool_size = 128;  ///< transfers at a time, and connections that are kept
+  static constexpr std::size_t pool_size = 128;  ///< the limit of concurrent transfers, and of open connections, in one pool
 
   struct ended {
     CURL* easy;
@@ -29,10 +29,11 @@ class transfer_set {
   /// Every transfer must have ended or been removed.
   ~transfer_set();
 
-  /// Uses the handle's CURLOPT_PRIVATE and CURLOPT_SHARE until it has ended or is removed.
+  /// Starts a transfer. The set uses the handle's CURLOPT_PRIVATE and CURLOPT_SHARE until the transfer has ended or is removed.
   void add(CURL* easy);
   void remove(CURL* easy);
-  /// Waits until a transfer can go on, wake() is called or `wait_max` has passed. Returns the transfers that have ended; they are removed.
+  /// Waits until a transfer can make progress, wake() is called or `wait_max` has passed. Returns the transfers that have ended, and
+  /// removes them from the set.
   std::vector<ended> advance(std::chrono::milliseconds wait_max);
   void wake();
 

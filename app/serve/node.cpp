@@ -33,11 +33,13 @@ cli::serve_options serve_options_of(const commands::system_catalog& catalog, con
 
 }  // namespace
 
-// Has the thread that starts and stops the node. So all of the node's threads inherit its signal mask, and a failure can stop it.
+// Owns the thread that starts and stops the node. A dedicated thread has two benefits: all of the node's threads inherit its signal mask,
+// and the node can stop after a failure without a call from the application.
 class node::owner {
  public:
   owner(declare_system declare, node_config config) : config_(std::move(config)), catalog_({declare}, detail::linked_modules()) {
-    if (process_has_node.exchange(true)) throw std::logic_error("this process has a running node; stop it first");
+    if (process_has_node.exchange(true))
+      throw std::logic_error("this process has a running node, and can run only one; stop that node first");
     std::promise<void> started;
     auto has_started = started.get_future();
     {
@@ -49,11 +51,11 @@ class node::owner {
   ~owner() { stop(); }
 
   bool wait_until_ready(std::chrono::milliseconds timeout) {
-    constexpr std::chrono::milliseconds look_every{2};  // the parts of readiness have no common event
+    constexpr std::chrono::milliseconds poll_every{2};  // polled, because no single event signals that all parts are ready
     const auto began = std::chrono::steady_clock::now();
     for (;;) {
       if (const lock_guard lock(node_mutex_); node_ && node_->is_ready()) return true;
-      if (std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began) >= timeout || await_end(look_every))
+      if (std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began) >= timeout || await_end(poll_every))
         return false;
     }
   }
@@ -65,7 +67,8 @@ class node::owner {
 
   void stop() {
     request_end({});
-    if (task_queue::is_any_queue_thread() || std::this_thread::get_id() == thread_id_) return;  // the stop waits for this caller
+    // Do not join from one of the node's own threads. The shutdown waits for the calling thread, so joining would deadlock.
+    if (task_queue::is_any_queue_thread() || std::this_thread::get_id() == thread_id_) return;
     std::call_once(joined_, [this] { thread_.join(); });
   }
 
@@ -88,13 +91,13 @@ class node::owner {
     const bool has_failed = !failure_.empty();
     lock.unlock();
     auto ending = take_node();
-    if (has_failed) client->disconnect();  // no request in flight will get its answer
-    const auto for_probes = ending->announce_end();
+    if (has_failed) client->disconnect();  // after a failure, no request in flight will get its response
+    const auto for_probes = ending->announce_shutdown();
     if (!has_failed) std::this_thread::sleep_for(for_probes);
     ending->stop();
     release(std::move(ending));
     lock.lock();
-    const auto failure = failure_;  // a thread of a node that was not released may still set it
+    const auto failure = failure_;  // copied under the lock, because a stuck thread that outlives the node may still set it
     lock.unlock();
     try {
       if (!failure.empty() && config_.on_failure) config_.on_failure(failure);
@@ -105,9 +108,10 @@ class node::owner {
 
   void start() {
     const auto options = serve_options_of(catalog_, config_);
-    const running_node::process_hooks hooks{.is_cancelled = [] { return false; },
-                                            .on_failure = [this](const std::string& why) { request_end(why); },
-                                            .on_threads_lost = [this] { request_end("too many threads are lost"); }};
+    const running_node::process_hooks hooks{
+        .is_cancelled = [] { return false; },
+        .on_failure = [this](const std::string& why) { request_end(why); },
+        .on_threads_lost = [this] { request_end("too many threads are lost to steps that never returned"); }};
     const lock_guard lock(node_mutex_);
     node_ = std::make_unique<running_node>(catalog_, options, hooks);
     options.settings.origin("http.listen") == "default" ? node_->serve_peers_only() : node_->listen({});
@@ -121,7 +125,8 @@ class node::owner {
     return std::move(node_);
   }
 
-  // A lost thread may still use the declaration. The data then stay locked until the process ends.
+  // Destroys the node. If a thread is still stuck in a handler that timed out, that thread may use the system's declaration, so the node is
+  // leaked instead. The data directory then stays locked until the process exits.
   static void release(std::unique_ptr<running_node> ended) {
     process::watchdog::configure({});
     if (process::watchdog::lost_threads() > 0) std::ignore = ended.release();
@@ -145,13 +150,13 @@ class node::owner {
   const node_config config_;
   const commands::system_catalog catalog_;
   mutex node_mutex_;
-  std::unique_ptr<running_node> node_ GUARDED_BY(node_mutex_);  // null once it stops
+  std::unique_ptr<running_node> node_ GUARDED_BY(node_mutex_);  // null once the node begins to stop
   mutex end_mutex_;
   bool ends_ GUARDED_BY(end_mutex_) = false;
   std::string failure_ GUARDED_BY(end_mutex_);
   std::condition_variable end_requested_;
   std::once_flag joined_;
-  std::thread::id thread_id_;  // unlike thread_, a join does not change it
+  std::thread::id thread_id_;  // stored separately, because a join resets the id of thread_
   std::jthread thread_;
 };
 

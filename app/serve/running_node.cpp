@@ -1,4 +1,5 @@
-// malloc_conf and fdatasync stay in this file: the linker takes it for a node, so each program has them, and no test has.
+// Assembles, starts and stops a node. malloc_conf and fdatasync must stay in this file: the linker includes the file only where a node is
+// used, so every program gets these overrides, and the unit tests do not.
 #include "app/serve/running_node.hpp"
 
 #include <dlfcn.h>
@@ -75,18 +76,19 @@ task_list tasks_of(const module_list& modules, const process_parts& parts) {
   return tasks;
 }
 
-telemetry::duty time_zone_duty() {
+telemetry::background_job time_zone_job() {
   const auto rules = last_time_zone_rules();
-  telemetry::duty d{"timeZoneRules", std::chrono::milliseconds(0)};
+  telemetry::background_job d{"timeZoneRules", std::chrono::milliseconds(0)};
   if (rules.outdated.empty()) return d;
-  d.last_error = "The system's tzdata " + rules.installed_version + " has changed " + rules.outdated.front() +
-                 ". Restart the node, which still uses tzdata " + rules.version + " for it.";
+  d.last_error = "The installed tzdata " + rules.installed_version + " has new rules for " + rules.outdated.front() +
+                 ". Restart the node, which still uses tzdata " + rules.version + " for that time zone.";
   d.age.reset();
   d.make_overdue();
   return d;
 }
 
-// Beside connections: the store, logs, sockets to receivers and collectors, and what the libraries have open for themselves.
+// Warns if the process may run out of file descriptors. `others` is an allowance for everything except connections: the store, log files,
+// sockets to receivers and collectors, and descriptors that libraries open.
 void warn_of_few_descriptors(const config::node_settings& s, std::uint64_t to_services, const task_list& tasks, std::uint64_t allowed) {
   constexpr std::uint64_t others = 64;
   auto wanted = s.http.connections_max + to_services + others;
@@ -98,7 +100,7 @@ void warn_of_few_descriptors(const config::node_settings& s, std::uint64_t to_se
                  {{"allowed", std::to_string(allowed)}, {"wanted", std::to_string(wanted)}});
 }
 
-// Each request to an external service has a connection of its own.
+// Returns the most connections that can be open to external services. Each request in flight needs its own connection.
 std::uint64_t connections_to_services(const served_systems& systems) {
   std::uint64_t most = 0;
   for (const auto& s : systems.all)
@@ -123,14 +125,15 @@ http::webhook_dependencies webhook_dependencies_of(commands::served_system& s) {
   return {&s.settings.runtime.system, [&s](const context_declaration& service) { return s.services->secrets_of(service); }, &s.metrics};
 }
 
-// No browser can open an address that stands for all interfaces.
+// Returns the node's URL. A wildcard address is replaced by localhost, because a browser cannot open it.
 std::string url_for_browsers(const http::server_settings& s, std::uint16_t port) {
   auto host = s.listen.substr(0, s.listen.rfind(':'));
   if (host == "0.0.0.0" || host == "[::]") host = "localhost";
   return (s.certificate_file.empty() ? "http://" : "https://") + host + ":" + std::to_string(port);
 }
 
-// Adds a point to each system's time series, and to what its conditions follow from.
+// Reads the metrics once. Adds a point to each system's time series, and passes the readings to the server, which derives the current
+// health problems (conditions) from them.
 void sample_metrics(served_systems& systems, const http::server& server, const commands::shared_dependencies& shared) try {
   double pages = 0, resident = 0;
   std::ifstream("/proc/self/statm") >> pages >> resident;
@@ -140,17 +143,18 @@ void sample_metrics(served_systems& systems, const http::server& server, const c
   const auto readings = shared.metrics.read();
   for (auto& s : systems.all) s.recent_metrics.add(readings, process, now);
   server.sample_conditions(readings);
-} catch (const std::exception& e) {  // then nothing is known of this moment
+} catch (const std::exception& e) {  // this sample is skipped
   telemetry::log(level::warn, "cannot sample the metrics", {{"reason", e.what()}});
 }
 
-// Takes a first point at once. The thread ends with what is returned, which the systems outlive.
+// Takes the first sample at once, and then starts the thread that takes the others. The thread stops when the returned object is destroyed.
+// The systems must outlive that object.
 std::jthread start_metrics_sampler(served_systems& systems, const http::server& server, const commands::shared_dependencies& shared,
-                                   const std::function<std::vector<telemetry::duty>()>& duties) {
-  telemetry::duty_monitor monitor(shared.metrics);
-  monitor.update(duties());
+                                   const std::function<std::vector<telemetry::background_job>()>& jobs) {
+  telemetry::job_monitor monitor(shared.metrics);
+  monitor.update(jobs());
   sample_metrics(systems, server, shared);
-  return std::jthread([&systems, &server, &shared, duties, monitor](const std::stop_token& stop) mutable {
+  return std::jthread([&systems, &server, &shared, jobs, monitor](const std::stop_token& stop) mutable {
     process::name_thread("metrics");
     crema::mutex mutex;
     std::condition_variable_any ended;
@@ -158,7 +162,7 @@ std::jthread start_metrics_sampler(served_systems& systems, const http::server& 
     auto next = steady_clock::now();
     while (!ended.wait_until(lock, stop, next += telemetry::time_series::step, [&] { return stop.stop_requested(); })) {
       check_time_zone_rules();
-      monitor.update(duties());
+      monitor.update(jobs());
       sample_metrics(systems, server, shared);
       telemetry::expire_access_log();
     }
@@ -171,7 +175,8 @@ void try_to_reload(const char* otherwise, const std::function<void()>& reload) {
   } catch (const std::exception& e) { telemetry::log(level::error, otherwise, {{"reason", e.what()}}); }
 }
 
-// A node that has lost too many threads stops in the usual way, so it hands over its leadership first.
+// Configures the watchdog for handlers (steps) that do not return. If too many threads are stuck in them, the node stops gracefully, and so
+// transfers its leaderships first.
 void watch_steps(const config::node_settings& s, const std::function<void()>& on_threads_lost) {
   process::quarantine::open(s.log.directory / "crashes.log");
   const auto log_stuck = [](const process::stuck_step& step) {
@@ -179,16 +184,16 @@ void watch_steps(const config::node_settings& s, const std::function<void()>& on
                    {{"step", step.name()}, {"age_ms", std::to_string(step.age.count())}, {"stack", step.stack_text()}});
   };
   const auto stop = [on_threads_lost] {
-    telemetry::log(level::error, "too many threads are lost; the node stops, and must be started again");
+    telemetry::log(level::error, "too many threads are lost to steps that never returned; the node stops, and must be started again");
     on_threads_lost();
   };
   const auto log_return = [](const process::stuck_step& step) {
-    telemetry::log(level::warn, "an abandoned step has ended, and its thread is given back", {{"step", step.name()}});
+    telemetry::log(level::warn, "an abandoned step has ended, and its thread is no longer lost", {{"step", step.name()}});
   };
   process::watchdog::configure({s.runtime.step_timeout, log_stuck, stop, log_return});
 }
 
-// Requests in flight finish, and no new ones come.
+// Stops accepting requests, and waits until the requests in flight have finished.
 void drain(http::server& server) {
   std::promise<void> drained;
   server.drain([&] { drained.set_value(); });
@@ -223,18 +228,19 @@ running_node::running_node(const commands::system_catalog& catalog, cli::serve_o
                                                 hooks.on_failure});
   systems_.emplace(std::move(declared), options_.system.empty(), options_.settings, *shared_);
   settings_.log.directory = std::filesystem::path(settings_.data_directory) / "logs";
-  telemetry::start_logging(settings_.log);  // only now: another process's directory has its own log files
+  // Start logging only now that the data directory is locked. Before that, the log files in it might belong to another process.
+  telemetry::start_logging(settings_.log);
   watch_steps(settings_, hooks.on_threads_lost);
   log_missing_settings(*systems_);
 
   std::vector<feed::system_source> feed_sources;
-  for (auto& s : systems_->all) feed_sources.push_back({&s.runs->facade(), s.runs->feeds()});
+  for (auto& s : systems_->all) feed_sources.push_back({&s.cluster_node->facade(), s.cluster_node->feeds()});
   topics_.emplace(settings_.feed, feed_sources, metrics_, [this] { return time_.steady_ms(); });
   const auto link = std::make_shared<node_link>([] { return actors::system_clock().steady_us(); }, nullptr);
   client_ = std::make_shared<node_client>(link, settings_.http, process::random_number());
   make_server();
   process_parts parts{settings_, {}, *server_, *topics_, metrics_, shared_->client};
-  for (auto& s : systems_->all) parts.systems.push_back({&s.runs->facade(), &s.traces, &s.settings.runtime.system});
+  for (auto& s : systems_->all) parts.systems.push_back({&s.cluster_node->facade(), &s.traces, &s.settings.runtime.system});
   tasks_ = tasks_of(modules_, parts);
   warn_of_few_descriptors(settings_, connections_to_services(*systems_), tasks_, hooks.descriptors_max);
   telemetry::log(level::info, "using the system's time zone rules", {{"version", check_time_zone_rules().version}});
@@ -242,8 +248,8 @@ running_node::running_node(const commands::system_catalog& catalog, cli::serve_o
   systems_->start();
   auto& first = systems_->all.front();
   const auto topics = [this]() -> feed::event_feed& { return *topics_; };
-  client_->connect({first.runs->facade(), topics, &first.traces, settings_.http.page_size_max});
-  sampler_ = start_metrics_sampler(*systems_, *server_, *shared_, [this] { return duties(); });
+  client_->connect({first.cluster_node->facade(), topics, &first.traces, settings_.http.page_size_max});
+  sampler_ = start_metrics_sampler(*systems_, *server_, *shared_, [this] { return jobs(); });
 }
 
 void running_node::make_server() {
@@ -257,7 +263,7 @@ void running_node::make_server() {
     keys_ = std::make_unique<commands::issuer_keys>(http.tokens.keys_url, keys_file, http.tokens.keys_every, time_);
   if (!http.sign_in.client_id.empty()) issuer_ = std::make_unique<commands::issuer_connection>(http.tokens.issuer);
   http.add_health = [this, &all](const std::string& prefix, health_report& to) {
-    for (const auto& d : duties()) to.add_duty(d, time_.wall());
+    for (const auto& d : jobs()) to.add_job(d, time_.wall());
     std::ranges::move(launch::recent_failures::of_launcher().conditions(steady_clock::now()), std::back_inserter(to.conditions));
     if (const auto& backup = std::ranges::find(all, prefix, &commands::served_system::prefix)->backup) backup->add_health(to);
   };
@@ -267,18 +273,19 @@ void running_node::make_server() {
   std::vector<http::mounted> mounts;
   mounts.reserve(all.size());
   for (auto& s : all)
-    mounts.push_back({s.prefix, &s.runs->facade(), &s.traces, &s.recent_metrics, &*topics_, webhook_dependencies_of(s), &s.metrics});
+    mounts.push_back(
+        {s.prefix, &s.cluster_node->facade(), &s.traces, &s.recent_metrics, &*topics_, webhook_dependencies_of(s), &s.metrics});
   server_.emplace(facade_settings_of(options_.settings, settings_, keys_.get()), mounts, metrics_,
                   issuer_ ? issuer_->to_issuer() : http::issuer_transport());
   if (keys_) key_refresher_ = keys_->refresh_periodically([this] { server_->reload_keys(); });
 }
 
-// Those that belong to no shard.
-std::vector<telemetry::duty> running_node::duties() const {
-  std::vector all{time_zone_duty()};
-  if (keys_) all.push_back(keys_->duty());
-  for (const auto& task : tasks_) std::ranges::move(task->duties(), std::back_inserter(all));
-  std::ranges::move(client_->duties(), std::back_inserter(all));
+// Returns the background jobs that belong to the process rather than to a shard.
+std::vector<telemetry::background_job> running_node::jobs() const {
+  std::vector all{time_zone_job()};
+  if (keys_) all.push_back(keys_->job());
+  for (const auto& task : tasks_) std::ranges::move(task->jobs(), std::back_inserter(all));
+  std::ranges::move(client_->jobs(), std::back_inserter(all));
   return all;
 }
 
@@ -311,14 +318,14 @@ void running_node::reload() {
                        {{"reason", why}});
   });
   try_to_reload("not reloaded: keeping the current peer certificates; fix them and send SIGHUP again", [&] {
-    for (auto& s : systems_->all) s.runs->reload_certificates();
+    for (auto& s : systems_->all) s.cluster_node->reload_certificates();
   });
   try_to_reload("not reloaded: keeping the current credentials of the HTTP API; fix the file and send SIGHUP again", [&] {
     server_->reload_files();
     telemetry::log(level::info, "reloaded the credentials of the HTTP API: certificates, token keys and machines");
   });
   try_to_reload("not reloaded: keeping the current settings", [&] {
-    const auto settings = options_.read_again();
+    const auto settings = options_.reload_settings();
     const auto& token = settings.get_text("http.managementToken");
     if (token.empty() && !options_.settings.get_text("http.managementToken").empty())
       throw config::config_error(with_program_name("http.managementToken was removed; to manage without a token, restart crema"));
@@ -327,9 +334,9 @@ void running_node::reload() {
   });
 }
 
-std::chrono::milliseconds running_node::announce_end() {
+std::chrono::milliseconds running_node::announce_shutdown() {
   telemetry::log(level::info, "shutdown requested: no longer ready");
-  server_->announce_end();
+  server_->announce_shutdown();
   return std::chrono::milliseconds(port() == 0 ? 0 : settings_.http.drain_delay_ms);
 }
 
@@ -338,7 +345,7 @@ void running_node::stop() {
   auto& all = systems_->all;
   for (auto& s : all) {
     s.single_backups->cancel();
-    s.runs->cancel_backups();
+    s.cluster_node->cancel_backups();
   }
   for (const auto& task : tasks_) task->on_draining();
   client_->drain();
@@ -347,7 +354,7 @@ void running_node::stop() {
   client_->disconnect();
   topics_->stop();
   sampler_ = {};
-  for (auto& s : all) s.runs->stop();
+  for (auto& s : all) s.cluster_node->stop();
   for (auto& s : all)
     if (s.backup) s.backup->stop();
   for (auto& s : all) s.backup.reset();

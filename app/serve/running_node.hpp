@@ -1,7 +1,7 @@
 // The composition root: which parts a node has, and in which order they start and end. crema::serve and crema::node both run one. Each
 // system is put together in app/commands/served_system.cpp.
 //
-// One thread calls it, but any may ask whether it is ready or live.
+// Only one thread may call a running_node, except that any thread may call is_ready() and is_live().
 #pragma once
 
 #include <chrono>
@@ -26,21 +26,24 @@ namespace crema {
 
 class running_node {
  public:
-  /// What the owner of the process decides. The callbacks must not block.
+  /// The decisions that are left to the program that runs the node. The callbacks must not block.
   struct process_hooks {
-    std::function<bool()> is_cancelled;                  ///< asked during the long parts of a start
-    std::function<void(const std::string&)> on_failure;  ///< any thread. The node must end: its memory is ahead of its disk
-    std::function<void()> on_threads_lost;               ///< any thread. The node should be stopped
+    std::function<bool()> is_cancelled;  ///< polled during the long parts of a start, so that the start can be cancelled
+    /// Called on any thread when the node must stop at once, because it has changes in memory that it could not write to disk.
+    std::function<void(const std::string&)> on_failure;
+    /// Called on any thread when too many threads are stuck in abandoned steps. The node should then be stopped gracefully.
+    std::function<void()> on_threads_lost;
     std::uint64_t descriptors_max = std::numeric_limits<std::uint64_t>::max();
   };
 
-  /// The settings of the engine, the modules, and this system or, if it is empty, all.
+  /// Returns the settings of the engine, of the modules and of `system`. If `system` is empty, includes the settings of all systems.
   static config::registry settings_for(const commands::system_catalog& catalog, const std::string& system);
 
-  /// Opens the data, starts the log, and starts the systems. The catalog outlives it. An exception has a sentence for the operator.
+  /// Opens the data, starts logging, and starts the systems. `catalog` must outlive this object. On failure, throws an exception with a
+  /// message for the operator.
   running_node(const commands::system_catalog& catalog, cli::serve_options options, const process_hooks& hooks);
 
-  /// Call one of these, and then start_modules(). Both throw as http::server::start.
+  /// Call either listen() or serve_peers_only(), and then start_modules(). Both functions throw as http::server::start() does.
   void listen(std::optional<int> inherited_socket) { server_->start(inherited_socket); }
   void serve_peers_only() { server_->start_without_listener(); }
   void start_modules();
@@ -48,21 +51,22 @@ class running_node {
   bool is_ready() const { return systems_->ready(); }
   bool is_live() const { return systems_->live(); }
   std::uint16_t port() const noexcept { return server_->port(); }
-  /// "serves cafeteria at http://127.0.0.1:8080 (data in data)"
+  /// Returns a status line, such as "serves cafeteria at http://127.0.0.1:8080 (data in data)".
   std::string description() const;
-  /// Of the first system.
+  /// Returns the in-process client for the first system.
   const std::shared_ptr<node_client>& client() const noexcept { return client_; }
 
   /// Reopens log files, and reloads secrets and certificates. If a file cannot be read, its old contents stay in use.
   void reload();
-  /// Readiness goes DOWN. Returns the time that a load balancer is given to notice that.
-  std::chrono::milliseconds announce_end();
-  /// Requests in flight finish, and everything is on disk. If threads are lost (watchdog.hpp), it must then not be destroyed.
+  /// Begins the shutdown by setting readiness to DOWN. Returns how long to wait before stop(), so that a load balancer can notice.
+  std::chrono::milliseconds announce_shutdown();
+  /// Lets the requests in flight finish, and returns when all changes are on disk. If threads are stuck in abandoned steps (watchdog.hpp),
+  /// the node must not be destroyed afterwards, because those threads may still use it.
   void stop();
 
  private:
   void make_server();
-  std::vector<telemetry::duty> duties() const;
+  std::vector<telemetry::background_job> jobs() const;
 
   const cli::serve_options options_;
   config::node_settings settings_;

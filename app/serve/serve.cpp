@@ -29,14 +29,15 @@ namespace {
 
 using std::chrono::steady_clock;
 
-// "crema 0.1.0"; of another program "tickets 2.3 (Crema 0.1.0)".
+// Returns "crema 0.1.0" for the program `crema`, and a text such as "tickets 2.3 (Crema 0.1.0)" for another program.
 std::string name_and_version(const program& p) {
   if (p.name == "crema") return "crema " CREMA_VERSION;
   return p.name + (p.version.empty() ? "" : " " + p.version) + " (Crema " CREMA_VERSION ")";
 }
 
-// With an inherited socket, clients wait in the kernel's backlog until they can be served, instead of being refused. The wait is bounded,
-// so that the health endpoint can show why a node is not ready. Returns false if the process should exit.
+// Waits until the node is ready, before it accepts connections on a socket that the parent process opened. Clients wait in the kernel's
+// backlog meanwhile, instead of being refused. The wait is bounded, so that the health endpoint can show why a node is not ready. Returns
+// false if the process should exit.
 bool await_readiness(const running_node& node, const process::signals& signals) {
   constexpr std::chrono::milliseconds pause{2};
   constexpr std::chrono::seconds limit{10};
@@ -55,14 +56,16 @@ process::request await_request(const process::signals& signals, const running_no
   }
 }
 
-// Readiness is DOWN: a load balancer has `delay` to send its clients elsewhere. A second stop signal skips the wait.
-void let_probes_notice(std::chrono::milliseconds delay, const process::signals& signals) {
+// Waits for `delay` after readiness has gone DOWN, so that a load balancer can send its clients to other nodes. A second stop signal skips
+// the wait.
+void await_drain_delay(std::chrono::milliseconds delay, const process::signals& signals) {
   const auto end = steady_clock::now() + delay;
   for (auto now = steady_clock::now(); now < end; now = steady_clock::now())
     if (signals.wait_for(std::chrono::ceil<std::chrono::milliseconds>(end - now)) == process::request::end) return;
 }
 
-// A lost thread may still use the declaration, so nothing more may be destroyed.
+// If a thread is still stuck in a handler that timed out, exits without running destructors, because that thread may still use the system's
+// declaration.
 void exit_if_threads_are_lost() {
   const bool is_exhausted = process::watchdog::is_exhausted();
   if (process::watchdog::lost_threads() == 0 && !is_exhausted) return;
@@ -70,17 +73,19 @@ void exit_if_threads_are_lost() {
   std::_Exit(is_exhausted ? cli::failed : cli::ok);
 }
 
-// Memory is ahead of the disk, so no more requests may be served. Exit now, and recover at the next start.
+// Called when the node has changes in memory that it could not write to disk, so it must serve no more requests. Exits at once; the next
+// start recovers from disk.
 [[noreturn]] void end_process(const std::string& why) {
   std::cerr << program_name() << ": " << why << '\n';
   telemetry::stop_logging();
   std::_Exit(cli::failed);
 }
 
-// Until a signal; then requests in flight finish, and everything is on disk.
+// Serves until a stop signal arrives. Then lets the requests in flight finish, and returns when all changes are on disk.
 void serve_until_signal(const commands::system_catalog& catalog, const std::string& version, const cli::serve_options& options,
                         const process::signals& signals) {
-  // Huge pages double the memory of an idle process. A microservice is too busy with its peers to gain from them.
+  // Disable transparent huge pages in a microservice. They double the memory of an idle process, and a microservice gains little from them,
+  // because it spends most of its time communicating with its peers.
   if (!options.settings.get_list("cluster.contexts").empty()) ::prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
   running_node node(catalog, options,
                     {.is_cancelled = [&signals] { return signals.wait_for(std::chrono::milliseconds(0)) == process::request::end; },
@@ -99,15 +104,15 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
       process::notify_service_manager(process::phase::ready, status);
     }
     process::notify_service_manager(process::phase::stopping, "requests in flight finish");
-    let_probes_notice(node.announce_end(), signals);
+    await_drain_delay(node.announce_shutdown(), signals);
   }
   node.stop();
   exit_if_threads_are_lost();
 }
 
 int run_node(const commands::system_catalog& catalog, const std::string& version, const cli::serve_options& options) {
-  const process::signals signals;                                     // before any thread is started
-  if (process::available_cores() == 1) process::schedule_as_batch();  // all threads inherit it: docs/adr/0138
+  const process::signals signals;                                     // must be created before any thread is started
+  if (process::available_cores() == 1) process::schedule_as_batch();  // all threads inherit this policy (docs/adr/0138)
   int exit_code = cli::ok;
   try {
     serve_until_signal(catalog, version, options, signals);
@@ -119,7 +124,7 @@ int run_node(const commands::system_catalog& catalog, const std::string& version
   return exit_code;
 }
 
-// A program's own commands create files with the permissions that its caller has chosen.
+// Restores the caller's umask for the program's own commands, so that their files get the usual permissions instead of private ones.
 std::vector<program_command> with_umask(std::vector<program_command> commands, mode_t mask) {
   for (auto& command : commands)
     command.run = [mask, run = std::move(command.run)](const std::vector<std::string>& values) {
@@ -157,7 +162,8 @@ cli::actions actions_of(const program& p, const commands::system_catalog& catalo
 }
 
 int run_program(int argc, const char* const* argv, const program& p, const config::sources& presets, bool has_all_systems) {
-  const auto callers_umask = umask(S_IRWXG | S_IRWXO);  // data, logs, backups and notifications are customers' data: their owner's alone
+  // The data, logs, backups and notifications contain customers' data, so only their owner may access these files.
+  const auto callers_umask = umask(S_IRWXG | S_IRWXO);
   process::open_standard_streams();
   process::report_crashes();
   const cli::visible_output out(std::cout), err(std::cerr);
@@ -166,9 +172,9 @@ int run_program(int argc, const char* const* argv, const program& p, const confi
     set_program_name(p.name);
     const commands::system_catalog catalog(p.systems, detail::linked_modules());
     if (has_all_systems) check_used_types(catalog.select({}));
-    auto does = actions_of(p, catalog, callers_umask);
-    does.presets = presets;
-    return cli::run(argc, argv, does, std::cout, std::cerr);
+    auto callbacks = actions_of(p, catalog, callers_umask);
+    callbacks.presets = presets;
+    return cli::run(argc, argv, callbacks, std::cout, std::cerr);
   } catch (const std::exception& e) {
     std::cerr << program_name() << ": " << e.what() << '\n';
     return cli::failed;
@@ -184,21 +190,21 @@ std::optional<int> run_command(int argc, const char* const* argv, const std::str
   if (argc < 2) return std::nullopt;
   const program p{.name = name, .systems = {declare}};
   const commands::system_catalog catalog(p.systems, detail::linked_modules());
-  auto does = actions_of(p, catalog, 0);
-  does.presets.file = given.settings_file;
-  for (const auto& [setting, text] : given.settings) does.presets.flags.push_back({setting, text, "node_config"});
-  if (!cli::is_command(argv[1], does)) return std::nullopt;
-  if (std::string_view(argv[1]) != "serve") return run_program(argc, argv, p, does.presets, false);
+  auto callbacks = actions_of(p, catalog, 0);
+  callbacks.presets.file = given.settings_file;
+  for (const auto& [setting, text] : given.settings) callbacks.presets.flags.push_back({setting, text, "node_config"});
+  if (!cli::is_command(argv[1], callbacks)) return std::nullopt;
+  if (std::string_view(argv[1]) != "serve") return run_program(argc, argv, p, callbacks.presets, false);
 
   bool serves = false;
-  does.serve = [&](const cli::serve_options& o) {
+  callbacks.serve = [&](const cli::serve_options& o) {
     given.settings_file = o.sources.file.string();
     for (const auto& flag : o.sources.flags) given.settings[flag.name] = flag.value;
     given.settings["http.listen"] = o.settings.get_text("http.listen");
     serves = true;
     return cli::ok;
   };
-  const int exit_code = cli::run(argc, argv, does, std::cout, std::cerr);
+  const int exit_code = cli::run(argc, argv, callbacks, std::cout, std::cerr);
   return serves ? std::nullopt : std::optional(exit_code);
 }
 

@@ -27,7 +27,7 @@ system_declaration breakfast() {
       .on_patch<change_customer>()
       .on_remove<leave>()
       .permits("customer", {"create"})
-      .permits_own("customer", &customer::own_number, {"read", "replace", "change", "remove"});
+      .permits_own("customer", &customer::own_id, {"read", "replace", "change", "remove"});
 
   s.context<catalog>("foodCatalog", "foodCatalog", "foodCatalogs")
       .handles<register_catalog, replace_catalog, change_catalog, remove_catalog, take_stock, give_back_stock>()
@@ -43,7 +43,7 @@ system_declaration breakfast() {
       .handles<place_order, cancel_order, note_delivery>()
       .records<ordered, order_canceled, order_status_changed>()
       .on_create<place_order>()
-      .lives_with<place_order>(&place_order::catalog_id)
+      .colocated_with<place_order>(&place_order::catalog_id)
       .asks<check_customer, take_stock, approve_pay, cancel_delivery>()
       .on_remove<cancel_order>()
       .finder("findByCustomerid", &order::customer_id)
@@ -76,18 +76,18 @@ system_declaration breakfast() {
       .tell<give_back_stock>([](const canceled& e) { return compose<give_back_stock>(qty{e.qty}, for_order{e.order_id}); })
       .at(&canceled::catalog_id);
 
-  // Consistency checks, per order.
-  s.book("payments", "Every ordered item is paid for.")
+  // Invariants. Each is checked separately for each order.
+  s.invariant("payments", "Every ordered item is paid for.")
       .sums(&qty::qty)
       .left("ordered", adds<ordered>, subtracts<order_canceled>)
       .right("paid", adds<paid>(&paid_order::qty), subtracts<canceled>(&paid_order::qty));
 
-  s.book("stock", "Every ordered item is deducted from the stock.")
+  s.invariant("stock", "Every ordered item is deducted from the stock.")
       .sums(&qty::qty)
       .left("ordered", adds<ordered>, subtracts<order_canceled>)
-      .right("taken", numbered_by(&for_order::for_order), subtracts<stock_changed>(&stock_change::stock_change));
+      .right("taken", matched_by(&for_order::for_order), subtracts<stock_changed>(&stock_change::stock_change));
 
-  s.book("deliveries", "Each valid order has a delivery.")
+  s.invariant("deliveries", "Each valid order has a delivery.")
       .left("orders", adds<ordered>, subtracts<order_canceled>)
       .right("deliveries", adds<delivery_ordered>, subtracts<delivery_canceled>);
 

@@ -1,4 +1,5 @@
-// Breakfast delivery. Order, customer, stock and payment form one synchronous chain; the delivery is asynchronous.
+// The breakfast delivery system. Placing an order is one transaction, which checks the customer, takes the stock and pays. The delivery
+// follows asynchronously.
 #pragma once
 
 #include <crema/declaration.hpp>

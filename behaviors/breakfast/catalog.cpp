@@ -39,7 +39,7 @@ result<outcome> decide(const catalog& s, const take_stock& c, const given& g) {
 }
 
 result<outcome> decide(const catalog& s, const give_back_stock& c, const given& g) {
-  if (!g.exists && !s.removed) return nothing();  // nothing was ever taken from it
+  if (!g.exists && !s.removed) return nothing();  // this food never existed, so no stock was taken
   return move_stock(s, c.qty, c);
 }
 

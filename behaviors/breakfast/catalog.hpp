@@ -1,4 +1,5 @@
-// A food in the catalogue, with its price and stock. An order takes stock synchronously, and a cancellation returns it.
+// A food in the catalogue, with its price and stock. An order takes stock within its transaction, and a cancellation returns the stock
+// asynchronously.
 //
 // Pure; called by the catalogue's entity, one message at a time.
 #pragma once
@@ -36,7 +37,7 @@ inline bool archived(const catalog& s) { return s.removed; }
 struct register_catalog : command<"register_catalog", food_name, stock, price> {};
 struct replace_catalog : command<"replace_catalog", food_name, stock, price> {};
 
-/// Omitted fields stay unchanged.
+/// The fields of a partial update (PATCH). A field that the request omits stays unchanged.
 struct new_offer {
   std::optional<std::string> name{};
   std::optional<std::int64_t> stock{};
@@ -54,11 +55,17 @@ struct remove_catalog : command<"remove_catalog"> {};
 struct take_stock : command<"take_stock", qty, for_order> {};
 struct give_back_stock : command<"give_back_stock", qty, for_order> {};
 
-result<outcome> decide(const catalog&, const register_catalog&, const given&);  // nothing → catalog_registered
-result<outcome> decide(const catalog&, const replace_catalog&, const given&);   // → catalog_changed
-result<outcome> decide(const catalog&, const change_catalog&, const given&);    // → catalog_changed
-result<outcome> decide(const catalog&, const remove_catalog&, const given&);    // → catalog_removed
-result<outcome> decide(const catalog&, const take_stock&, const given&);        // enough left → stock_changed
-result<outcome> decide(const catalog&, const give_back_stock&, const given&);   // → stock_changed, even if removed
+// Records catalog_registered for a new food.
+result<outcome> decide(const catalog&, const register_catalog&, const given&);
+// Replaces all fields, and records catalog_changed.
+result<outcome> decide(const catalog&, const replace_catalog&, const given&);
+// Changes the fields that the command has, and records catalog_changed.
+result<outcome> decide(const catalog&, const change_catalog&, const given&);
+// Records catalog_removed, which archives the food.
+result<outcome> decide(const catalog&, const remove_catalog&, const given&);
+// Records stock_changed, or rejects the command if there is not enough stock.
+result<outcome> decide(const catalog&, const take_stock&, const given&);
+// Records stock_changed, even if the food has been removed meanwhile.
+result<outcome> decide(const catalog&, const give_back_stock&, const given&);
 
 }  // namespace crema::breakfast

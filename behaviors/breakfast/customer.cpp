@@ -4,12 +4,12 @@ namespace crema::breakfast {
 
 result<outcome> decide(const customer&, const join& c, const given& g) {
   if (g.exists) return rejection::conflict("This customer has joined already.");
-  return record_event<customer_joined>(c, own_number{g.number()});
+  return record_event<customer_joined>(c, own_id{g.id});
 }
 
 result<outcome> decide(const customer&, const replace_customer& c, const given& g) {
   if (!g.exists) return rejection::no_such("customer");
-  return record_event<customer_changed>(c, own_number{g.number()});
+  return record_event<customer_changed>(c, own_id{g.id});
 }
 
 result<outcome> decide(const customer& s, const change_customer& c, const given& g) {
@@ -17,7 +17,7 @@ result<outcome> decide(const customer& s, const change_customer& c, const given&
   return record_event<customer_changed>(
       name{c.name.value_or(s.name)},
       contact{.phone = c.phone ? c.phone : s.phone, .address = c.address ? c.address : s.address, .age = c.age ? c.age : s.age},
-      own_number{g.number()});
+      own_id{g.id});
 }
 
 result<outcome> decide(const customer& s, const leave&, const given& g) {

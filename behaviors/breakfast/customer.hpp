@@ -24,24 +24,24 @@ struct contact {
   }
 };
 
-/// The customer's number as a field, by which orders and tokens refer to the customer.
-struct own_number {
-  std::optional<std::int64_t> own_number{};
-  static field_list fields() { return {field<&own_number::own_number>("customerid").hide().identifies_person()}; }
+/// A copy of the customer's aggregate id in a field, so that orders, tokens and grants can refer to the customer by a field.
+struct own_id {
+  std::optional<std::int64_t> own_id{};
+  static field_list fields() { return {field<&own_id::own_id>("customerid").hide().identifies_person()}; }
 };
 
 using customer_facts = facts<name, contact>;
 
-struct customer_joined : event<"CustomerJoined", customer_facts, own_number> {};
-struct customer_changed : event<"CustomerChanged", customer_facts, own_number> {};
-struct customer_left : event<"CustomerLeft", customer_facts, own_number> {};
+struct customer_joined : event<"CustomerJoined", customer_facts, own_id> {};
+struct customer_changed : event<"CustomerChanged", customer_facts, own_id> {};
+struct customer_left : event<"CustomerLeft", customer_facts, own_id> {};
 
 struct left {
   bool left = false;
   static field_list fields() { return {field<&left::left>("left").hide()}; }
 };
 
-struct customer : state<"customer", customer_facts, left, own_number> {};
+struct customer : state<"customer", customer_facts, left, own_id> {};
 
 inline void evolve(customer& s, const customer_left& e) { s = compose<customer>(e, left{true}); }
 
@@ -50,7 +50,7 @@ inline bool archived(const customer& s) { return s.left; }
 struct join : command<"join", customer_facts> {};
 struct replace_customer : command<"replace_customer", customer_facts> {};
 
-/// Omitted fields stay unchanged.
+/// The fields of a partial update (PATCH). A field that the request omits stays unchanged.
 struct new_contact {
   std::optional<std::string> name{};
   std::optional<std::string> phone{};
@@ -67,13 +67,18 @@ struct new_contact {
 struct change_customer : command<"change_customer", new_contact> {};
 
 struct leave : command<"leave"> {};
-/// Asked by an order. Changes nothing.
+/// An order sends this ask to check that its customer exists. It changes nothing.
 struct check_customer : command<"check_customer"> {};
 
-result<outcome> decide(const customer&, const join&, const given&);              // nothing → customer_joined
-result<outcome> decide(const customer&, const replace_customer&, const given&);  // → customer_changed
-result<outcome> decide(const customer&, const change_customer&, const given&);   // → customer_changed
-result<outcome> decide(const customer&, const leave&, const given&);             // → customer_left
-result<outcome> decide(const customer&, const check_customer&, const given&);    // answers customer_joined
+// Records customer_joined for a new customer.
+result<outcome> decide(const customer&, const join&, const given&);
+// Replaces all details, and records customer_changed.
+result<outcome> decide(const customer&, const replace_customer&, const given&);
+// Changes the details that the command has, and records customer_changed.
+result<outcome> decide(const customer&, const change_customer&, const given&);
+// Records customer_left, which archives the customer.
+result<outcome> decide(const customer&, const leave&, const given&);
+// Replies with the customer's details as a customer_joined, without recording it. Rejects the ask if the customer does not exist.
+result<outcome> decide(const customer&, const check_customer&, const given&);
 
 }  // namespace crema::breakfast

@@ -11,11 +11,11 @@ rejection not_allowed(const delivery& s, const std::string& to, const std::strin
 }  // namespace
 
 result<outcome> decide(const delivery&, const prepare_delivery&, const given& g) {
-  const order_id number{g.number()};
-  const bool ships_itself = g.setting<bool>("autoShip");
+  const order_id id{g.id};
+  const bool ships_automatically = g.setting<bool>("autoShip");
   if (g.exists) return nothing();
-  auto prepared = record_event<delivery_ordered>(number, status{delivery_status::ordered});
-  return ships_itself ? std::move(prepared).also<shipped>(number, status{delivery_status::started}) : prepared;
+  auto prepared = record_event<delivery_ordered>(id, status{delivery_status::ordered});
+  return ships_automatically ? std::move(prepared).also<shipped>(id, status{delivery_status::started}) : prepared;
 }
 
 result<outcome> decide(const delivery& s, const start_delivery&, const given& g) {
@@ -52,9 +52,9 @@ result<outcome> decide(const delivery& s, const put_back_delivery&, const given&
 }
 
 result<outcome> decide(const delivery& s, const cancel_delivery&, const given& g) {
-  const auto canceled = compose<delivery_canceled>(order_id{g.number()}, status{delivery_status::canceled});
-  if (!g.exists)  // the order's own message comes later, and finds it canceled
-    return record_event<delivery_ordered>(canceled, status{delivery_status::ordered}).also(canceled).answering(canceled);
+  const auto canceled = compose<delivery_canceled>(order_id{g.id}, status{delivery_status::canceled});
+  // The cancellation has overtaken prepare_delivery. Create the delivery as canceled, so that the late command does nothing.
+  if (!g.exists) return record_event<delivery_ordered>(canceled, status{delivery_status::ordered}).also(canceled).answering(canceled);
   if (s.status == delivery_status::completed) return rejection::conflict("The breakfast has been delivered; its order cannot be canceled.");
   if (s.status == delivery_status::canceled) return nothing().answering(canceled);
   return record_event(canceled);

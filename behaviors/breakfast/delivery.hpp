@@ -1,4 +1,4 @@
-// The delivery of one order, under the order's number. A delivered breakfast cannot be canceled any more.
+// The delivery of one order. It has the same id as its order. Once the breakfast is delivered, the order can no longer be canceled.
 //
 // Pure; called by the delivery's entity, one message at a time.
 #pragma once
@@ -14,7 +14,7 @@ constexpr auto texts(delivery_status) { return one_of("Ordered", "Delivery Start
 struct order_id {
   std::int64_t order_id = 0;
   static field_list fields() {
-    return {field<&order_id::order_id>("orderId").mandatory().at_least(1).described_as("The number of the order.")};
+    return {field<&order_id::order_id>("orderId").mandatory().at_least(1).described_as("The id of the order.")};
   }
 };
 
@@ -33,13 +33,18 @@ struct prepare_delivery : command<"prepare_delivery"> {};
 struct start_delivery : command<"start_delivery"> {};
 struct complete_delivery : command<"complete_delivery"> {};
 struct put_back_delivery : command<"put_back_delivery"> {};
-/// Asked by an order that is being canceled.
+/// An order sends this ask when it is being canceled. If the delivery rejects it, the order is not canceled.
 struct cancel_delivery : command<"cancel_delivery"> {};
 
-result<outcome> decide(const delivery&, const prepare_delivery&, const given&);  // nothing → delivery_ordered (→ shipped, by the setting)
-result<outcome> decide(const delivery&, const start_delivery&, const given&);    // Ordered → shipped
-result<outcome> decide(const delivery&, const complete_delivery&, const given&);  // Delivery Start → delivered
-result<outcome> decide(const delivery&, const put_back_delivery&, const given&);  // Delivery Start → delivery_put_back
-result<outcome> decide(const delivery&, const cancel_delivery&, const given&);    // not completed → delivery_canceled
+// Records delivery_ordered for a new delivery, and also shipped if the setting autoShip is on.
+result<outcome> decide(const delivery&, const prepare_delivery&, const given&);
+// Records shipped if the delivery is in the status "Ordered".
+result<outcome> decide(const delivery&, const start_delivery&, const given&);
+// Records delivered if the delivery has started.
+result<outcome> decide(const delivery&, const complete_delivery&, const given&);
+// Records delivery_put_back if the delivery has started.
+result<outcome> decide(const delivery&, const put_back_delivery&, const given&);
+// Records delivery_canceled, or rejects the command if the delivery is completed.
+result<outcome> decide(const delivery&, const cancel_delivery&, const given&);
 
 }  // namespace crema::breakfast

@@ -1,6 +1,7 @@
 // The breakfast system's fields and their limits. Each is defined once, and composed into records.
 //
-// The spellings `foodcaltalogid`, `foodcatlogid` and `amout` are the API's: FROZEN. Delivery and pay carry their order's number.
+// FROZEN: the misspelled names `foodcaltalogid`, `foodcatlogid` and `amout` are those of the original system's API, and must stay. A
+// delivery and a payment have the same id as their order.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +29,7 @@ struct catalog_id {
                 .mandatory()
                 .at_least(1)
                 .alias("foodCatalogId")
-                .described_as("The food's number in /foodCatalogs.")
+                .described_as("The food's id in /foodCatalogs.")
                 .with_example("1")};
   }
 };
@@ -41,12 +42,12 @@ struct customer_id {
                 .at_least(1)
                 .alias("customerId")
                 .identifies_person()
-                .described_as("The customer's number in /customers.")
+                .described_as("The customer's id in /customers.")
                 .with_example("1")};
   }
 };
 
-/// The order that a record refers to.
+/// The id of the order for which stock is taken or returned.
 struct for_order {
   std::int64_t for_order = 0;
   static field_list fields() { return {field<&for_order::for_order>("forOrder").hide()}; }

@@ -10,8 +10,8 @@ result<outcome> decide(const order&, const place_order& c, const given& g) {
   if (g.exists) return rejection::already("order", "placed");
   if (!g.reply<customer_joined>()) return ask<check_customer>().at(c.customer_id);
   const auto* taken = g.reply<stock_changed>();
-  const for_order number{g.number()};
-  if (taken == nullptr) return ask<take_stock>(c, number).at(c.catalog_id);
+  const for_order id{g.id};
+  if (taken == nullptr) return ask<take_stock>(c, id).at(c.catalog_id);
   if (!g.reply<paid>()) return ask<approve_pay>(c, amount{taken->price * c.qty});
   return record_event<ordered>(c, reported_status{});
 }

@@ -1,4 +1,5 @@
-// The order: recorded once the customer is known, the stock is taken and it is paid. Its status is what the delivery reports.
+// An order. It is recorded only after its customer is checked, its stock is taken and it is paid. Its status is the latest status that its
+// delivery has reported.
 //
 // Pure; called by the order's entity, one message at a time.
 #pragma once
@@ -12,7 +13,7 @@
 namespace crema::breakfast {
 
 struct reported_status {
-  std::optional<delivery_status> status{};  ///< none until the delivery reports
+  std::optional<delivery_status> status{};  ///< null until the delivery reports its first status
   static field_list fields() { return {field<&reported_status::status>("status").described_as("The latest delivery status.")}; }
 };
 
@@ -26,11 +27,14 @@ struct order : state<"order", order_facts> {};
 
 struct place_order : command<"place_order", qty, catalog_id, customer_id> {};
 struct cancel_order : command<"cancel_order"> {};
-/// Reports the delivery's status.
+/// Reports a new status of the delivery to its order.
 struct note_delivery : command<"note_delivery", status<delivery_status>> {};
 
-result<outcome> decide(const order&, const place_order&, const given&);    // nothing → asks customer, catalogue, pay → ordered
-result<outcome> decide(const order&, const cancel_order&, const given&);   // not canceled → asks the delivery → order_canceled
-result<outcome> decide(const order&, const note_delivery&, const given&);  // not canceled → order_status_changed
+// Asks the customer, the catalogue and the payment, one after another, and then records ordered.
+result<outcome> decide(const order&, const place_order&, const given&);
+// Asks the delivery to cancel, and then records order_canceled. Does nothing if the order is already canceled.
+result<outcome> decide(const order&, const cancel_order&, const given&);
+// Records order_status_changed, unless the order is canceled or already has that status.
+result<outcome> decide(const order&, const note_delivery&, const given&);
 
 }  // namespace crema::breakfast

@@ -1,4 +1,5 @@
-// The payment of one order, under the order's number: a step of the order's chain, reversed when the order is canceled.
+// The payment of one order. It has the same id as its order. It is a participant in the order's transaction, and is reversed when the order
+// is canceled.
 //
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
@@ -15,7 +16,7 @@ struct paid_order {
   std::int64_t order_id = 0;
   std::int64_t qty = 0;
   static field_list fields() {
-    return {field<&paid_order::order_id>("orderid").described_as("The number of the order."),
+    return {field<&paid_order::order_id>("orderid").described_as("The id of the order."),
             field<&paid_order::qty>("amout").described_as("The quantity paid for.")};
   }
 };
@@ -35,7 +36,9 @@ struct pay : state<"pay", pay_facts> {};
 struct approve_pay : command<"approve_pay", qty, amount, catalog_id> {};
 struct cancel_pay : command<"cancel_pay"> {};
 
-result<outcome> decide(const pay&, const approve_pay&, const given&);  // nothing → paid
-result<outcome> decide(const pay&, const cancel_pay&, const given&);   // Paid → canceled
+// Records paid for a new payment.
+result<outcome> decide(const pay&, const approve_pay&, const given&);
+// Records canceled, unless the payment is already canceled.
+result<outcome> decide(const pay&, const cancel_pay&, const given&);
 
 }  // namespace crema::breakfast

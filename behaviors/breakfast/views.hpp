@@ -1,4 +1,4 @@
-// Views of the customer's orders and of the catalogue. Rows carry the order's and the catalogue's number.
+// The views of a customer's orders and of the catalogue. Each row has the same id as its order or its food.
 #pragma once
 
 #include <crema/declaration.hpp>

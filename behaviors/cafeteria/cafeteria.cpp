@@ -1,4 +1,4 @@
-// The event storming board as code: contexts, policies, notifications, views and consistency checks.
+// The declaration of the cafeteria: its contexts, policies, notifications, views and invariants. It corresponds to an event storming board.
 #include "cafeteria.hpp"
 
 #include <utility>
@@ -15,10 +15,11 @@ namespace crema::cafeteria {
 
 namespace {
 
-// An order and its drink have the same number.
-auto say(const char* new_status, const char* text) {
+// Returns a function that builds a notification about an order. It also works for the events of a drink, because a drink has the same id as
+// its order.
+auto status_message(const char* new_status, const char* text) {
   return [=](const auto& e, const event_meta& m) {
-    return notification{.to = e.phone_number, .text = text, .about = "order", .number = m.number(), .status = new_status, .language = "en"};
+    return notification{.to = e.phone_number, .text = text, .about = "order", .about_id = m.id, .status = new_status, .language = "en"};
   };
 }
 
@@ -74,18 +75,19 @@ system_declaration cafeteria() {
   // Policies. A paid order goes to the barista.
   s.whenever<payment_approved>().tell<make_drink>();
 
-  // The cancel saga. The drink decides whether it is too late.
-  s.whenever<order_canceled>().tell<cancel_drink>(number_as<order_id>);
+  // The saga that cancels an order. The drink decides whether it is too late; if it is, the order's cancellation is reverted.
+  s.whenever<order_canceled>().tell<cancel_drink>(id_as<order_id>);
   s.whenever<drink_canceled>().tell<cancel_payment>();
   s.whenever<payment_canceled>().tell<uncount_sale>();
   s.whenever<cancel_failed>().tell<revert_cancel>();
 
   // Notifications.
-  s.whenever<ordered>().notify("customercenter", say("Ordered", "Your Order is Ordered"));
-  s.whenever<receipted>().notify("customercenter", say("Receipted", "Your Order is Receipted"));
-  s.whenever<made>().notify("customercenter", say("Made", "Your Order is Made\nCome and Take it, Please!"));
-  s.whenever<order_canceled>().notify("customercenter", say("OrderCanceled", "Your Order is OrderCanceled"));
-  s.whenever<cancel_failed>().notify("customercenter", say("CancelFailed", "Your Order is already started. You cannot cancel!!"));
+  s.whenever<ordered>().notify("customercenter", status_message("Ordered", "Your Order is Ordered"));
+  s.whenever<receipted>().notify("customercenter", status_message("Receipted", "Your Order is Receipted"));
+  s.whenever<made>().notify("customercenter", status_message("Made", "Your Order is Made\nCome and Take it, Please!"));
+  s.whenever<order_canceled>().notify("customercenter", status_message("OrderCanceled", "Your Order is OrderCanceled"));
+  s.whenever<cancel_failed>().notify("customercenter",
+                                     status_message("CancelFailed", "Your Order is already started. You cannot cancel!!"));
   kakaotalk::declare(s);
 
   // Views.
@@ -109,22 +111,22 @@ system_declaration cafeteria() {
       .finder("findByPhoneNumberAndYyyymm", &sale_page::phone_number, &sale_page::yyyymm)
       .permits_own("customer", &sale_page::phone_number, {"read"});
 
-  // Consistency checks, per order.
-  s.book("payments", "Each valid order has a payment.")
+  // Invariants. Each is checked separately for each order.
+  s.invariant("payments", "Each valid order has a payment.")
       .left("orders", adds<ordered, order_cancel_reverted>, subtracts<order_canceled>)
       .right("payments", adds<payment_approved>, subtracts<payment_canceled>);
 
-  s.book("amounts", "The amount paid equals the order total.")
+  s.invariant("amounts", "The amount paid equals the order total.")
       .sums(&amt::amt)
       .left("ordered", adds<ordered, order_cancel_reverted>, subtracts<order_canceled>)
       .right("paid", adds<payment_approved>, subtracts<payment_canceled>);
 
-  s.book("sales", "Every payment is counted as a sale.")
+  s.invariant("sales", "Every payment is counted as a sale.")
       .sums(&amt::amt)
       .left("paid", adds<payment_approved>, subtracts<payment_canceled>)
-      .right("sales", numbered_by(&order_id::order_id), adds<sale_counted>, subtracts<sale_uncounted>);
+      .right("sales", matched_by(&order_id::order_id), adds<sale_counted>, subtracts<sale_uncounted>);
 
-  s.book("drinks", "Each valid order has a drink.")
+  s.invariant("drinks", "Each valid order has a drink.")
       .left("orders", adds<ordered, order_cancel_reverted>, subtracts<order_canceled>)
       .right("drinks", adds<drink_ordered>, subtracts<drink_canceled>(&was_known::was_known));
 

@@ -1,4 +1,5 @@
-// The cafeteria: drink orders. Order, payment and sale form one synchronous chain; drinks, views and notifications are asynchronous.
+// The cafeteria, where customers order drinks. An order, its payment and its sale form one transaction. Drinks, views and notifications
+// follow asynchronously.
 #pragma once
 
 #include <crema/declaration.hpp>

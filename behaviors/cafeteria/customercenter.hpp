@@ -1,7 +1,7 @@
-// Views: the customer's page, the barista's list and the ledger of sales.
+// The views of the cafeteria: the customer's page (mypage), the barista's list (orderinfo) and the ledger of sales (sale_page).
 //
-// Each view is built from the event stream in its order: an order's own event comes before
-// anything of its drink. Rows of mypage and orderinfo carry the order's number, those of the ledger are appended.
+// Each view applies events in the order of the event stream, in which an order's first event comes before all events of its drink. A row of
+// mypage or orderinfo has the same id as its order. The rows of the ledger are appended.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -14,7 +14,7 @@ namespace crema::cafeteria {
 enum class mypage_status : std::uint8_t { ordered, receipted, made, order_canceled };
 constexpr auto texts(mypage_status) { return one_of("Ordered", "Receipted", "Made", "OrderCanceled"); }
 
-/// The status without the cancellation. It is shown again if the cancel fails.
+/// The status that the order would have if it were not canceled. The page shows this status again if the cancellation fails.
 struct progress {
   mypage_status progress{};
   static field_list fields() { return {field<&progress::progress>("progress").hide()}; }

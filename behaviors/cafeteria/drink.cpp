@@ -38,9 +38,9 @@ result<outcome> decide(const drink& s, const finish_drink&, const given& g) {
 }
 
 result<outcome> decide(const drink& s, const cancel_drink& c, const given& g) {
-  // The order's cancel and the payment's make_drink have different senders, so they can arrive in either order. An early cancel is final,
-  // and the later make_drink finds the drink canceled. Ignoring the cancel would leave the customer with a bill and a drink. Recording
-  // cancel_failed would report a drink that was never started.
+  // The order's cancel_drink and the payment's make_drink have different senders, so they can arrive in either order. If cancel_drink
+  // arrives first, it creates the drink as canceled, and the later make_drink does nothing. Ignoring the early cancellation would leave the
+  // customer with a bill and a drink. Recording cancel_failed would wrongly report that the drink was started.
   const status canceled{drink_status::drink_canceled};
   if (!g.exists) return record_event<drink_canceled>(c, create_time{g.now}, canceled, was_known{false});
   if (c.cancel_attempt <= s.cancel_attempt) return nothing();  // this attempt has already failed

@@ -1,4 +1,4 @@
-// The drink of one order, under the order's number. The barista accepts it and makes it.
+// The drink of one order. It has the same id as its order. The barista first accepts it ("Receipted"), and then makes it.
 //
 // Pure; called by the drink's entity, one message at a time.
 #pragma once
@@ -11,7 +11,7 @@ namespace crema::cafeteria {
 enum class drink_status : std::uint8_t { payment_approved, receipted, made, drink_canceled };
 constexpr auto texts(drink_status) { return one_of("PaymentApproved", "Receipted", "Made", "DrinkCanceled"); }
 
-/// False: the cancel came before the drink itself.
+/// Whether the drink existed when it was canceled. False if cancel_drink arrived before make_drink.
 struct was_known {
   bool was_known = false;
   static field_list fields() { return {field<&was_known::was_known>("wasKnown").hide()}; }
@@ -23,21 +23,27 @@ struct drink_ordered : event<"DrinkOrdered", drink_facts> {};
 struct receipted : event<"Receipted", drink_facts> {};
 struct made : event<"Made", drink_facts> {};
 struct drink_canceled : event<"DrinkCanceled", drink_facts, was_known> {};
-/// The drink is unchanged, and the order must revert its cancellation.
+/// The cancellation came too late, because the barista has started the drink. The drink is unchanged, and the order must revert its
+/// cancellation.
 struct cancel_failed : event<"CancelFailed", drink_facts, cancel_attempt> {};
 
-/// Its cancel_attempt is the last one that was answered with cancel_failed.
+/// In this state, cancel_attempt is the number of the last attempt that was answered with cancel_failed.
 struct drink : state<"drink", drink_facts, cancel_attempt> {};
 
 struct make_drink : command<"make_drink", order_id, phone_number, product_name, qty> {};
 struct receipt_drink : command<"receipt_drink"> {};
 struct finish_drink : command<"finish_drink"> {};
-/// The customer canceled the order. Carries the order, so that the cancel can come before the drink itself.
+/// The customer has canceled the order. The command carries the order's details, because it may arrive before make_drink, and must then
+/// create the drink.
 struct cancel_drink : command<"cancel_drink", order_id, phone_number, product_name, qty, cancel_attempt> {};
 
-result<outcome> decide(const drink&, const make_drink&, const given&);     // nothing → drink_ordered
-result<outcome> decide(const drink&, const receipt_drink&, const given&);  // PaymentApproved → receipted
-result<outcome> decide(const drink&, const finish_drink&, const given&);   // Receipted → made
-result<outcome> decide(const drink&, const cancel_drink&, const given&);   // PaymentApproved → drink_canceled; started → cancel_failed
+// Records drink_ordered, unless the drink already exists.
+result<outcome> decide(const drink&, const make_drink&, const given&);
+// Records receipted if the drink is in the status PaymentApproved.
+result<outcome> decide(const drink&, const receipt_drink&, const given&);
+// Records made if the drink is in the status Receipted.
+result<outcome> decide(const drink&, const finish_drink&, const given&);
+// Records drink_canceled if the barista has not started the drink, and cancel_failed otherwise.
+result<outcome> decide(const drink&, const cancel_drink&, const given&);
 
 }  // namespace crema::cafeteria

@@ -15,7 +15,7 @@ inline constexpr std::int64_t amt_max = 1'000'000'000'000;
 struct order_id {
   std::int64_t order_id = 0;
   static field_list fields() {
-    return {field<&order_id::order_id>("orderId").mandatory().at_least(1).described_as("The number of the order.").with_example("1")};
+    return {field<&order_id::order_id>("orderId").mandatory().at_least(1).described_as("The id of the order.").with_example("1")};
   }
 };
 
@@ -74,7 +74,7 @@ struct create_time {
   static field_list fields() { return {field<&create_time::create_time>("createTime").described_as("The creation time.")}; }
 };
 
-/// Counts an order's cancel attempts, to distinguish a late reply to an earlier attempt from the current one.
+/// Numbers the attempts to cancel an order, so that a late reply to an earlier attempt is not mistaken for a reply to the current attempt.
 struct cancel_attempt {
   std::int64_t cancel_attempt = 0;
   static field_list fields() { return {field<&cancel_attempt::cancel_attempt>("cancelAttempt").hide()}; }

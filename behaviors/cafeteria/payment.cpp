@@ -12,7 +12,7 @@ result<outcome> decide(const payment& s, const approve_payment& c, const given& 
     const yyyymm month{to_month_text(g.local)};
     return ask<count_sale>(c, month);
   }
-  // The month is the one in which the sale was counted: between the two decisions it may have changed.
+  // Use the month in which the sale was counted, not the current month, because a new month may have begun since the ask was sent.
   const yyyymm& month = *counted;
   return record_event<payment_approved>(c, month, create_time{g.now}, status{payment_status::payment_approved});
 }

@@ -1,4 +1,5 @@
-// The payment of one order, under the order's number. It counts the amount as a sale before it is approved.
+// The payment of one order. It has the same id as its order. It is approved only after its amount is counted as a sale, in the same
+// transaction.
 //
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
@@ -16,15 +17,17 @@ using payment_facts = facts<order_id, phone_number, product_name, qty, amt, yyyy
 struct payment_approved : event<"PaymentApproved", payment_facts> {};
 struct payment_canceled : event<"PaymentCanceled", payment_facts> {};
 
-/// The hidden fields serve the ledger, and identify the sale that a cancel reduces.
+/// The hidden fields are needed when the payment is canceled: they identify the sale to reduce, and fill the row in the ledger of sales.
 struct payment : state<"payment", order_id, phone_number, amt, create_time, status<payment_status>, hidden<product_name>, hidden<qty>,
                        hidden<yyyymm>> {};
 
 struct approve_payment : command<"approve_payment", order_id, phone_number, product_name, qty, amt> {};
-/// The customer's cancel succeeded. The payment stays visible as canceled.
+/// The cancellation of the order has succeeded. The payment stays visible, with the status PaymentCanceled.
 struct cancel_payment : command<"cancel_payment", order_id> {};
 
-result<outcome> decide(const payment&, const approve_payment&, const given&);  // nothing → asks count_sale → payment_approved
-result<outcome> decide(const payment&, const cancel_payment&, const given&);   // PaymentApproved → payment_canceled
+// Asks the sale to count the amount, and then records payment_approved.
+result<outcome> decide(const payment&, const approve_payment&, const given&);
+// Records payment_canceled, unless the payment is already canceled.
+result<outcome> decide(const payment&, const cancel_payment&, const given&);
 
 }  // namespace crema::cafeteria

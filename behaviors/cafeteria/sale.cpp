@@ -10,7 +10,8 @@ result<outcome> decide(const sale& s, const count_sale& c, const given&) {
 
 result<outcome> decide(const sale& s, const uncount_sale& c, const given& g) {
   if (!g.exists) return nothing();
-  // Unreachable, since every uncount follows its count. Rejected anyway, so that a bug surfaces instead of a negative sum.
+  // This cannot happen, because each uncount_sale follows its count_sale. It is rejected anyway, so that a bug causes a dead letter instead
+  // of a negative total.
   if (s.sum_amt < c.amt)
     return rejection::conflict("The sales of " + c.yyyymm + " do not include the amount of order " + std::to_string(c.order_id) + ".");
   return record_event<sale_uncounted>(c, sum_amt{s.sum_amt - c.amt});

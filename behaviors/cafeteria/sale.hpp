@@ -1,7 +1,8 @@
-// The sale: the sum of one phone number's uncanceled payments of one month. Found by that pair, not by a number.
+// A sale is the total of one phone number's payments in one month, without the canceled payments. Commands find it by phone number and
+// month, not by an id.
 //
-// It keeps no list of orders, because the runtime applies each message exactly once. Pure; called by the sale's entity, one message at a
-// time.
+// A sale needs no list of orders to detect duplicates, because the runtime applies each message exactly once. Pure; called by the sale's
+// entity, one message at a time.
 #pragma once
 
 #include <limits>
@@ -12,7 +13,8 @@
 
 namespace crema::cafeteria {
 
-/// Nine million orders of the highest amount fit into one month of one phone number; the one beyond is refused, never wrapped.
+/// The maximum total of one phone number in one month, which is enough for nine million orders of the highest amount. An order that would
+/// exceed it is rejected, so the total never overflows.
 inline constexpr std::int64_t sum_amt_max = std::numeric_limits<std::int64_t>::max();
 
 struct sum_amt {
@@ -27,13 +29,15 @@ struct sale_uncounted : event<"SaleUncounted", sale_facts> {};
 
 struct sale : state<"sale", phone_number, yyyymm, sum_amt> {};
 
-/// A sale's key: phone number, then month. The month has a fixed width, so keys are unambiguous.
+/// Returns the key of a sale: the phone number, followed by the month. The month has a fixed width, so keys are unambiguous.
 std::string sale_key(std::string_view phone_number, std::string_view yyyymm);
 
 struct count_sale : command<"count_sale", order_id, phone_number, product_name, yyyymm, amt> {};
 struct uncount_sale : command<"uncount_sale", order_id, phone_number, product_name, yyyymm, amt> {};
 
-result<outcome> decide(const sale&, const count_sale&, const given&);    // → sale_counted
-result<outcome> decide(const sale&, const uncount_sale&, const given&);  // → sale_uncounted
+// Adds the amount to the total, and records sale_counted.
+result<outcome> decide(const sale&, const count_sale&, const given&);
+// Subtracts the amount from the total, and records sale_uncounted.
+result<outcome> decide(const sale&, const uncount_sale&, const given&);
 
 }  // namespace crema::cafeteria

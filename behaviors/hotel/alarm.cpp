@@ -17,15 +17,16 @@ std::string sentence(const message_to& receiver, booking_step step) {
 
 }  // namespace
 
-// Booking and payment both send this command, so steps may arrive in any order. An early step also notifies the steps before it.
+// The booking and the payment both send this command, so the steps may arrive in any order. If a step arrives early, the notifications of
+// the steps before it are sent first, and their own commands later do nothing.
 result<outcome> decide(const alarm& s, const send_alarm& c, const given& g) {
-  auto told = nothing();
+  auto decided = nothing();
   for (auto n = g.exists ? static_cast<int>(s.told_step) + 1 : 0; n <= static_cast<int>(c.told_step); ++n) {
     const auto step = static_cast<booking_step>(n);
     const message_text text{g.setting<std::string>("alarm.prefix") + " " + sentence(c, step)};
-    told = std::move(told).also<notified>(c, text, create_time{g.now}, told_step{step});
+    decided = std::move(decided).also<notified>(c, text, create_time{g.now}, told_step{step});
   }
-  return told;
+  return decided;
 }
 
 std::string alarm_key(const send_alarm& c) { return std::to_string(c.booking) + "|" + c.to; }

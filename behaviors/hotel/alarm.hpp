@@ -1,5 +1,5 @@
-// Notifications about a booking to guest and host. One aggregate per booking and recipient deduplicates and orders them. A view lists the
-// individual notifications.
+// The notifications about a booking for its guest and its host. There is one aggregate for each booking and recipient, which removes
+// duplicates and sends the notifications in the right order. The view sent_notification lists the individual notifications.
 //
 // Pure; called by the alarm's entity, one message at a time.
 #pragma once
@@ -13,7 +13,9 @@ namespace crema::hotel {
 
 struct message_to {
   std::string to{};
-  static field_list fields() { return {field<&message_to::to>("to").described_as("\"guest\" or \"host\", with the number if known.")}; }
+  static field_list fields() {
+    return {field<&message_to::to>("to").described_as("The recipient: \"guest\" or \"host\", followed by the id if it is known.")};
+  }
 };
 
 struct message_text {
@@ -25,6 +27,7 @@ struct message_text {
 enum class booking_step : std::uint8_t { booked, paid, canceled, refunded };
 constexpr auto texts(booking_step) { return one_of("Booked", "PayApproved", "BookCanceled", "PayCanceled"); }
 
+/// The step of the booking that a notification reports. In the state, it is the latest step that was reported.
 struct told_step {
   booking_step told_step{};
   static field_list fields() { return {field<&told_step::told_step>("toldStep").hide()}; }
@@ -43,10 +46,11 @@ struct alarm : state<"alarm", alarm_facts, told_step> {};
 
 struct send_alarm : command<"send_alarm", booking, book_id, message_to, told_step> {};
 
-/// One alarm for each booking and receiver.
+/// Returns the key of an alarm, which consists of the booking's id and the recipient.
 std::string alarm_key(const send_alarm&);
 
-result<outcome> decide(const alarm&, const send_alarm&, const given&);  // → notified, for each step up to this one that was not sent yet
+// Records notified for each step, up to the command's step, that has not been reported yet.
+result<outcome> decide(const alarm&, const send_alarm&, const given&);
 
 struct sent_notification : row<"sentNotification", alarm_facts> {};
 

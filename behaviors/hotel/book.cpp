@@ -14,7 +14,7 @@ std::chrono::sys_days as_days(calendar_date d) {
   return std::chrono::year(d.yyyymmdd / 10000) / (d.yyyymmdd / 100 % 100) / (d.yyyymmdd % 100);
 }
 
-// A room's price is that of one night.
+// A trusted sender may set any price. For other senders, the price is the room's price per night times the number of nights.
 result<price> price_of(const place_booking& c, const room_registered& room) {
   if (c.is_trusted()) return price{c.price};
   const std::int64_t nights = (as_days(c.end_date) - as_days(c.start_date)).count();
@@ -24,7 +24,7 @@ result<price> price_of(const place_booking& c, const room_registered& room) {
   return price{room.price * nights};
 }
 
-std::optional<rejection> check_guests_words(const place_booking& c, const given& g) {
+std::optional<rejection> check_guest_input(const place_booking& c, const given& g) {
   if (c.book_id) return rejection::invalid("bookId", "Field 'bookId' is assigned by the hotel; leave it out.");
   if (c.start_date < day_of(g.local)) return rejection::invalid("startDate", "Field 'startDate' must be today or later.");
   return std::nullopt;
@@ -35,12 +35,12 @@ std::optional<rejection> check_guests_words(const place_booking& c, const given&
 result<outcome> decide(const book&, const place_booking& c, const given& g) {
   if (g.exists) return rejection::already("booking", "placed");
   if (c.end_date <= c.start_date) return rejection::invalid("endDate", "Field 'endDate' must be after 'startDate'.");
-  const booking number{g.number()};
-  const book_id called{c.book_id.value_or(g.number())};
+  const booking id{g.id};
+  const book_id client_id{c.book_id.value_or(g.id)};
 
   const auto* room = g.reply<room_registered>();
   if (!room) {
-    if (auto why = c.is_trusted() ? std::nullopt : check_guests_words(c, g)) return std::move(*why);
+    if (auto why = c.is_trusted() ? std::nullopt : check_guest_input(c, g)) return std::move(*why);
     return ask<check_room>(must_be_registered{!c.is_trusted()}).at(c.room_id);
   }
   const host_id host{room->host_id || !c.is_trusted() ? room->host_id : c.host_id};
@@ -49,10 +49,10 @@ result<outcome> decide(const book&, const place_booking& c, const given& g) {
 
   const in_calendar reserved{g.reply<stay_reserved>() != nullptr};
   if (!g.reply<payment_approved>()) {
-    if (!reserved.in_calendar && g.setting<bool>("rejectOverlaps") && !is_over(c.end_date, g)) return ask<reserve_stay>(c, number);
-    return ask<approve_payment>(c, called, host, *due);
+    if (!reserved.in_calendar && g.setting<bool>("rejectOverlaps") && !is_over(c.end_date, g)) return ask<reserve_stay>(c, id);
+    return ask<approve_payment>(c, client_id, host, *due);
   }
-  return record_event<booked>(c, called, host, *due, status{book_status::booked}, reserved);
+  return record_event<booked>(c, client_id, host, *due, status{book_status::booked}, reserved);
 }
 
 result<outcome> decide(const book& s, const shorten_booking& c, const given& g) {

@@ -1,4 +1,4 @@
-// The booking: a guest's stay in a room. It is recorded only once it is paid; a canceled booking stays readable.
+// A booking: a guest's stay in a room. It is recorded only if its payment is approved. A canceled booking can still be read.
 //
 // Pure; called by the booking's entity, one message at a time.
 #pragma once
@@ -31,8 +31,11 @@ struct place_booking : command<"place_booking", book_id_if_any, room_id, price, 
 struct shorten_booking : command<"shorten_booking", end_date, sender> {};
 struct cancel_booking : command<"cancel_booking", sender> {};
 
-result<outcome> decide(const book&, const place_booking&, const given&);    // nothing → asks room, calendar, pay → booked
-result<outcome> decide(const book&, const shorten_booking&, const given&);  // Booked → book_shortened
-result<outcome> decide(const book&, const cancel_booking&, const given&);   // Booked → book_canceled
+// Asks the room, the calendar (if overlaps are checked) and the payment, one after another, and then records booked.
+result<outcome> decide(const book&, const place_booking&, const given&);
+// Records book_shortened if the new end date is earlier, and the booking is not canceled.
+result<outcome> decide(const book&, const shorten_booking&, const given&);
+// Records book_canceled, unless the booking is already canceled. A guest cannot cancel a stay that has begun.
+result<outcome> decide(const book&, const cancel_booking&, const given&);
 
 }  // namespace crema::hotel

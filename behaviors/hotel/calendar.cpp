@@ -6,7 +6,7 @@ namespace crema::hotel {
 
 namespace {
 
-bool has(const calendar& s, std::int64_t booking) {
+bool has_booking(const calendar& s, std::int64_t booking) {
   return std::ranges::any_of(s.stays, [&](const stay& one) { return one.booking == booking; });
 }
 
@@ -16,20 +16,21 @@ bool is_over(calendar_date end, const given& g) { return end < day_of(g.local); 
 
 result<outcome> decide(const calendar& s, const reserve_stay& c, const given& g) {
   const reserved_on today{day_of(g.local)};
-  if (has(s, c.booking)) return nothing().answering<stay_reserved>(c, today);
-  std::size_t to_come = 0;
+  if (has_booking(s, c.booking)) return nothing().answering<stay_reserved>(c, today);
+  std::size_t current_stays = 0;
   for (const auto& taken : s.stays) {
     if (taken.end_date < today.reserved_on) continue;
-    ++to_come;
+    ++current_stays;
     if (c.start_date < taken.end_date && taken.start_date < c.end_date)
       return rejection::conflict("Room " + std::to_string(c.room_id) + " is taken from " + std::to_string(taken.start_date.yyyymmdd) +
                                  " to " + std::to_string(taken.end_date.yyyymmdd) + "; choose other days or another room.");
   }
-  if (to_come >= stays_max) return rejection::conflict("The calendar of room " + std::to_string(c.room_id) + " is full.");
+  if (current_stays >= stays_max) return rejection::conflict("The calendar of room " + std::to_string(c.room_id) + " is full.");
   return record_event<stay_reserved>(c, today);
 }
 
-// A replayed dead letter may arrive late. It must not extend the stay again, because those nights may be booked by now.
+// This command may arrive late, for example when a dead letter is replayed. It must never extend the stay again, because another guest may
+// have booked those nights by now.
 result<outcome> decide(const calendar& s, const shorten_stay& c, const given&) {
   if (std::ranges::none_of(s.stays, [&](const stay& one) { return one.booking == c.booking && c.end_date < one.end_date; }))
     return nothing();
@@ -37,8 +38,9 @@ result<outcome> decide(const calendar& s, const shorten_stay& c, const given&) {
 }
 
 result<outcome> decide(const calendar& s, const release_stay& c, const given& g) {
-  const bool may_be_forgotten = c.end_date != calendar_date{} && is_over(c.end_date, g);  // the books still count its release
-  if (!has(s, c.booking) && !may_be_forgotten) return nothing();
+  // A stay that has ended may already be removed from the list. Its release must still be recorded, because an invariant counts it.
+  const bool may_be_pruned = c.end_date != calendar_date{} && is_over(c.end_date, g);
+  if (!has_booking(s, c.booking) && !may_be_pruned) return nothing();
   return record_event<stay_released>(c);
 }
 

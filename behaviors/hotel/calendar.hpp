@@ -1,6 +1,7 @@
 // The reserved stays of one room. It is used only while hotel.rejectOverlaps is on, and only for stays that have not ended.
 //
-// Pure; called by the calendar's entity, one message at a time. Found by the room's number, which need not be a registered room's.
+// Commands find a calendar by the id of its room, even if no such room is registered. Pure; called by the calendar's entity, one message at
+// a time.
 #pragma once
 
 #include <string>
@@ -11,12 +12,12 @@
 
 namespace crema::hotel {
 
-/// The limit on future stays. They do not overlap, so it covers more than four years.
+/// The maximum number of stays in one calendar that have not ended. Stays do not overlap, so this is enough for more than four years.
 inline constexpr std::size_t stays_max = 1500;
 
 struct stay : facts<start_date, end_date, booking> {};
 
-/// By arrival.
+/// The reserved stays, ordered by their day of arrival.
 struct stays {
   std::vector<stay> stays{};
   static field_list fields() {
@@ -24,7 +25,7 @@ struct stays {
   }
 };
 
-/// Stays that had ended by this day are removed.
+/// The day on which a stay was reserved. Applying the event removes the stays that ended before this day, which keeps the list short.
 struct reserved_on {
   calendar_date reserved_on{};
   static field_list fields() { return {field<&reserved_on::reserved_on>("reservedOn").hide()}; }
@@ -49,8 +50,11 @@ struct release_stay : command<"release_stay", room_id, booking, end_date> {};
 /// Whether the day of departure has passed.
 bool is_over(calendar_date end, const given& g);
 
-result<outcome> decide(const calendar&, const reserve_stay&, const given&);  // free → stay_reserved; taken: refused
-result<outcome> decide(const calendar&, const shorten_stay&, const given&);  // reserved for longer → stay_shortened
-result<outcome> decide(const calendar&, const release_stay&, const given&);  // reserved, or over → stay_released
+// Records stay_reserved, or rejects the command if the stay overlaps another stay.
+result<outcome> decide(const calendar&, const reserve_stay&, const given&);
+// Records stay_shortened if the stay is reserved with a later end date.
+result<outcome> decide(const calendar&, const shorten_stay&, const given&);
+// Records stay_released if the stay is in the calendar, or has already ended.
+result<outcome> decide(const calendar&, const release_stay&, const given&);
 
 }  // namespace crema::hotel

@@ -1,7 +1,7 @@
 // The hotel's fields and their limits. Each is defined once, and composed into records.
 //
-// A booking's payment and its row in mypages carry the booking's own number. `bookId` is the client's id for the booking, and defaults to
-// that number.
+// A booking's payment and its row in mypages have the same id as the booking. The field `bookId` is different: it is an id that the client
+// may choose, and it defaults to the booking's id.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +13,12 @@ namespace crema::hotel {
 
 inline constexpr std::int64_t price_max = 1'000'000'000'000;
 
-template <class Number>
+template <class Id>
 struct book_id_as {
-  Number book_id{};
+  Id book_id{};
   static field_list fields() {
-    return {field<&book_id_as::book_id>("bookId").at_least(1).described_as("The client's id for the booking; by default its number.")};
+    return {field<&book_id_as::book_id>("bookId").at_least(1).described_as(
+        "The client's id for the booking; by default the booking's own id.")};
   }
 };
 using book_id = book_id_as<std::int64_t>;
@@ -26,7 +27,7 @@ using book_id_if_any = book_id_as<std::optional<std::int64_t>>;
 struct room_id {
   std::int64_t room_id = 0;
   static field_list fields() {
-    return {field<&room_id::room_id>("roomId").mandatory().at_least(1).described_as("The number of the room.").with_example("1")};
+    return {field<&room_id::room_id>("roomId").mandatory().at_least(1).described_as("The id of the room.").with_example("1")};
   }
 };
 
@@ -66,13 +67,13 @@ struct end_date {
   }
 };
 
-/// The booking's own number.
+/// The id of the booking's aggregate, as opposed to `book_id`, which the client may choose.
 struct booking {
   std::int64_t booking = 0;
   static field_list fields() { return {field<&booking::booking>("booking")}; }
 };
 
-/// What is paid for.
+/// The details of the stay that a payment pays for.
 using paid_stay = facts<book_id, room_id, guest_id, host_id, price, start_date, end_date>;
 
 }  // namespace crema::hotel

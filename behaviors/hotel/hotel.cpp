@@ -15,17 +15,18 @@ namespace crema::hotel {
 
 namespace {
 
-// "guest 10", or "guest" without an id. A booking and its payment have the same number.
-template <class Who>
-auto tell(std::string role, Who who, booking_step step) {
+// Returns a function that builds a send_alarm command from an event. The recipient is, for example, "guest 10", or "guest" if the id is not
+// known. It also works for the events of a payment, because a payment has the same id as its booking.
+template <class Member>
+auto alarm_for(std::string role, Member recipient_id, booking_step step) {
   return [=](const auto& e, const event_meta& m) {
-    const auto& id = e.*who;
-    return compose<send_alarm>(e, booking{m.number()}, message_to{id ? role + " " + std::to_string(*id) : role}, told_step{step});
+    const auto& id = e.*recipient_id;
+    return compose<send_alarm>(e, booking{m.id}, message_to{id ? role + " " + std::to_string(*id) : role}, told_step{step});
   };
 }
 
-auto tell_guest(booking_step step) { return tell("guest", &guest_id::guest_id, step); }
-auto tell_host(booking_step step) { return tell("host", &host_id::host_id, step); }
+auto alarm_for_guest(booking_step step) { return alarm_for("guest", &guest_id::guest_id, step); }
+auto alarm_for_host(booking_step step) { return alarm_for("host", &host_id::host_id, step); }
 
 }  // namespace
 
@@ -54,7 +55,7 @@ system_declaration hotel() {
       .handles<place_booking, shorten_booking, cancel_booking>()
       .records<booked, book_shortened, book_canceled>()
       .on_create<place_booking>()
-      .lives_with<place_booking>(&place_booking::room_id)
+      .colocated_with<place_booking>(&place_booking::room_id)
       .asks<check_room, reserve_stay, approve_payment>()
       .on_patch<shorten_booking>()
       .on_remove<cancel_booking>()
@@ -83,34 +84,34 @@ system_declaration hotel() {
       .records<stay_reserved, stay_shortened, stay_released>()
       .overlaps<reserve_stay, shorten_stay, release_stay>()
       .keyed_by<reserve_stay, shorten_stay, release_stay>([](const auto& c) { return calendar_key(c.room_id); })
-      .lives_with<reserve_stay, shorten_stay, release_stay>(&room_id::room_id)
+      .colocated_with<reserve_stay, shorten_stay, release_stay>(&room_id::room_id)
       .finder("findByRoomId", &calendar::room_id)
       .permits("guest", {"read"})
       .permits("host", {"read"});
 
   // Policies.
-  s.whenever<book_shortened>().when(&book_shortened::in_calendar).tell<shorten_stay>(number_as<booking>);
+  s.whenever<book_shortened>().when(&book_shortened::in_calendar).tell<shorten_stay>(id_as<booking>);
   s.whenever<book_canceled>().tell<cancel_payment>();
-  s.whenever<book_canceled>().when(&book_canceled::in_calendar).tell<release_stay>(number_as<booking>);
+  s.whenever<book_canceled>().when(&book_canceled::in_calendar).tell<release_stay>(id_as<booking>);
 
-  s.whenever<booked>().tell<send_alarm>(tell_guest(booking_step::booked)).tell<send_alarm>(tell_host(booking_step::booked));
-  s.whenever<payment_approved>().tell<send_alarm>(tell_guest(booking_step::paid)).tell<send_alarm>(tell_host(booking_step::paid));
-  s.whenever<book_canceled>().tell<send_alarm>(tell_guest(booking_step::canceled));
-  s.whenever<payment_canceled>().tell<send_alarm>(tell_guest(booking_step::refunded));
+  s.whenever<booked>().tell<send_alarm>(alarm_for_guest(booking_step::booked)).tell<send_alarm>(alarm_for_host(booking_step::booked));
+  s.whenever<payment_approved>().tell<send_alarm>(alarm_for_guest(booking_step::paid)).tell<send_alarm>(alarm_for_host(booking_step::paid));
+  s.whenever<book_canceled>().tell<send_alarm>(alarm_for_guest(booking_step::canceled));
+  s.whenever<payment_canceled>().tell<send_alarm>(alarm_for_guest(booking_step::refunded));
 
-  // Consistency checks, per booking.
-  s.book("payments", "Each valid booking has a payment.")
+  // Invariants. Each is checked separately for each booking.
+  s.invariant("payments", "Each valid booking has a payment.")
       .left("bookings", adds<booked>, subtracts<book_canceled>)
       .right("payments", adds<payment_approved>, subtracts<payment_canceled>);
 
-  s.book("prices", "The amount paid equals the price of the booking.")
+  s.invariant("prices", "The amount paid equals the price of the booking.")
       .sums(&price::price)
       .left("booked", adds<booked>, subtracts<book_canceled>)
       .right("paid", adds<payment_approved>, subtracts<payment_canceled>);
 
-  s.book("stays", "Each booking that was checked against the calendar is in the calendar.")
+  s.invariant("stays", "Each booking that was checked against the calendar is in the calendar.")
       .left("bookings", adds<booked>(&in_calendar::in_calendar), subtracts<book_canceled>(&in_calendar::in_calendar))
-      .right("stays", numbered_by(&booking::booking), adds<stay_reserved>, subtracts<stay_released>);
+      .right("stays", matched_by(&booking::booking), adds<stay_reserved>, subtracts<stay_released>);
 
   // Notifications.
   s.whenever<notified>().notify("alarm", [](const notified& e) {

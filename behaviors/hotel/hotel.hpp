@@ -1,4 +1,4 @@
-// Hotel booking. A booking and its payment form one synchronous chain; notifications and views are asynchronous.
+// Hotel booking. A booking and its payment form one transaction; notifications and views are asynchronous.
 #pragma once
 
 #include <crema/declaration.hpp>

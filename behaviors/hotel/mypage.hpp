@@ -1,4 +1,4 @@
-// The view for guest and host: one row per booking, under the booking's number.
+// The view for guests and hosts. It has one row for each booking, with the same id as the booking.
 #pragma once
 
 #include <crema/declaration.hpp>

@@ -1,4 +1,5 @@
-// The payment of one booking, under the booking's number: a step of the booking's chain, reversed when the booking is canceled.
+// The payment of one booking. It has the same id as its booking. It is a participant in the booking's transaction, and is reversed when the
+// booking is canceled.
 //
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
@@ -21,7 +22,9 @@ struct payment : state<"payment", pay_facts> {};
 struct approve_payment : command<"approve_payment", paid_stay> {};
 struct cancel_payment : command<"cancel_payment"> {};
 
-result<outcome> decide(const payment&, const approve_payment&, const given&);  // nothing → payment_approved
-result<outcome> decide(const payment&, const cancel_payment&, const given&);   // PayApproved → payment_canceled
+// Records payment_approved for a new payment.
+result<outcome> decide(const payment&, const approve_payment&, const given&);
+// Records payment_canceled, unless the payment is already canceled.
+result<outcome> decide(const payment&, const cancel_payment&, const given&);
 
 }  // namespace crema::hotel

@@ -18,7 +18,8 @@ struct room_name {
   static field_list fields() { return {field<&room_name::name>("name").length(0, 100)}; }
 };
 
-/// Applies even if hotel.requireRoom is off, because the booking takes its price from the room.
+/// If true, the room must be registered even if hotel.requireRoom is off. A guest's booking sets it, because that booking takes its price
+/// from the room.
 struct must_be_registered {
   bool must_be_registered = false;
   static field_list fields() { return {field<&must_be_registered::must_be_registered>("mustBeRegistered")}; }
@@ -33,11 +34,14 @@ struct room : state<"room", room_facts> {};
 
 struct register_room : command<"register_room", price, host_id, room_name> {};
 struct remove_room : command<"remove_room"> {};
-/// A booking's read-only ask: whether the room can be booked, and who its host is.
+/// A booking sends this ask to check that the room can be booked, and to get the room's host and price. It changes nothing.
 struct check_room : command<"check_room", must_be_registered> {};
 
-result<outcome> decide(const room&, const register_room&, const given&);  // nothing → room_registered
-result<outcome> decide(const room&, const remove_room&, const given&);    // Registered → room_removed
-result<outcome> decide(const room&, const check_room&, const given&);     // not removed: answers room_registered
+// Records room_registered for a new room.
+result<outcome> decide(const room&, const register_room&, const given&);
+// Records room_removed, unless the room is already removed.
+result<outcome> decide(const room&, const remove_room&, const given&);
+// Replies with the room's details as a room_registered, without recording it. Rejects the ask if the room cannot be booked.
+result<outcome> decide(const room&, const check_room&, const given&);
 
 }  // namespace crema::hotel

@@ -1,6 +1,6 @@
 // The pre-reservation's fields and their limits. Each is defined once, and composed into records.
 //
-// Payment and receipt carry the reservation's number.
+// A payment and a receipt have the same id as their reservation.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,14 @@ namespace crema::preorder {
 
 inline constexpr std::int64_t price_max = 1'000'000'000'000;
 
-/// "1234-5678-9012-1234", with or without dashes and blanks → "1234-****-****-1234". Returns nullopt for other input.
+/// Masks a card number: "1234-5678-9012-1234" becomes "1234-****-****-1234". Dashes and spaces in the input are optional. Returns nullopt
+/// unless the input has 12 to 19 digits, and no other characters.
 std::optional<std::string> masked_card(std::string_view sent);
 
 struct reservation_id {
   std::int64_t reservation_id = 0;
   static field_list fields() {
-    return {field<&reservation_id::reservation_id>("preReservationId").at_least(1).described_as("The number of the reservation.")};
+    return {field<&reservation_id::reservation_id>("preReservationId").at_least(1).described_as("The id of the reservation.")};
   }
 };
 
@@ -58,7 +59,7 @@ struct product {
   }
 };
 
-/// Masked during parsing, so no code behind the HTTP API sees the full number.
+/// A card number. It is masked while the request is parsed, so no code behind the HTTP API ever sees the full number.
 struct card_no {
   std::optional<std::string> card_no{};
   static field_list fields() {
@@ -66,7 +67,7 @@ struct card_no {
                 .length(0, 32)
                 .is_personal()
                 .sanitized_by(&masked_card, "be a card number of 12 to 19 digits, with or without dashes", "^[0-9]{12,19}$")
-                .described_as("Shown and kept with its middle masked.")};
+                .described_as("The card number. Only its first and last four digits are stored and shown.")};
   }
 };
 

@@ -4,7 +4,7 @@ namespace crema::preorder {
 
 void apply(rows<my_reservation>& all, const reservation_created& e, const event_meta& m) {
   all.upsert(m.id, [&](my_reservation& row) {
-    row = compose<my_reservation>(row, e, reservation_id{m.number()});
+    row = compose<my_reservation>(row, e, reservation_id{m.id});
     row.status = e.status;
   });
 }
@@ -15,14 +15,14 @@ void apply(rows<my_reservation>& all, const reservation_cancelled& e, const even
 
 void apply(rows<my_reservation>& all, const payment_facts& e, const event_meta& m) {
   all.upsert(m.id, [&](my_reservation& row) {
-    row.payment_id = m.number();
+    row.payment_id = m.id;
     row.payment = e.status;
   });
 }
 
 void apply(rows<my_reservation>& all, const receipt_facts& e, const event_meta& m) {
   all.update(m.id, [&](my_reservation& row) {
-    row.receipt_id = m.number();
+    row.receipt_id = m.id;
     row.receipt = e.status;
     row.expected_delivery_at = e.expected_delivery_at;
   });

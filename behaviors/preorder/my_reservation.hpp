@@ -1,4 +1,5 @@
-// The user's view: one row per reservation, under its number, with its payment and receipt. Cancelled ones stay.
+// The view for customers. It has one row for each reservation, with the same id, which also shows the payment and the receipt. The rows of
+// cancelled reservations stay in the view.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -8,10 +9,10 @@
 
 namespace crema::preorder {
 
-struct row_numbers {
+struct row_ids {
   std::optional<std::int64_t> payment_id{};
   std::optional<std::int64_t> receipt_id{};
-  static field_list fields() { return {field<&row_numbers::payment_id>("paymentId"), field<&row_numbers::receipt_id>("receiptId")}; }
+  static field_list fields() { return {field<&row_ids::payment_id>("paymentId"), field<&row_ids::receipt_id>("receiptId")}; }
 };
 
 /// The status of the reservation, its payment and its receipt.
@@ -26,7 +27,7 @@ struct progress {
   }
 };
 
-struct my_reservation : row<"myReservation", reservation_id, row_numbers, user_id, user_address, product, progress> {};
+struct my_reservation : row<"myReservation", reservation_id, row_ids, user_id, user_address, product, progress> {};
 
 void apply(rows<my_reservation>&, const reservation_created&, const event_meta&);
 void apply(rows<my_reservation>&, const reservation_cancelled&, const event_meta&);

@@ -1,4 +1,5 @@
-// The payment of one reservation, under the reservation's number: a step of its chain, archived when the reservation is cancelled.
+// The payment of one reservation. It has the same id as its reservation. It is a participant in the reservation's transaction, and is
+// archived when the reservation is cancelled.
 //
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
@@ -23,7 +24,9 @@ inline bool archived(const payment& s) { return s.status == payment_status::canc
 struct pay_reservation : command<"pay_reservation", reservation_id, user_id, product, card_no> {};
 struct cancel_payment : command<"cancel_payment"> {};
 
-result<outcome> decide(const payment&, const pay_reservation&, const given&);  // nothing → payment_created
-result<outcome> decide(const payment&, const cancel_payment&, const given&);   // paid → payment_cancelled
+// Records payment_created for a new payment.
+result<outcome> decide(const payment&, const pay_reservation&, const given&);
+// Records payment_cancelled, unless the payment is already cancelled.
+result<outcome> decide(const payment&, const cancel_payment&, const given&);
 
 }  // namespace crema::preorder

@@ -1,4 +1,5 @@
-// The product list. A customer's reservation takes its name and price from here. pages/reserve.tsx shows the same list.
+// The phones that can be reserved. A customer's reservation takes the product's name and price from this list. pages/reserve.tsx has a copy
+// of the list.
 #pragma once
 
 #include <array>

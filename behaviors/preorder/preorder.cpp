@@ -42,17 +42,16 @@ system_declaration preorder() {
   // Policies.
   s.whenever<reservation_cancelled>().unless(&reservation_cancelled::unpaid).tell<cancel_payment>();
 
-  s.whenever<payment_created>().tell<issue_receipt>([](const payment_created& e, const event_meta& m) {
-    return compose<issue_receipt>(e, payment_id{m.number()}, paid_at{e.created_at});
-  });
+  s.whenever<payment_created>().tell<issue_receipt>(
+      [](const payment_created& e, const event_meta& m) { return compose<issue_receipt>(e, payment_id{m.id}, paid_at{e.created_at}); });
   s.whenever<payment_cancelled>().tell<cancel_receipt>();
 
-  // Consistency checks, per reservation.
-  s.book("payments", "Each valid reservation has a payment.")
+  // Invariants. Each is checked separately for each reservation.
+  s.invariant("payments", "Each valid reservation has a payment.")
       .left("reservations", adds<reservation_created>, subtracts<reservation_cancelled>)
       .right("payments", adds<payment_created>, subtracts<payment_cancelled>);
 
-  s.book("receipts", "Each valid payment has a receipt.")
+  s.invariant("receipts", "Each valid payment has a receipt.")
       .left("payments", adds<payment_created>, subtracts<payment_cancelled>)
       .right("receipts", adds<receipt_created>, subtracts<receipt_cancelled>);
 

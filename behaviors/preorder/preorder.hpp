@@ -1,4 +1,4 @@
-// Smartphone pre-reservation. A reservation and its payment form one synchronous chain; the receipt and the view are asynchronous.
+// Smartphone pre-reservation. A reservation and its payment form one transaction; the receipt and the view are asynchronous.
 #pragma once
 
 #include <crema/declaration.hpp>

@@ -8,7 +8,7 @@ result<outcome> decide(const receipt&, const issue_receipt& c, const given& g) {
   return record_event<receipt_created>(c, status{receipt_status::issued}, expected, created_at{g.now}, modified_at{g.now});
 }
 
-// Both messages come from the payment, so the cancel cannot come first.
+// issue_receipt and cancel_receipt both come from the same payment, so they arrive in order, and the receipt exists by now.
 result<outcome> decide(const receipt& s, const cancel_receipt&, const given& g) {
   return record_once<receipt_cancelled>(s, g, status{receipt_status::cancelled}, modified_at{g.now});
 }

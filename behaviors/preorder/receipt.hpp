@@ -1,4 +1,4 @@
-// The receipt of a payment, with the day on which the phone is expected. Under the reservation's number.
+// The receipt of a payment, with the expected time of the phone's delivery. It has the same id as its reservation.
 //
 // Pure; called by the receipt's entity, one message at a time.
 #pragma once
@@ -13,12 +13,12 @@ namespace crema::preorder {
 enum class receipt_status : std::uint8_t { issued, cancelled };
 constexpr auto texts(receipt_status) { return one_of("issued", "receipt_cancelled"); }
 
-/// From the payment to the delivery: calendar days, which in UTC are all of one length.
+/// The time from the payment to the expected delivery. It is computed in UTC, where every day has 24 hours.
 inline constexpr std::chrono::days delivery_time{21};
 
 struct payment_id {
   std::int64_t payment_id = 0;
-  static field_list fields() { return {field<&payment_id::payment_id>("paidId").at_least(1).described_as("The number of the payment.")}; }
+  static field_list fields() { return {field<&payment_id::payment_id>("paidId").at_least(1).described_as("The id of the payment.")}; }
 };
 
 struct paid_at {
@@ -46,7 +46,9 @@ inline bool archived(const receipt& s) { return s.status == receipt_status::canc
 struct issue_receipt : command<"issue_receipt", payment_id, reservation_id, user_id, product, paid_at> {};
 struct cancel_receipt : command<"cancel_receipt"> {};
 
-result<outcome> decide(const receipt&, const issue_receipt&, const given&);   // nothing → receipt_created
-result<outcome> decide(const receipt&, const cancel_receipt&, const given&);  // issued → receipt_cancelled
+// Records receipt_created, unless the receipt already exists.
+result<outcome> decide(const receipt&, const issue_receipt&, const given&);
+// Records receipt_cancelled, unless the receipt is already cancelled.
+result<outcome> decide(const receipt&, const cancel_receipt&, const given&);
 
 }  // namespace crema::preorder

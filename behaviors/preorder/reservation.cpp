@@ -37,7 +37,7 @@ result<outcome> decide(const reservation&, const reserve& c, const given& g) {
   const auto created =
       compose<reservation_created>(c, *reserved, reservation_status{c.status}, created_at{g.now}, modified_at{g.now}, cancel_notes{});
   if (g.reply<payment_created>()) return record_event(created);
-  return ask<pay_reservation>(c, *reserved, reservation_id{g.number()})
+  return ask<pay_reservation>(c, *reserved, reservation_id{g.id})
       .recording_if_rejected(created)
       .recording_if_rejected(cancelled(created, g.now, true));
 }

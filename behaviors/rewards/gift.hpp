@@ -1,4 +1,4 @@
-// The gift for which a wallet is exchanged. It is issued in the wallet's chain.
+// The gift for which a wallet is exchanged. It is issued in the wallet's transaction.
 //
 // Pure; called by the gift's entity, one message at a time.
 #pragma once
@@ -19,6 +19,7 @@ struct gift : state<"gift", gift_facts> {};
 
 struct exchange_gift : command<"exchange_gift", wallet_id> {};
 
-result<outcome> decide(const gift&, const exchange_gift&, const given&);  // nothing → gift_exchanged
+// Records gift_exchanged for a new gift.
+result<outcome> decide(const gift&, const exchange_gift&, const given&);
 
 }  // namespace crema::rewards

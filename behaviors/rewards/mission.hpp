@@ -21,7 +21,9 @@ struct mission : state<"mission", mission_facts> {};
 struct achieve_mission : command<"achieve_mission", customer_id, status<mission_status>> {};
 struct reward_mission : command<"reward_mission", reward_id> {};
 
-result<outcome> decide(const mission&, const achieve_mission&, const given&);  // nothing → mission_achieved
-result<outcome> decide(const mission&, const reward_mission&, const given&);   // no reward yet → mission_rewarded
+// Records mission_achieved for a new mission.
+result<outcome> decide(const mission&, const achieve_mission&, const given&);
+// Records mission_rewarded, unless the mission already has a reward.
+result<outcome> decide(const mission&, const reward_mission&, const given&);
 
 }  // namespace crema::rewards

@@ -5,14 +5,14 @@ namespace crema::rewards {
 void apply(rows<mypage>& all, const mission_achieved& e, const event_meta& m) {
   all.upsert(m.id, [&](mypage& row) {
     row.customer_id = e.customer_id;
-    row.mission_id = m.number();
+    row.mission_id = m.id;
     row.mission = e.status;
   });
 }
 
 void apply(rows<mypage>& all, const reward_allocated& e, const event_meta& m) {
   all.update(m.id, [&](mypage& row) {
-    row.reward_id = m.number();
+    row.reward_id = m.id;
     row.reward = e.status;
   });
 }
@@ -23,7 +23,7 @@ void apply(rows<mypage>& all, const reward_exchanged& e, const event_meta& m) {
 
 void apply(rows<mypage>& all, const wallet_created& e, const event_meta& m) {
   all.update(m.id, [&](mypage& row) {
-    row.wallet_id = m.number();
+    row.wallet_id = m.id;
     row.wallet = e.status;
   });
 }
@@ -33,7 +33,7 @@ void apply(rows<mypage>& all, const wallet_exchanged& e, const event_meta& m) {
 }
 
 void apply(rows<mypage>& all, const gift_exchanged&, const event_meta& m) {
-  all.update(m.id, [&](mypage& row) { row.gift_id = m.number(); });
+  all.update(m.id, [&](mypage& row) { row.gift_id = m.id; });
 }
 
 }  // namespace crema::rewards

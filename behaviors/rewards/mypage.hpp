@@ -1,4 +1,5 @@
-// The customer's view: one row per mission, under the mission's number, to which the reward, the wallet and the gift are added.
+// The view for customers. It has one row for each mission, with the same id. The reward, the wallet and the gift are added to that row as
+// they are created.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -9,7 +10,7 @@
 
 namespace crema::rewards {
 
-/// The progress from mission to gift.
+/// The statuses of the steps from a mission to its gift. The members of a step are null until that step has happened.
 struct progress {
   std::optional<std::int64_t> gift_id{};
   mission_status mission{};
@@ -17,7 +18,7 @@ struct progress {
   std::optional<wallet_status> wallet{};
 
   static field_list fields() {
-    return {field<&progress::gift_id>("giftId").described_as("The number of the gift."), field<&progress::mission>("missionStatus"),
+    return {field<&progress::gift_id>("giftId").described_as("The id of the gift."), field<&progress::mission>("missionStatus"),
             field<&progress::reward>("rewardStatus"), field<&progress::wallet>("walletStatus")};
   }
 };

@@ -1,4 +1,5 @@
-// The reward of a mission: allocated when the mission is achieved, exchanged when its wallet is.
+// The reward of a mission. It is allocated when the mission is achieved, and is marked as exchanged when its wallet is exchanged for a
+// gift.
 //
 // Pure; called by the reward's entity, one message at a time.
 #pragma once
@@ -21,7 +22,9 @@ struct reward : state<"reward", reward_facts> {};
 struct allocate_reward : command<"allocate_reward", mission_id, customer_id> {};
 struct exchange_reward : command<"exchange_reward"> {};
 
-result<outcome> decide(const reward&, const allocate_reward&, const given&);  // nothing → reward_allocated
-result<outcome> decide(const reward&, const exchange_reward&, const given&);  // RewardAllocated → reward_exchanged
+// Records reward_allocated, unless the reward already exists.
+result<outcome> decide(const reward&, const allocate_reward&, const given&);
+// Records reward_exchanged, unless the reward is already exchanged.
+result<outcome> decide(const reward&, const exchange_reward&, const given&);
 
 }  // namespace crema::rewards

@@ -43,20 +43,20 @@ system_declaration rewards() {
   s.context("mypage");
 
   // Policies.
-  s.whenever<mission_achieved>().tell<allocate_reward>(number_as<mission_id>);
-  s.whenever<reward_allocated>().tell<create_wallet>(number_as<reward_id>).tell<reward_mission>(number_as<reward_id>);
+  s.whenever<mission_achieved>().tell<allocate_reward>(id_as<mission_id>);
+  s.whenever<reward_allocated>().tell<create_wallet>(id_as<reward_id>).tell<reward_mission>(id_as<reward_id>);
   s.whenever<wallet_exchanged>().tell<exchange_reward>();
 
-  // Consistency checks, per mission.
-  s.book("rewards", "Each mission that was achieved has its reward.")
+  // Invariants. Each is checked separately for each mission.
+  s.invariant("rewards", "Each mission that was achieved has its reward.")
       .left("missions", adds<mission_achieved>)
       .right("rewards", adds<reward_allocated>);
 
-  s.book("wallets", "Each reward that is not exchanged is in a wallet.")
+  s.invariant("wallets", "Each reward that is not exchanged is in a wallet.")
       .left("rewards", adds<reward_allocated>, subtracts<reward_exchanged>)
       .right("wallets", adds<wallet_created>, subtracts<wallet_exchanged>);
 
-  s.book("gifts", "Each wallet that was exchanged has its gift.")
+  s.invariant("gifts", "Each wallet that was exchanged has its gift.")
       .left("exchanged", adds<wallet_exchanged>)
       .right("gifts", adds<gift_exchanged>);
 

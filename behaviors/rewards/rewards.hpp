@@ -1,4 +1,4 @@
-// Rewards for game events: a mission earns a reward, the reward waits in a wallet, the wallet is exchanged for a gift.
+// The rewards system of a game. A mission earns a reward, the reward is kept in a wallet, and the customer exchanges the wallet for a gift.
 #pragma once
 
 #include <crema/declaration.hpp>

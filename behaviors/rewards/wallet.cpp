@@ -12,7 +12,7 @@ result<outcome> decide(const wallet&, const create_wallet& c, const given& g) {
 result<outcome> decide(const wallet& s, const exchange_wallet&, const given& g) {
   if (!g.exists) return rejection::no_such("wallet");
   if (s.status == wallet_status::exchanged) return rejection::already("wallet", "exchanged for a gift");
-  if (!g.reply<gift_exchanged>()) return ask<exchange_gift>(wallet_id{g.number()});
+  if (!g.reply<gift_exchanged>()) return ask<exchange_gift>(wallet_id{g.id});
   return record_event<wallet_exchanged>(s, status{wallet_status::exchanged});
 }
 

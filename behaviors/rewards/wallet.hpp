@@ -1,4 +1,4 @@
-// The wallet: a reward that its customer has not exchanged for a gift yet. The exchange is atomic with the gift.
+// A wallet keeps one reward until its customer exchanges it for a gift. The exchange and the creation of the gift form one transaction.
 //
 // Pure; called by the wallet's entity, one message at a time.
 #pragma once
@@ -21,7 +21,9 @@ struct wallet : state<"wallet", wallet_facts> {};
 struct create_wallet : command<"create_wallet", reward_id, customer_id> {};
 struct exchange_wallet : command<"exchange_wallet"> {};
 
-result<outcome> decide(const wallet&, const create_wallet&, const given&);    // nothing → wallet_created
-result<outcome> decide(const wallet&, const exchange_wallet&, const given&);  // Created → asks the gift → wallet_exchanged
+// Records wallet_created, unless the wallet already exists.
+result<outcome> decide(const wallet&, const create_wallet&, const given&);
+// Asks for the gift, and then records wallet_exchanged. Rejects the command if the wallet is already exchanged.
+result<outcome> decide(const wallet&, const exchange_wallet&, const given&);
 
 }  // namespace crema::rewards

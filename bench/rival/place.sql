@@ -1,5 +1,5 @@
 -- Places all queued orders in one statement and one commit. Sales are locked in order, so that two writers cannot deadlock.
-WITH new AS (SELECT nextval('numbers') AS id, * FROM unnest($1::text[], $2::text[], $3::int[], $4::bigint[]) AS sent (phone, product, qty, amt)),
+WITH new AS (SELECT nextval('ids') AS id, * FROM unnest($1::text[], $2::text[], $3::int[], $4::bigint[]) AS sent (phone, product, qty, amt)),
   ordered AS (INSERT INTO orders SELECT *, 'Ordered' FROM new),
   paid AS (INSERT INTO payments SELECT id, phone, amt, 'PaymentApproved' FROM new),
   queued AS (INSERT INTO drinks SELECT id, phone, product, qty, 'PaymentApproved' FROM new),

@@ -1,6 +1,6 @@
 -- As place.sql, and also fills the tables of history.sql. A batch may have several orders of one customer: each gets its own version of
 -- the sale and its own running total.
-WITH new AS (SELECT nextval('numbers') AS id, * FROM unnest($1::text[], $2::text[], $3::int[], $4::bigint[]) AS sent (phone, product, qty, amt)),
+WITH new AS (SELECT nextval('ids') AS id, * FROM unnest($1::text[], $2::text[], $3::int[], $4::bigint[]) AS sent (phone, product, qty, amt)),
   sums AS (INSERT INTO sales SELECT phone, date_trunc('month', now()), sum(amt), count(*) FROM new GROUP BY phone ORDER BY phone
            ON CONFLICT (phone, month) DO UPDATE SET total = sales.total + excluded.total, version = sales.version + excluded.version
            RETURNING *),

@@ -1,5 +1,5 @@
 -- The minimal schema for taking an order: the cafeteria without event history, idempotency keys, ledger or report.
-CREATE SEQUENCE numbers;
+CREATE SEQUENCE ids;
 CREATE TABLE orders (id bigint PRIMARY KEY, phone text, product text, qty int, amt bigint, status text, created timestamptz DEFAULT now());
 CREATE TABLE payments (id bigint PRIMARY KEY, phone text, amt bigint, status text, created timestamptz DEFAULT now());
 CREATE TABLE drinks (id bigint PRIMARY KEY, phone text, product text, qty int, status text, created timestamptz DEFAULT now());

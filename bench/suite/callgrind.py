@@ -28,7 +28,7 @@ THREADS = {HTTP: re.compile(r"crema::http::session::"), JOURNAL: re.compile(r"cr
 CALLS = {ENTITIES: re.compile(r"std::_Function_handler<bool \(caf::mailbox_element&\).*::entity::make_behavior.*::_M_invoke"),
          VIEWS: re.compile(r"std::_Function_handler<bool \(caf::mailbox_element&\).*::projector::make_behavior.*::_M_invoke"),
          FLUSH: re.compile(r"crema::storage::flush_to_store\(.*\)$"),
-         TIMERS: re.compile(r"void crema::actors::send_after<.*sweep_now>|crema::cluster::state_comparison::hash\(.*\)$")}
+         TIMERS: re.compile(r"void crema::actors::send_after<.*passivation_tick>|crema::cluster::state_comparison::hash\(.*\)$")}
 
 
 @dataclasses.dataclass(frozen=True)

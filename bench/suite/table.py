@@ -11,8 +11,8 @@ def lines_of(result):
     lines = []
     for m in result.metrics:
         spread = f"{number(m.low)} – {number(m.high)}" if len(m.values) > 1 else ""
-        verdict = "" if m.goal is None else "yes" if m.meets(m.goal) else "NO"
-        lines.append([result.row, m.name, f"{number(m.median)} {m.unit}".strip(), spread, str(m.goal or ""), verdict])
+        meets_goal = "" if m.goal is None else "yes" if m.meets(m.goal) else "NO"
+        lines.append([result.row, m.name, f"{number(m.median)} {m.unit}".strip(), spread, str(m.goal or ""), meets_goal])
     return lines
 
 

@@ -124,6 +124,7 @@ void run_terminals(const scale& size, const run_plan& plan) {
     return seen;
   };
   std::vector<std::future<tally>> clients;
+  clients.reserve(static_cast<std::size_t>(plan.clients));
   for (int i = 0; i < plan.clients; ++i) clients.push_back(std::async(std::launch::async, client, i));
 
   tally all;

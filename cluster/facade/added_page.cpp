@@ -17,7 +17,8 @@ namespace {
 
 constexpr std::uint64_t rows_per_read = 1000;
 
-// The shards are read by number, so that all parts of a row meet, also those that disagree on another field.
+// Builds one page of a view whose rows are sums of one partial row per shard. It reads every shard in the order of the row ids, whatever
+// order the client requested, so that all parts of a row arrive together.
 class added_reader {
  public:
   added_reader(const view_declaration& view, const page_request& request, std::size_t shards, std::uint64_t rows_max,
@@ -26,25 +27,28 @@ class added_reader {
 
   result<page> read() const {
     if (request_.after.size() > 1 || (!request_.after.empty() && !order_.fits(request_.after.front(), *view_.resource.row)))
-      return foreign_cursor();
+      return cursor_mismatch();
     auto found = order_.keys().front().field ? sort_all() : walk();
     if (found) order_.set_bounds(*found, request_);
     return found;
   }
 
  private:
-  // The parts of a row were created at different times. With one shard, the order of creation is that of the numbers.
+  // Returns the requested order without its creation-time keys. A summed row has no single creation time, because each shard created its
+  // part at a different time. Sorting by id instead gives the same order as a system with one shard.
   static row_order order_of(const page_request& request) {
     auto keys = row_order(request.sort).keys();
     std::erase_if(keys, [](const sort_key& k) { return k.by_creation; });
     return row_order(keys);
   }
 
-  // Visits whole rows until `visit` returns false. Returns a shard's rejection, if any.
+  // Calls `visit` with each summed row after the position `after`, until `visit` returns false. If a shard rejects a read, returns that
+  // rejection.
   std::optional<rejection> scan(const std::vector<page_position>& after, const std::function<bool(stored_row)>& visit) const {
-    const auto order = order_.by_number();
+    const auto order = order_.by_id();
     page_request wanted{.limit = static_cast<std::uint32_t>(std::min(rows_per_read, rows_max_)), .sort = order.keys(), .count_limit = 0};
-    std::vector<page> unread(shards_, page{.rows = {}, .has_more = true, .end = after});  // the next row is the last
+    // For each shard, the rows not yet visited, in reverse order.
+    std::vector<page> unread(shards_, page{.rows = {}, .has_more = true, .end = after});
     for (;;) {
       std::vector<pending_page> asked(shards_);
       for (std::size_t shard = 0; shard < shards_; ++shard) {
@@ -80,10 +84,10 @@ class added_reader {
 
   result<page> walk() const {
     page found;
-    std::uint64_t passed_over = 0;
+    std::uint64_t skipped_rows = 0;
     auto why = scan(request_.after, [&](stored_row row) {
       if (!source_.matches(row.row)) {
-        if (++passed_over > rows_max_ && request_.may_be_short && request_.offset == 0) found.stopped_at = order_.behind(row);
+        if (++skipped_rows > rows_max_ && request_.may_be_short && request_.offset == 0) found.stopped_at = order_.behind(row);
       } else if (found.total++ >= request_.offset && found.rows.size() < request_.limit) {
         found.rows.push_back(std::move(row));
       }
@@ -95,7 +99,8 @@ class added_reader {
     return found;
   }
 
-  // No shard knows how many rows there are, so they have to be read.
+  // Counts the rows that match the filters, up to a limit. The rows must be read for this, because no single shard knows how many summed
+  // rows exist.
   std::optional<rejection> count_matches(page& found) const {
     auto left = std::min({request_.count_limit, rows_max_, rows_per_read});
     found.total = 0;
@@ -139,14 +144,14 @@ class added_reader {
 
 }  // namespace
 
-void add_part(const view_declaration& view, std::optional<stored_row>& so_far, std::optional<stored_row> part) {
+void add_part(const view_declaration& view, std::optional<stored_row>& subtotal, std::optional<stored_row> part) {
   if (!part) return;
-  if (so_far) {
-    auto sum = add_rows(view, so_far->row, part->row);
+  if (subtotal) {
+    auto sum = add_rows(view, subtotal->row, part->row);
     if (!sum) throw query_rejected(std::move(sum.why()));
     part->row = std::move(*sum);
   }
-  so_far = std::move(part);
+  subtotal = std::move(part);
 }
 
 result<page> added_page(const view_declaration& view, const page_request& request, std::size_t shards, std::uint64_t rows_max,

@@ -12,7 +12,8 @@ namespace crema::cluster {
 
 namespace {
 
-// A node without a replica learns the members from the shard's leader. Faults must work without one.
+// Returns the dependencies of fault injection, with this node and all reachable nodes added as possible targets. The member list alone is
+// not enough: a node without a replica gets that list from the leader, and faults must also work while there is no leader.
 node_faults::parts fault_dependencies_of(const facade_dependencies& facade) {
   auto parts = facade.faults;
   parts.nodes = [&facade] {
@@ -33,42 +34,47 @@ cluster_facade::cluster_facade(facade_dependencies parts)
                                                                      [&host = parts_.host] { return host.reachable(); }})),
       faults_(std::make_shared<node_faults>(fault_dependencies_of(parts_), parts_.requests, parts_.shard)) {}
 
-// A subscriber is woken once the leader reports new events.
+// A node without a replica does not ask the leader for events beyond the last sequence that the leader has reported. It returns an empty
+// page instead, and wakes its subscribers when the leader reports new events.
 event_page cluster_facade::events(const event_query& query) const {
-  if (is_remote()) parts_.host.note_poll();
+  if (is_remote()) parts_.host.record_poll();
   if (is_remote() && query.from >= next_offset()) return {{}, query.from, true, false, nullptr};
   return parts_.queries.events(query);
 }
 
 std::uint64_t cluster_facade::next_offset() const try {
   return is_remote() ? parts_.host.reported_next_sequence() : parts_.queries.next_offset();
-} catch (const query_rejected&) { return parts_.host.reported_next_sequence(); }  // the replica has just gone, and no leader answers
+  // The local replica was just removed, so the query went to the leader, which did not respond.
+} catch (const query_rejected&) { return parts_.host.reported_next_sequence(); }
 
-std::string_view cluster_facade::history() const noexcept {
-  const lock_guard lock(history_mutex_);
-  const auto revision = parts_.host.history_revision();
-  if (history_revision_ == revision && !history_.empty()) return history_;
+std::string_view cluster_facade::timeline() const noexcept {
+  const lock_guard lock(timeline_mutex_);
+  const auto revision = parts_.host.timeline_revision();
+  if (timeline_revision_ == revision && !timeline_.empty()) return timeline_;
   try {
-    // A shard never returns to a history. A node that has just lost its replica may still know an earlier one, or none.
-    if (const auto [found, is_new] = histories_.insert(parts_.host.history()); is_new && !found->empty()) history_ = *found;
-    history_revision_ = revision;
-  } catch (const storage::storage_error&) {}  // the replica reports a store that has failed
-  return history_;
+    // Accept only a timeline id that was not seen before, because a shard never returns to an earlier timeline. A node that has just lost
+    // its replica may report an earlier id, or an empty id.
+    if (const auto [found, is_new] = timelines_.insert(parts_.host.timeline()); is_new && !found->empty()) timeline_ = *found;
+    timeline_revision_ = revision;
+  } catch (const storage::storage_error&) {}  // keep the cached timeline; the replica itself reports the storage error
+  return timeline_;
 }
 
-rejection cluster_facade::ask_remote_shard() const {
+rejection cluster_facade::not_leader_rejection() const {
   const auto leader = forwarder_->leader().node;
-  if (leader.empty()) return rejection::stopped("Only the leader has this information, and there is no leader now; try again.");
-  return rejection::stopped("Only the leader has this information: ask '" + leader + "'.");
+  if (leader.empty())
+    return rejection::stopped("Only the shard's leader can handle this request, and the shard has no leader now. Try again.");
+  return rejection::stopped("Only the shard's leader can handle this request. Send it to the node '" + leader + "'.");
 }
 
-std::shared_ptr<shard_facade> cluster_facade::leader_here() const {
+std::shared_ptr<shard_facade> cluster_facade::local_leader() const {
   auto here = forwarder_->leader().here;
-  if (!here) throw query_rejected(ask_remote_shard());
+  if (!here) throw query_rejected(not_leader_rejection());
   return here;
 }
 
-// Ready if it can serve locally or by forwarding. During a leader change, requests wait on every node, so switching nodes would not help.
+// The node is ready if it can serve requests, either itself or by forwarding them. It stays ready during a change of leader: requests then
+// wait on every node, so a load balancer would gain nothing by choosing another node.
 bool cluster_facade::ready() const noexcept {
   if (!parts_.host.takes_requests()) return false;
   const auto leader = forwarder_->leader();
@@ -95,41 +101,41 @@ health_report cluster_facade::health() const {
 }
 
 void cluster_facade::survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) {
-  if (parts_.is_standalone) return leader_here()->survey_actors(filter, std::move(done));
-  leader_here()->survey_actors(filter, [node = parts_.node, tell = std::move(done)](nlohmann::json report) {
+  if (parts_.is_standalone) return local_leader()->survey_actors(filter, std::move(done));
+  local_leader()->survey_actors(filter, [node = parts_.node, callback = std::move(done)](nlohmann::json report) {
     for (const auto* const list : {"actors", "stuck"})
       for (auto& entry : report[list]) entry["node"] = node;
-    tell(std::move(report));
+    callback(std::move(report));
   });
 }
 
 void cluster_facade::switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) {
   if (const auto here = forwarder_->leader().here) return here->switch_context(name, running, std::move(done));
-  done(ask_remote_shard());
+  done(not_leader_rejection());
 }
 
 void cluster_facade::resolve_call(entry_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) {
   if (const auto here = forwarder_->leader().here) return here->resolve_call(id, std::move(response), std::move(done));
-  done(ask_remote_shard());
+  done(not_leader_rejection());
 }
 
 void cluster_facade::resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) {
   if (const auto here = forwarder_->leader().here) return here->resume_calls(service, std::move(done));
-  done(ask_remote_shard());
+  done(not_leader_rejection());
 }
 
 void cluster_facade::forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) {
   if (const auto here = forwarder_->leader().here) return here->forget(subjects, is_dry_run, std::move(done));
-  done(ask_remote_shard());
+  done(not_leader_rejection());
 }
 
 void cluster_facade::change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) {
   if (forwarder_->leader().here) return parts_.host.change_node(name, what, std::move(done));
-  done(ask_remote_shard());
+  done(not_leader_rejection());
 }
 
 result<nlohmann::json> cluster_facade::add_fault(const nlohmann::json& fields) {
-  if (parts_.is_standalone || !faults_->is_between_nodes(fields)) return leader_here()->add_fault(fields);
+  if (parts_.is_standalone || !faults_->is_node_fault(fields)) return local_leader()->add_fault(fields);
   return faults_->add(fields);
 }
 

@@ -10,26 +10,28 @@ namespace {
 
 constexpr std::int64_t next_leader_within_ms = 1000;
 
-bool is_refused_as(const command_response& a, rejection_kind kind) noexcept { return a.refused && a.refused->kind == kind; }
+bool is_rejected_as(const command_response& a, rejection_kind kind) noexcept { return a.rejected && a.rejected->kind == kind; }
 
-// The node that was asked has ended, or lost its term. It says whether the command may have been carried out.
+// Whether the response is a rejection that a shard's actors give when they stop or lose their leadership: `stopped` (the command was not
+// executed) or `outcome_unknown` (it may have been executed).
 bool lost_its_leader(const command_response& a) noexcept {
-  return is_refused_as(a, rejection_kind::stopped) || is_refused_as(a, rejection_kind::outcome_unknown);
+  return is_rejected_as(a, rejection_kind::stopped) || is_rejected_as(a, rejection_kind::outcome_unknown);
 }
 
-void doubt_outcome(command_response& a) {
-  a.refused = rejection::outcome_unknown(a.refused->detail + " An earlier attempt may have arrived");
+void mark_outcome_unknown(command_response& a) {
+  a.rejected = rejection::outcome_unknown(a.rejected->detail + " An earlier attempt of this request may have reached the shard");
 }
 
 std::string_view cause_of(const actors::call_failure& failure) noexcept {
   switch (failure.why) {
-    case actors::call_failure::reason::abandoned: return "The client closed its connection before a leader was known";
+    case actors::call_failure::reason::abandoned: return "The client closed its connection before the shard had a leader";
     case actors::call_failure::reason::lost: return "The node lost its leadership";
-    default: return "No leader answered in time";
+    default: return "The shard's leader did not respond in time, or the shard has no leader";
   }
 }
 
-// Sequential, so that keys are adjacent on disk. Random keys would each dirty a separate page on every replica.
+// Derives an idempotency key from the id of a request. The keys are sequential, so that they are adjacent on disk. Random keys would each
+// dirty a separate page on every replica.
 idempotency_key key_of(const actors::request_origin& request) {
   idempotency_key k;
   for (std::size_t b = 0; b < 8; ++b) {
@@ -58,16 +60,20 @@ command_forwarder::command_forwarder(const system_declaration& system, const act
 
 void command_forwarder::ask(command_request request, response_handler on_answer) {
   const actors::call_options options{.time_limit = request.time_limit, .has_key = request.idempotency.has_value()};
-  auto done = [tell = std::move(on_answer), before = progress_before(request),
-               has_key = options.has_key](const actors::call_result<forwarded_response>& r) {
-    if (r.response == nullptr) return tell({without_leader(cause_of(r.failure), either(before, r.failure.progress)), {}, false});
+  auto done = [callback = std::move(on_answer), before = progress_before(request),
+               has_key = options.has_key](const actors::request_result<forwarded_response>& r) {
+    if (r.response == nullptr) return callback({without_leader(cause_of(r.failure), either(before, r.failure.progress)), {}, false});
     auto& answer = r.response->answer;
-    // A recovery may have lost the key of an earlier attempt. The shard is then stopped, and afterwards that transaction is fenced.
+    // A rejection normally proves that no earlier attempt was executed, because the leader did not find the command's idempotency key. That
+    // proof fails if the shard has lost data, which may have included the key. Such a shard rejects commands as `stopped` during its
+    // recovery, and as `fenced` afterwards.
     const bool may_have_lost_key =
-        is_refused_as(answer, rejection_kind::stopped) || (!has_key && is_refused_as(answer, rejection_kind::fenced));
-    if (may_have_lost_key && r.earlier != completion::not_done) doubt_outcome(answer);
-    answer.replayed = answer.replayed && has_key;  // a caller without a key gets its first answer
-    tell(std::move(answer));
+        is_rejected_as(answer, rejection_kind::stopped) || (!has_key && is_rejected_as(answer, rejection_kind::fenced));
+    if (may_have_lost_key && r.earlier != completion::not_done) mark_outcome_unknown(answer);
+    // Do not report a replay to a caller that sent no idempotency key. This is the first response that the caller sees, even if the command
+    // was resent internally.
+    answer.replayed = answer.replayed && has_key;
+    callback(std::move(answer));
   };
   const auto context = types_.contexts[request.context];
   client_.call(shard_, forwarded_command{std::move(request), context, &types_}, options, std::move(done));
@@ -81,7 +87,8 @@ void command_forwarder::serve(std::uint64_t term, std::shared_ptr<shard_facade> 
   server_.emplace(layer_, shard_)
       .handle<forwarded_command>(
           [this, term, actors = std::move(actors)](shard_id, const forwarded_command& command, auto respond) {
-            // The layer learns of a new term before these actors are told to end.
+            // Decline a command that is addressed to the leader of another Raft term. Such a command can arrive here, because the request
+            // layer learns of a new term before the old term's actors are stopped.
             respond.origin().term == term ? execute(*actors, command, std::move(respond)) : respond.decline();
           },
           std::bind_front(&command_forwarder::read_command, this));
@@ -107,30 +114,33 @@ forwarded_command command_forwarder::read_command(std::string_view bytes) const 
   if (const auto* const context = system_.receiver_of(r.command.type()); context != nullptr && context->id == command.context)
     r.context = context->index;
   else
-    command.unreadable = "its context does not handle '" + std::string(r.command.type().name) + "'";
+    command.unreadable = "the receiving context does not handle the command '" + std::string(r.command.type().name) + "'";
   return command;
 }
 
 void command_forwarder::execute(shard_facade& actors, const forwarded_command& command, actors::responder<forwarded_response> respond) {
   if (!command.unreadable.empty()) {
-    const auto why = rejection::outcome_unknown("The leader runs another version, which cannot handle this request: " + command.unreadable +
-                                                ". Send it again when all nodes are upgraded. Its key was not looked up");
+    const auto why = rejection::outcome_unknown(
+        "The shard's leader runs another version of the program, and cannot read this request: " + command.unreadable +
+        ". Send the request again when all nodes are upgraded. The leader could not look up its idempotency key");
     return respond({{why, {}, false}});
   }
-  auto request = command.request;  // the layer keeps the original for the next leader
+  auto request = command.request;  // copied, because the request layer keeps the original for the next leader
   const auto& origin = respond.origin();
   request.time_limit = std::chrono::milliseconds(origin.time_left_ms);
   if (origin.needs_key && !request.idempotency) request.idempotency = key_of(origin);
-  const bool may_lack_key = command.request.idempotency && !actors.ready();  // a shard that is recovering may have lost the key
+  // A shard that is recovering from a loss of data may have lost the idempotency key.
+  const bool may_lack_key = command.request.idempotency && !actors.ready();
   actors.ask(std::move(request), [weak = weak_from_this(), may_lack_key, respond = std::move(respond)](command_response a) {
     if (const auto self = lost_its_leader(a) ? weak.lock() : nullptr; self && !self->is_serving_in(respond.origin().term))
-      return respond.decline(completion_of(a.refused));
-    if (may_lack_key && is_refused_as(a, rejection_kind::stopped)) doubt_outcome(a);
+      return respond.decline(completion_of(a.rejected));
+    if (may_lack_key && is_rejected_as(a, rejection_kind::stopped)) mark_outcome_unknown(a);
     respond({std::move(a)});
   });
 }
 
-// The journal fails shortly before the loss of leadership is known here. Commands that are rejected in between go to the next leader.
+// Whether the local actors of `term` still work. Their journal fails shortly before this node learns that it has lost the leadership. A
+// command that the actors reject in that interval is declined, so that the request layer sends it to the next leader.
 bool command_forwarder::is_serving_in(std::uint64_t term) const {
   unique_lock lock(mutex_);
   const auto here = term_ == term ? here_ : nullptr;

@@ -10,7 +10,7 @@ namespace crema::cluster {
 
 namespace {
 
-// Which of a message's optional parts follow. FROZEN
+// Flags that say which optional parts of a message are present. FROZEN: the values are part of the peer protocol.
 enum : std::uint8_t {
   has_id = 1,
   has_version = 2,
@@ -21,18 +21,18 @@ enum : std::uint8_t {
   has_owners = 64,
   has_sender = 128
 };
-enum : std::uint8_t { is_refused = 2, is_replayed = 4, has_row = 8, has_pending_shards = 16, has_children = 32, has_answer = 64 };
+enum : std::uint8_t { is_rejected = 2, is_replayed = 4, has_row = 8, has_pending_shards = 16, has_children = 32, has_answer = 64 };
 
 constexpr std::uint8_t flag(bool set, std::uint8_t bit) noexcept { return set ? bit : std::uint8_t{0}; }
 
-// Of the field or the finder whose id has this number.
+// Returns the index of the element of `all` that has the permanent id `id`, or nullopt if there is no such element.
 template <class Declared>
 std::optional<std::size_t> position_of(const std::vector<Declared>& all, std::uint64_t id) {
   const auto at = std::ranges::find_if(all, [id](const Declared& one) { return to_number(one.id) == id; });
   return at == all.end() ? std::nullopt : std::optional(static_cast<std::size_t>(at - all.begin()));
 }
 
-// A path is stored keys, as in "lines.qty".
+// Whether the field at `path` is required. A path consists of stored keys that are separated by dots, as in "lines.qty".
 bool is_required(const field_list& fields, std::string_view path) {
   const auto dot = path.find('.');
   const auto f = std::ranges::find(fields, path.substr(0, dot), [](const field_spec& one) { return one.stored_key(); });
@@ -48,7 +48,7 @@ void add_removed_paths(std::vector<std::string>& paths, const std::string& prefi
 
 command_request read_request(wire::reader& in, std::uint8_t flags, const type_catalog& types) {
   command_request r;
-  r.trace = parse_traceparent(in.bytes()).value_or(trace_context());  // a command of the node itself has none
+  r.trace = parse_traceparent(in.bytes()).value_or(trace_context());  // a command that the node itself issued has no trace
   r.principal = read_principal(in);
   r.is_external_fact = (flags & is_fact) != 0;
   if ((flags & has_sender) != 0) r.sender.bits = in.fixed64();
@@ -62,7 +62,8 @@ command_request read_request(wire::reader& in, std::uint8_t flags, const type_ca
   }
   if ((flags & has_read_only) != 0) {
     r.read_only.row = decode_value(in, types);
-    // A field of a newer version had its default, or the row could not have been read.
+    // Skip a read-only field that this node does not know, because only the sender's newer version declares it. That is safe: had the field
+    // a value other than its default, decoding the row would already have failed.
     for (auto left = in.varint(); left > 0; --left)
       if (const auto at = position_of(r.read_only.row.type().fields, in.varint())) r.read_only.fields.push_back(*at);
   }
@@ -70,7 +71,7 @@ command_request read_request(wire::reader& in, std::uint8_t flags, const type_ca
   r.command = decode_value(in, types);
   for (auto left = in.varint(); left > 0; --left)
     if (const auto key = in.bytes(); is_required(r.command.type().fields, key))
-      throw decode_error("field '" + std::string(key) + "' is required here, and the sender has removed it");
+      throw decode_error("field '" + std::string(key) + "' is required by the leader's version, but the sender's version has removed it");
   if (r.idempotency && !in.done()) r.idempotency->is_of_import = in.byte() != 0;
   return r;
 }
@@ -78,7 +79,7 @@ command_request read_request(wire::reader& in, std::uint8_t flags, const type_ca
 command_response read_answer(wire::reader& in, std::uint8_t flags, const type_catalog& types) {
   command_response a;
   a.replayed = (flags & is_replayed) != 0;
-  if ((flags & is_refused) != 0) a.refused = read_rejection(in);
+  if ((flags & is_rejected) != 0) a.rejected = read_rejection(in);
   if ((flags & has_row) != 0) {
     decoder{in}(a.resource.id, a.resource.version);
     a.resource.row = decode_value(in, types, newer_data::skip_fields);
@@ -92,7 +93,8 @@ command_response read_answer(wire::reader& in, std::uint8_t flags, const type_ca
   return a;
 }
 
-// A literal travels as its id.
+// Encodes a value that a query compares with the field `f`. A value of an enumeration is sent as its permanent id, because its position in
+// the enumeration can differ between versions.
 void put_operand(std::string& out, const field_spec& f, const scalar& s) {
   const auto* const position = std::get_if<std::int64_t>(&s);
   put_scalar(out, position != nullptr && f.kind == field_kind::literal ? std::int64_t{to_number(stored_id_of(f, *position))} : s);
@@ -213,14 +215,14 @@ std::string forwarded_command::encode() const {
 }
 
 std::string forwarded_response::encode() const {
-  const auto& refused = answer.refused;
+  const auto& rejected = answer.rejected;
   const auto& row = answer.resource;
   const auto flags =
-      static_cast<std::uint8_t>(flag(refused.has_value(), is_refused) | flag(answer.replayed, is_replayed) |
+      static_cast<std::uint8_t>(flag(rejected.has_value(), is_rejected) | flag(answer.replayed, is_replayed) |
                                 flag(static_cast<bool>(row.row), has_row) | flag(!answer.pending_shards.empty(), has_pending_shards) |
                                 flag(!answer.children.empty(), has_children) | flag(static_cast<bool>(answer.answer), has_answer));
   auto out = cluster::encode(flags);
-  if (refused) put_rejection(out, *refused);
+  if (rejected) put_rejection(out, *rejected);
   if (row.row) {
     encoder{out}(row.id, row.version);
     encode_value(row.row, out);

@@ -1,6 +1,7 @@
-// Messages to and from a shard's leader: commands and queries. Format: docs/formats/peer-protocol.md.
+// The encoding of the commands and queries that a node forwards to a shard's leader, and of the responses. command_forwarder and
+// shard_reader use it. docs/formats/peer-protocol.md describes the format.
 //
-// The bytes come from a peer: decoding throws decode_error and touches nothing else.
+// The bytes come from another node and may be invalid. In that case, decoding throws decode_error and has no other effect.
 #pragma once
 
 #include <cstdint>
@@ -17,12 +18,13 @@
 
 namespace crema::cluster {
 
-/// The response to a request whose sender only needs to know that it has arrived.
+/// The response to a request whose sender only needs to know that the request has arrived.
 struct empty_response {
   static std::string encode() { return {}; }
   static empty_response decode(std::string_view /*bytes*/) { return {}; }
 };
 
+/// The leader's response to a forwarded_command.
 struct forwarded_response {
   command_response answer = {};
 
@@ -30,28 +32,34 @@ struct forwarded_response {
   static forwarded_response decode(std::string_view bytes, const type_catalog& types);
 };
 
+/// A client's command on its way to the shard's leader.
 struct forwarded_command {
   static constexpr auto kind = actors::message_kind::command;
   static constexpr auto repeats = actors::repetition::keyed;
   using response = forwarded_response;
 
-  command_request request;              ///< its time limit travels in the envelope
-  stored_id context{};                  ///< sent in place of the index that the request has
-  const type_catalog* types = nullptr;  ///< of the sender, for the response
-  std::string unreadable{};             ///< why the request could not be decoded; empty: it was
+  /// The command. encode() leaves out its time limit, which the request layer sends in the message header.
+  command_request request;
+  /// The permanent id of the bounded context that receives the command. It is sent instead of `request.context`, which is an index that can
+  /// differ between versions of the program.
+  stored_id context{};
+  const type_catalog* types = nullptr;  ///< the sender's types, which are needed to decode the response
+  std::string unreadable{};             ///< why the request could not be decoded; empty if decoding succeeded
 
-  bool is_abandoned() const { return request.client && request.client->has_gone(); }
+  bool is_abandoned() const { return request.client && request.client->has_disconnected(); }
   std::string encode() const;
   static forwarded_command decode(std::string_view bytes, const type_catalog& types);
   forwarded_response decode_response(std::string_view bytes) const { return forwarded_response::decode(bytes, *types); }
 };
 
-/// A page of a collection, or of what one of its finders finds.
+/// A query for one page of a collection's rows, or for one page of the results of a finder (a declared query).
 struct page_query {
   collection_ref from;
   page_request request;
   const finder_declaration* finder = nullptr;
-  std::vector<scalar> arguments = {};  ///< of the finder. Texts are views into what was read
+  /// The arguments of the finder (the declared query). If read_page_query() produced them, string arguments point into the bytes that it
+  /// decoded.
+  std::vector<scalar> arguments = {};
 };
 void put_page_query(std::string& out, const page_query& q, const system_declaration& system);
 page_query read_page_query(wire::reader& in, const system_declaration& system);

@@ -10,11 +10,11 @@ result<std::vector<storage::open_entry>> open_entries_in(const storage::store& s
   return storage::read_open_entries(*state.read(), wanted);
 } catch (const std::exception& e) { return rejection::failed(e.what()); }
 
-// Goes on when each of its shards has a result, or when its time is over.
+// One call of await_steps(). It calls its callback when every shard has a result, or when `wait_max` has passed.
 class intent_resolver::waiting_read {
  public:
-  waiting_read(storage::open_query wanted, shard_mask among, std::function<void(shard_mask)> go)
-      : intents(std::move(wanted)), open_(among), pending_(among), go_(std::move(go)) {}
+  waiting_read(storage::open_query wanted, shard_mask among, std::function<void(shard_mask)> resume)
+      : intents(std::move(wanted)), open_(among), pending_(among), resume_(std::move(resume)) {}
 
   void end_shard(shard_id shard, bool has_all_steps) {
     unique_lock lock(mutex_);
@@ -25,14 +25,14 @@ class intent_resolver::waiting_read {
   }
   void end() {
     unique_lock lock(mutex_);
-    const auto go = std::exchange(go_, nullptr);
+    const auto resume = std::exchange(resume_, nullptr);
     const auto pending = pending_;
     lock.unlock();
-    if (go) go(pending);
+    if (resume) resume(pending);
   }
   bool has_ended() const {
     const lock_guard lock(mutex_);
-    return !go_;
+    return !resume_;
   }
 
   const storage::open_query intents;
@@ -40,12 +40,13 @@ class intent_resolver::waiting_read {
  private:
   mutable mutex mutex_;
   shard_mask open_ GUARDED_BY(mutex_), pending_ GUARDED_BY(mutex_);
-  std::function<void(shard_mask)> go_ GUARDED_BY(mutex_);
+  std::function<void(shard_mask)> resume_ GUARDED_BY(mutex_);
 };
 
-// A shard in which a read has met intents.
+// A shard in which a read has found intents.
 struct intent_resolver::participant {
-  participant(read_ptr r, shard_id of, std::vector<storage::open_entry> met) : read(std::move(r)), shard(of), intents(std::move(met)) {}
+  participant(read_ptr r, shard_id of, std::vector<storage::open_entry> found_intents)
+      : read(std::move(r)), shard(of), intents(std::move(found_intents)) {}
 
   const read_ptr read;
   const shard_id shard;
@@ -53,60 +54,64 @@ struct intent_resolver::participant {
 
   crema::mutex mutex;
   shard_mask awaited_coordinators GUARDED_BY(mutex);
-  std::set<std::uint64_t> committed GUARDED_BY(mutex);  // sequences of intents
+  std::set<std::uint64_t> committed GUARDED_BY(mutex);  // the sequences of the intents that are known to have committed
   bool knows_all_decisions GUARDED_BY(mutex) = true;
 };
 
 intent_resolver::intent_resolver(std::function<process::instant()> now, const process::loop_factory& make_loop)
     : now_(std::move(now)), loop_(make_loop([this] { return step(); })) {}
 
-void intent_resolver::await_steps(storage::open_query intents, shard_mask among, std::function<void(shard_mask)> go) {
-  if (among.none()) return go({});
-  const auto read = std::make_shared<waiting_read>(std::move(intents), among, std::move(go));
+void intent_resolver::await_steps(storage::open_query intents, shard_mask among, std::function<void(shard_mask)> resume) {
+  if (among.none()) return resume({});
+  const auto read = std::make_shared<waiting_read>(std::move(intents), among, std::move(resume));
   for (shard_id s = 0; s < shards_.size(); ++s)
     if (among[s])
-      shards_[s].read(read->intents, true, [this, read, s](result<std::vector<storage::open_entry>> met) {
-        met && !met->empty() ? read_verdicts(read, s, std::move(*met)) : read->end_shard(s, static_cast<bool>(met));
+      shards_[s].read(read->intents, true, [this, read, s](result<std::vector<storage::open_entry>> found_intents) {
+        found_intents && !found_intents->empty() ? read_commit_decisions(read, s, std::move(*found_intents))
+                                                 : read->end_shard(s, static_cast<bool>(found_intents));
       });
   if (!read->has_ended()) run_after(wait_max, [read] { read->end(); });
 }
 
-void intent_resolver::read_verdicts(const read_ptr& read, shard_id of, std::vector<storage::open_entry> intents) {
+void intent_resolver::read_commit_decisions(const read_ptr& read, shard_id of, std::vector<storage::open_entry> intents) {
   const auto p = std::make_shared<participant>(read, of, std::move(intents));
   shard_mask coordinators;
   {
     const lock_guard lock(p->mutex);
-    for (const auto& i : p->intents) i.chain ? void(coordinators.set(i.chain->shard)) : void(p->committed.insert(i.sequence));
+    for (const auto& i : p->intents) i.transaction ? void(coordinators.set(i.transaction->shard)) : void(p->committed.insert(i.sequence));
     p->awaited_coordinators = coordinators;
   }
   if (coordinators.none()) return await_recorded(p, std::chrono::milliseconds(1));
-  // A coordinator's record has a higher sequence than the intents that it names.
-  const storage::open_query verdicts{.verdicts_from = std::ranges::min(p->intents, {}, &storage::open_entry::sequence).sequence};
+  // A coordinator's record has a higher sequence than the intents of its participants, so the search can begin at the lowest intent.
+  const storage::open_query commit_decisions{.commit_decisions_from =
+                                                 std::ranges::min(p->intents, {}, &storage::open_entry::sequence).sequence};
   for (shard_id c = 0; c < shards_.size(); ++c) {
     if (!coordinators[c]) continue;
     if (const auto* const others = shards_[c].facade.others(); others != nullptr && (others->is_down() || !others->has_leader()))
-      take_verdicts(p, rejection::overloaded("The coordinator's shard has no leader."), c);
+      on_commit_decisions(p, rejection::overloaded("The coordinator's shard has no leader."), c);
     else
-      shards_[c].read(verdicts, false, [this, p, c](const auto& found) { take_verdicts(p, found, c); });
+      shards_[c].read(commit_decisions, false, [this, p, c](const auto& found) { on_commit_decisions(p, found, c); });
   }
 }
 
-void intent_resolver::take_verdicts(const participant_ptr& p, const result<std::vector<storage::open_entry>>& verdicts,
-                                    shard_id coordinator) {
-  std::set<std::optional<storage::chain_id>> chains;
-  if (verdicts)
-    for (const auto& v : *verdicts) chains.insert(v.chain);
+void intent_resolver::on_commit_decisions(const participant_ptr& p, const result<std::vector<storage::open_entry>>& commit_decisions,
+                                          shard_id coordinator) {
+  std::set<std::optional<storage::transaction_id>> transactions;
+  if (commit_decisions)
+    for (const auto& v : *commit_decisions) transactions.insert(v.transaction);
   unique_lock lock(p->mutex);
-  if (!verdicts) p->knows_all_decisions = false;
+  if (!commit_decisions) p->knows_all_decisions = false;
   for (const auto& i : p->intents)
-    if (chains.contains(i.chain)) p->committed.insert(i.sequence);
+    if (transactions.contains(i.transaction)) p->committed.insert(i.sequence);
   if (p->awaited_coordinators.reset(coordinator).any()) return;
   lock.unlock();
   await_recorded(p, std::chrono::milliseconds(1));
 }
 
-// It reads at least once, also if no verdict was found. The verdict may have been confirmed since the first read, and this linearizable
-// read brings a replica up to that step.
+// Polls the participant's shard, with a growing delay, until no committed intent remains there.
+//
+// The shard is read at least once, even if the coordinator had no commit decision. The decision may have been deleted because the
+// participant has applied its intent in the meantime. The linearizable read ensures that the local replica has that change.
 void intent_resolver::await_recorded(const participant_ptr& p, std::chrono::milliseconds next_delay) {
   if (p->read->has_ended()) return;
   shards_[p->shard].read(p->read->intents, false, [this, p, next_delay](const result<std::vector<storage::open_entry>>& left) {

@@ -10,13 +10,14 @@ namespace crema::cluster {
 
 namespace {
 
-// Of all shards on other nodes together. Each read of one takes several round trips.
+// The most events to read ahead from all remote shards together. Reading ahead saves time, because each read of a remote shard takes
+// several round trips.
 constexpr std::uint32_t events_read_ahead_max = 8192;
 
 struct shard_events {
   event_page page;
   std::size_t taken = 0;
-  std::uint32_t limit = 0;  // of its last read
+  std::uint32_t limit = 0;  // the limit with which `page` was read
 
   bool has_event() const noexcept { return taken < page.events.size(); }
   std::uint64_t position() const noexcept { return has_event() ? page.events[taken].offset : page.next; }
@@ -62,7 +63,7 @@ event_page merged_events(const event_query& query, shard_range shards, const eve
     } else if (!was_read[i]) {
       read(i);
     } else {
-      all.at_end = at->page.at_end;  // only the shard that is furthest behind can let the reader advance
+      all.at_end = at->page.at_end;  // no later event may be returned until this shard, the furthest behind, advances
       break;
     }
   }

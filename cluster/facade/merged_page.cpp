@@ -11,25 +11,28 @@ namespace {
 
 constexpr std::uint64_t skipped_rows_per_read = 10'000;
 
-// What was read last of one shard.
+// The page that was last read from one shard, and how many of its rows have been merged.
 struct shard_part {
   page read;
   std::size_t taken = 0;
 
   bool is_used_up() const { return taken == read.rows.size(); }
-  // Its next row is not known, but comes after `stopped_at`.
+  // Whether the shard ended its scan early, and all rows that it returned have been merged. The shard's next row is then unknown, but comes
+  // after `stopped_at`.
   bool has_stopped() const { return is_used_up() && read.stopped_at; }
   const stored_row& head() const { return read.rows[taken]; }
-  // In a list by creation. Whatever an empty shard gets later is newer than the page: its position is below all numbers.
+  // Returns this shard's part of the cursor, for a list that is sorted by creation. An empty shard gets a position below all ids, because
+  // any row that it stores later is newer than this page.
   page_position position(const row_order& order) const {
     if (has_stopped()) return read.end.front();
     if (read.begin.empty()) return {};
     if (taken == 0) return read.begin.front();
-    return (read.begin.front().values.empty() ? order.by_number() : order).behind(read.rows[taken - 1]);
+    return (read.begin.front().values.empty() ? order.by_id() : order).behind(read.rows[taken - 1]);
   }
 };
 
-// The position up to which the rows of all shards are known. Null: no shard limits it.
+// Returns the earliest position at which a shard ended its scan. The merge must not pass it, because that shard's later rows are unknown.
+// Returns null if no shard ended its scan early.
 const page_position* earliest_stop(const std::vector<shard_part>& parts, const row_order& order) {
   const page_position* earliest = nullptr;
   for (const auto& part : parts)
@@ -39,11 +42,12 @@ const page_position* earliest_stop(const std::vector<shard_part>& parts, const r
 
 }  // namespace
 
-// By creation, each shard keeps its own order, also where that differs from the order of the times: concurrent requests may get their
-// numbers and their times in different orders, and a clock may step. So no single position can say how far all shards have come.
+// The cursor of a list that is sorted by creation has one position for each shard. Each shard returns its rows in its own order, which can
+// differ from the order of their timestamps: concurrent requests may get their ids and their timestamps in different orders, and a clock
+// may jump. A single position therefore cannot say how far each shard has been read.
 result<page> merged_page(const page_request& request, std::size_t shards, std::uint64_t rows_max, const shard_page_source& ask) {
   const row_order order(request.sort);
-  if (!request.after.empty() && request.after.size() != (order.is_by_creation() ? shards : 1)) return foreign_cursor();
+  if (!request.after.empty() && request.after.size() != (order.is_by_creation() ? shards : 1)) return cursor_mismatch();
   const auto end = request.offset + request.limit;
   auto wanted = request;
   wanted.offset = 0;

@@ -22,7 +22,7 @@ constexpr std::int64_t announcement_lasts_ms = 3000;
 
 struct fault_message {
   static constexpr auto kind = actors::message_kind::fault;
-  using response = empty_response;  // the receiver takes no part, so an announcement need not be repeated
+  using response = empty_response;  // a node responds only if it ignores the fault; the response stops the sender's retries
 
   std::string text;  // JSON
 
@@ -79,10 +79,11 @@ node_faults::node_faults(parts p, actors::request_layer& layer, shard_id shard)
   });
 }
 
-bool node_faults::is_between_nodes(const json& fields) const {
+bool node_faults::is_node_fault(const json& fields) const {
   const auto target = target_of(fields);
   if (target == "shard" || target.starts_with("node/")) return true;
-  if (target == "node") return fields.value("kind", json()) != "jump";  // the clock is the actors'
+  // A jump of the clock concerns no other node, so the local actors inject it.
+  if (target == "node") return fields.value("kind", json()) != "jump";
   const auto link = ends_of_connection(target);
   if (!link) return false;
   const auto nodes = parts_.nodes();
@@ -107,7 +108,7 @@ result<node_faults::fault> node_faults::parse_fault_request(const json& fields) 
     return bad("target", "must be a node (node/n2) where kind is " + std::string(literal_of(a.kind)) + ".");
   if (a.kind == node_fault_kind::step_down && a.target != "shard") return bad("target", "must be 'shard' where kind is step-down.");
   if (needs_duration(a.kind) && a.duration_ms == 0)
-    return bad("durationMs", "is required, such as 10000, because this fault could prevent its own removal.");
+    return bad("durationMs", "is required, because this fault could block the request that removes it. Give a duration, such as 10000.");
   if ((a.kind == node_fault_kind::delay || a.kind == node_fault_kind::slow_disk) &&
       (a.delay_max_ms == 0 || a.delay_min_ms > a.delay_max_ms))
     return bad("delayMaxMs", "is required, and must be at least delayMinMs.");
@@ -127,29 +128,29 @@ result<json> node_faults::add(const json& fields) {
   auto message = fields;
   message["id"] = f->id;
   message["target"] = f->asked.target;
-  tell_all(message);
+  broadcast(message);
   auto shown = show(*f);
   begin(std::move(*f));
   return shown;
 }
 
-// Once only: a late copy could begin a fault again after its removal.
-void node_faults::tell_all(const json& message) const {
-  const fault_message told{dump_json(message)};
+// Sends the message to every other node, without retries. A retry that arrived late could start a fault again after its removal.
+void node_faults::broadcast(const json& message) const {
+  const fault_message outgoing{dump_json(message)};
   for (const auto& node : parts_.nodes())
-    if (node != parts_.node) endpoint_.send(actors::destination::on_node(shard_, node), told);
+    if (node != parts_.node) endpoint_.send(actors::destination::on_node(shard_, node), outgoing);
 }
 
-// Returns false if this node takes no part in the fault.
+// Handles a message from another node that starts, announces or removes a fault. Returns false if this node ignores the message.
 bool node_faults::receive(const std::string& message) {
   const auto ignore = [](const std::string& why) {
-    telemetry::log(telemetry::level::warn, "another node injects a fault, and this one does not take part", {{"why", why}});
+    telemetry::log(telemetry::level::warn, "this node ignores a fault that was injected at another node", {{"why", why}});
     return false;
   };
   auto fields = json_or_discarded(message);
   const auto id = fields.is_object() ? fields.value("id", json(0)) : json();
   if (!id.is_number_unsigned()) return ignore("The fault has no id.");
-  if (!parts_.enabled) return ignore("faults.enabled is false.");
+  if (!parts_.enabled) return ignore("faults.enabled is false on this node.");
   fields.erase("id");
   if (fields.empty()) {
     end([id](const fault& f) { return id == 0 || f.id == id; });
@@ -226,7 +227,7 @@ std::size_t node_faults::end(const std::function<bool(const fault&)>& which) {
 
 std::size_t node_faults::remove(std::optional<std::uint64_t> id) {
   const auto removed = end([id](const fault& f) { return !id || f.id == *id; });
-  if (removed > 0) tell_all({{"id", id.value_or(0)}});
+  if (removed > 0) broadcast({{"id", id.value_or(0)}});
   return removed;
 }
 
@@ -236,7 +237,8 @@ void node_faults::tick() {
   if (is_zombie()) announce_zombies();
 }
 
-// A node that takes part does not respond, so the request layer repeats the announcement for as long as the fault lasts.
+// Tells the other nodes about this node's zombie faults (injected failures of its liveness probe). A node that accepts the fault
+// deliberately does not respond, so the request is retried, like a heartbeat, for as long as the fault lasts.
 void node_faults::announce_zombies() {
   const auto nodes = parts_.nodes();
   const lock_guard lock(mutex_);
@@ -244,9 +246,9 @@ void node_faults::announce_zombies() {
     if (f.asked.kind != node_fault_kind::zombie || f.to != parts_.node) continue;
     for (const auto& node : nodes) {
       if (node == parts_.node || announcements_.contains({f.id, node})) continue;
-      fault_message told{dump_json({{"id", f.id}, {"target", f.asked.target}, {"kind", "zombie"}})};
+      fault_message outgoing{dump_json({{"id", f.id}, {"target", f.asked.target}, {"kind", "zombie"}})};
       announcements_[{f.id, node}] =
-          endpoint_.request(actors::destination::on_node(shard_, node), std::move(told), "an injected fault", [](empty_response) {});
+          endpoint_.request(actors::destination::on_node(shard_, node), std::move(outgoing), "an injected fault", [](empty_response) {});
     }
   }
 }

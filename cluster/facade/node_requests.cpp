@@ -11,8 +11,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Stopping a context waits for its work in flight.
-constexpr actors::call_options of_leader{.time_limit = 120s, .leader_wait_max = 5s}, of_each_node{.time_limit = 2s};
+// A request to the leader gets a long time limit, because some management requests are slow. For example, stopping a bounded context waits
+// until its running commands have finished.
+constexpr actors::call_options leader_call_options{.time_limit = 120s, .leader_wait_max = 5s}, broadcast_call_options{.time_limit = 2s};
 
 struct operator_response {
   node_response is;
@@ -47,7 +48,7 @@ using operator_read = operator_request<actors::message_kind::operator_read, acto
 using operator_change = operator_request<actors::message_kind::operator_change, actors::repetition::at_most_once>;
 
 rejection lost(const std::string& node) {
-  if (node.empty()) return rejection::stopped("Only the leader has this information, and no leader can be reached; try again.");
+  if (node.empty()) return rejection::stopped("Only the shard's leader can handle this request, and no leader can be reached. Try again.");
   return rejection::outcome_unknown("The node '" + node + "' did not answer");
 }
 
@@ -68,17 +69,20 @@ node_requests::node_requests(parts p)
   endpoint_.handle<operator_change>(serve);
 }
 
-void node_requests::ask_leader(const node_request& asked, node_responses done) { ask(parts_.shard, asked, of_leader, std::move(done)); }
+void node_requests::ask_leader(const node_request& asked, node_responses done) {
+  ask(parts_.shard, asked, leader_call_options, std::move(done));
+}
 
 void node_requests::ask_all(const node_request& asked, std::function<void(std::vector<node_response>)> done) {
-  struct gathering {
+  struct collected_responses {
     crema::mutex mutex;
     std::size_t ended GUARDED_BY(mutex) = 0;
     std::vector<node_response> answers GUARDED_BY(mutex);
   };
   const auto nodes = parts_.reachable();
   if (nodes.empty()) return done({});
-  const auto take = [all = std::make_shared<gathering>(), count = nodes.size(), done = std::move(done)](result<node_response> a) {
+  const auto collect = [all = std::make_shared<collected_responses>(), count = nodes.size(),
+                        done = std::move(done)](result<node_response> a) {
     unique_lock lock(all->mutex);
     if (a) all->answers.push_back(std::move(*a));
     if (++all->ended < count) return;
@@ -86,18 +90,18 @@ void node_requests::ask_all(const node_request& asked, std::function<void(std::v
     lock.unlock();
     done(std::move(answers));
   };
-  for (const auto& node : nodes) ask(actors::destination::on_node(parts_.shard, node), asked, of_each_node, take);
+  for (const auto& node : nodes) ask(actors::destination::on_node(parts_.shard, node), asked, broadcast_call_options, collect);
 }
 
 void node_requests::ask(actors::destination to, const node_request& asked, const actors::call_options& options, node_responses done) const {
-  auto tell = [done = std::move(done)](const actors::call_result<operator_response>& r) {
+  auto callback = [done = std::move(done)](const actors::request_result<operator_response>& r) {
     r.response != nullptr ? done(std::move(r.response->is)) : done(lost(r.failure.node));
   };
-  if (only_reads(asked)) return endpoint_.call(std::move(to), operator_read{asked}, options, std::move(tell));
-  endpoint_.call(std::move(to), operator_change{asked}, options, std::move(tell));
+  if (only_reads(asked)) return endpoint_.call(std::move(to), operator_read{asked}, options, std::move(callback));
+  endpoint_.call(std::move(to), operator_change{asked}, options, std::move(callback));
 }
 
-void node_requests::answer_by(handler h) {
+void node_requests::set_request_handler(handler h) {
   const lock_guard lock(handler_mutex_);
   handler_ = std::move(h);
 }

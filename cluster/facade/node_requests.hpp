@@ -1,8 +1,10 @@
-// Passes operators' requests to other nodes through the request layer, and serves theirs. Part of the clustered facade.
+// Forwards management requests (/actuator) to other nodes through the request layer, and serves the requests that other nodes forward.
+// cluster_facade owns it, and the HTTP server calls it through the interface other_nodes.
 //
-// These requests have no idempotency key. So a change is executed at most once, and its caller may learn that the outcome is unknown.
+// These requests have no idempotency key. A request that changes something is therefore executed at most once. If its response is lost, the
+// caller is told that the outcome is unknown.
 //
-// Thread-safe. Runs no callbacks under a lock, except the handler of answer_by().
+// Thread-safe. No callback runs under a lock, except the handler that was passed to set_request_handler().
 #pragma once
 
 #include <atomic>
@@ -21,12 +23,13 @@ class node_requests final : public other_nodes {
   struct parts {
     actors::request_layer& layer;
     shard_id shard = 0;
-    std::function<std::string()> leader;  ///< whose actors take requests; empty: none is known
+    /// Returns the name of the node whose actors accept requests, or an empty string if no such node is known.
+    std::function<std::string()> leader;
     std::function<std::vector<std::string>()> reachable = {};
   };
   explicit node_requests(parts p);
 
-  // other_nodes
+  // The implementation of the interface other_nodes.
   bool leader_is_local() const override { return parts_.leader() == parts_.layer.node(); }
   bool has_leader() const override { return !parts_.leader().empty(); }
   bool is_unavailable() const override { return is_down() || (leader_wait_timed_out_ && !has_leader()); }
@@ -34,9 +37,9 @@ class node_requests final : public other_nodes {
   void mark_unavailable() override { leader_wait_timed_out_ = true; }
   void ask_leader(const node_request& asked, node_responses done) override;
   void ask_all(const node_request& asked, std::function<void(std::vector<node_response>)> done) override;
-  void answer_by(handler h) override;
+  void set_request_handler(handler h) override;
 
-  /// Call periodically: once the shard has had a leader again, requests wait for the next failover.
+  /// Call periodically. Once the shard has a leader again, this undoes mark_unavailable(), so that requests wait during the next failover.
   void tick();
 
  private:

@@ -20,7 +20,7 @@
 #include "core/encoding/reply_codec.hpp"
 #include "core/queries/row_order.hpp"
 #include "core/queries/virtual_view.hpp"
-#include "recovery/tables/history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/layout/layout.hpp"
@@ -31,18 +31,19 @@ namespace crema::cluster {
 
 namespace {
 
-// What a node asks of a shard: the first byte of a question. FROZEN: docs/formats/peer-protocol.md has what follows, and the answers.
-enum class question : std::uint8_t {
-  value = 1,     ///< of one key
-  entries = 3,   ///< of a table, from a key on
-  last_entry,    ///< of a table, before a key
-  count,         ///< of a table's entries
-  page,          ///< of a collection or a finder
-  old_numbers,   ///< storage/layout/shard_map.hpp
-  copy,          ///< of all, for a backup: is it made?
-  piece,         ///< of that copy
-  row,           ///< if it may be read (derived_catalog::read_row), and whether it has an intent
-  open_entries,  ///< storage/layout/open_records.hpp
+// The kind of a remote read, which is the first byte of the query. FROZEN: docs/formats/peer-protocol.md describes the remaining bytes and
+// the responses.
+enum class query_kind : std::uint8_t {
+  value = 1,     ///< the value of one key
+  entries = 3,   ///< the entries of a table, starting at a key
+  last_entry,    ///< the last entry of a table before a key
+  count,         ///< the number of a table's entries
+  page,          ///< a page of a collection or of a finder's results
+  old_ids,       ///< the ids from before a resharding (storage/layout/shard_map.hpp)
+  copy,          ///< starts a copy of the whole state for a backup, and reports whether the copy is finished
+  piece,         ///< a chunk of a finished copy
+  row,           ///< one row, if it is readable (see derived_catalog::read_row), and whether its aggregate has an intent
+  open_entries,  ///< intents or commit decisions (storage/layout/open_records.hpp)
 };
 
 struct shard_answer {
@@ -60,15 +61,16 @@ struct shard_answer {
   }
 };
 
-// A long scan is asked for again while it runs. The repeat must not take another thread.
+// A remote read. The request layer may send it again while a long scan is still running. It is declared single_flight, so that the repeated
+// request does not occupy a second thread.
 struct shard_query {
   static constexpr auto kind = actors::message_kind::shard_query;
   static constexpr auto repeats = actors::repetition::single_flight;
   using response = shard_answer;
 
-  std::string asked;  // a question and its arguments
+  std::string asked;  // a query_kind, followed by its arguments
 
-  question what() const { return static_cast<question>(asked.front()); }
+  query_kind what() const { return static_cast<query_kind>(asked.front()); }
   std::string encode() const { return asked; }
   static shard_query decode(std::string_view bytes) {
     if (bytes.empty()) throw decode_error("a node sent an empty query");
@@ -76,17 +78,18 @@ struct shard_query {
   }
 };
 
-// Called once, on any thread. Must not block, since that may be the thread that delivers all responses.
+// Receives the response to a remote read. It is called once, on any thread. It must not block, because it may run on the thread that
+// delivers all responses.
 using reply = std::function<void(result<std::string>)>;
 
 constexpr std::size_t server_threads = 2;  // so that one long sort does not block other requests
 constexpr std::uint64_t answer_bytes_max = 1U << 20U;
-constexpr std::chrono::milliseconds await_copy_for{100};  // then other questions have their turn
-constexpr std::int64_t copy_forgotten_ms = 30'000;
+constexpr std::chrono::milliseconds await_copy_for{100};  // how long a worker thread waits for a backup copy before it serves other queries
+constexpr std::int64_t copy_expiry_ms = 30'000;
 
 rejection has_no_replica() { return rejection::stopped("This node has no replica of the shard any more; try again."); }
 
-rejection no_replica_answers() { return rejection::overloaded("No replica of this shard responds; try again."); }
+rejection no_replica_answers() { return rejection::overloaded("No replica of the shard responded to the read; try again."); }
 
 storage::table read_table(wire::reader& in) {
   const auto number = in.byte();
@@ -97,9 +100,9 @@ storage::table read_table(wire::reader& in) {
 std::string entries_of(const storage::snapshot& now, wire::reader& in) {
   const auto at = now.open(read_table(in));
   const auto bytes_max = std::min(in.varint(), answer_bytes_max);
-  const bool behind_key = in.byte() != 0;
+  const bool after_key = in.byte() != 0;
   bool there = in.done() ? at->next() : at->seek(in.rest());
-  if (there && behind_key && at->key() == in.rest()) there = at->next();
+  if (there && after_key && at->key() == in.rest()) there = at->next();
   std::string out(1, '\0');
   for (; there && (out.size() == 1 || out.size() < bytes_max); there = at->next()) encoder{out}(at->key(), at->value());
   out.front() = there ? '\1' : '\0';
@@ -116,12 +119,12 @@ std::string last_entry_of(const storage::snapshot& now, wire::reader& in) {
 std::string open_entries_of(const storage::snapshot& now, wire::reader& in) {
   storage::open_query wanted;
   if (const auto context = in.varint(); context != 0) wanted.context = static_cast<stored_id>(context - 1);
-  decoder{in}(wanted.number, wanted.verdicts_from, wanted.all_intents);
+  decoder{in}(wanted.id, wanted.commit_decisions_from, wanted.all_intents);
   wanted.key = in.rest();
   std::string out;
-  for (const auto& [sequence, chain] : storage::read_open_entries(now, wanted)) {
-    encoder{out}(sequence, chain.has_value());
-    if (chain) encoder{out}(std::uint64_t{chain->shard}, chain->epoch, chain->number);
+  for (const auto& [sequence, transaction] : storage::read_open_entries(now, wanted)) {
+    encoder{out}(sequence, transaction.has_value());
+    if (transaction) encoder{out}(std::uint64_t{transaction->shard}, transaction->epoch, transaction->number);
   }
   return out;
 }
@@ -131,16 +134,17 @@ std::vector<storage::open_entry> open_entries_from(std::string_view answer) {
   for (wire::reader in(answer); !in.done();) {
     auto& entry = all.emplace_back();
     entry.sequence = in.varint();
-    if (in.byte() != 0) entry.chain = storage::chain_id{static_cast<shard_id>(in.varint()), in.varint(), in.varint()};
+    if (in.byte() != 0) entry.transaction = storage::transaction_id{static_cast<shard_id>(in.varint()), in.varint(), in.varint()};
   }
   return all;
 }
 
 }  // namespace
 
-// Serves requests from the local replica, once it has all previously acknowledged changes.
+// Serves remote reads from the local replica, after the replica has applied all previously acknowledged changes.
 //
-// Thread-safe. Requests as cheap as a row read are served inline. The others use two threads, started on first use.
+// Thread-safe. Requests that are as cheap as reading one row are served inline. All other requests run on two worker threads, which start
+// on first use.
 class shard_server {
  public:
   explicit shard_server(const shard_reader::parts& p)
@@ -151,19 +155,19 @@ class shard_server {
         queries_(replica_.system, replica_.state, p.runtime),
         directory_(p.directory),
         has_other_shards_(p.runtime.place.shards > 1) {
-    std::filesystem::remove_all(directory_);  // left by an earlier run
+    std::filesystem::remove_all(directory_);  // removes the copies that an earlier process left behind
     for (auto& worker : workers_) worker = env_.make_loop(loop_kind::waiting, [this] { return work(); });
   }
 
-  /// Declines the query if this node has no replica, so that it goes to one that has.
+  /// Serves one query. If this node has no replica, it declines the query, so that the request layer sends it to a node that has a replica.
   void serve(const shard_query& query, const actors::responder<shard_answer>& respond) {
-    if (!replica_.is_there()) return respond.decline();
+    if (!replica_.is_present()) return respond.decline();
     const auto until_ms = time_.steady_ms() + respond.origin().time_left_ms;
     replica_.await_linearizable([this, query, respond, until_ms](std::optional<rejection> why) {
       const auto what = query.what();
       if (why)
         reply_to(respond, std::move(*why));
-      else if (what == question::value || what == question::row || what == question::open_entries)
+      else if (what == query_kind::value || what == query_kind::row || what == query_kind::open_entries)
         reply_to(respond, answer(query.asked));
       else
         post([this, query, respond, until_ms] {
@@ -174,11 +178,11 @@ class shard_server {
 
   const storage::derived_catalog& derived() const noexcept { return queries_.derived(); }
 
-  /// Removes copies that nobody fetches any more.
+  /// Removes the finished copies that no node has asked for within `copy_expiry_ms`.
   void tick() {
     const lock_guard lock(mutex_);
     for (auto& [backup, copy] : copies_) {
-      if (time_.steady_ms() - copy.asked_ms < copy_forgotten_ms || copy.made.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
+      if (time_.steady_ms() - copy.asked_ms < copy_expiry_ms || copy.made.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
         continue;
       copy.asked_ms = time_.steady_ms();
       work_.emplace_back([this, backup = backup] { remove_copy(backup); });
@@ -186,7 +190,7 @@ class shard_server {
     }
   }
 
-  /// Afterwards its threads answer nothing.
+  /// Stops the worker threads, and waits for the copies that are being made. Queries that are still queued get no response.
   void stop() {
     stop_.request_stop();
     for (const auto& worker : workers_) worker->stop();
@@ -203,42 +207,43 @@ class shard_server {
 
   result<std::string> answer(std::string_view asked) try {
     wire::reader in(asked);
-    if (!replica_.is_there()) return has_no_replica();
-    auto made = answer(static_cast<question>(in.byte()), in);
-    if (!replica_.is_there()) return has_no_replica();  // it may have read the empty state that takes a replica's place
+    if (!replica_.is_present()) return has_no_replica();
+    auto made = answer(static_cast<query_kind>(in.byte()), in);
+    // The replica was removed during the read, so the result may come from the empty state that replaces it.
+    if (!replica_.is_present()) return has_no_replica();
     return made;
   } catch (const query_rejected& e) { return e.why(); } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a shard query from another node failed", {{"what", e.what()}});
     return rejection::failed(e.what());
   }
 
-  result<std::string> answer(question what, wire::reader& in) {
+  result<std::string> answer(query_kind what, wire::reader& in) {
     switch (what) {
-      case question::value:
+      case query_kind::value:
         return queries_.query([&](const storage::snapshot& now) {
           const auto table = read_table(in);
           const auto found = now.get(table, in.rest());
           return found ? std::string(1, '\1').append(*found) : std::string();
         });
-      case question::row: return row_of(in);
-      case question::open_entries: return queries_.query([&](const storage::snapshot& now) { return open_entries_of(now, in); });
-      case question::entries: return queries_.query([&](const storage::snapshot& now) { return entries_of(now, in); });
-      case question::last_entry: return queries_.query([&](const storage::snapshot& now) { return last_entry_of(now, in); });
-      case question::count: return encode(replica_.state.read()->count(read_table(in)));
-      case question::page: return page_of(in);
-      case question::old_numbers:
-        return queries_.query([&](const auto& now) { return storage::shard_map::list_old(now, replica_.system); });
-      case question::copy: return copy_for(in.fixed64());
-      case question::piece: return piece_of(in);
+      case query_kind::row: return row_of(in);
+      case query_kind::open_entries: return queries_.query([&](const storage::snapshot& now) { return open_entries_of(now, in); });
+      case query_kind::entries: return queries_.query([&](const storage::snapshot& now) { return entries_of(now, in); });
+      case query_kind::last_entry: return queries_.query([&](const storage::snapshot& now) { return last_entry_of(now, in); });
+      case query_kind::count: return encode(replica_.state.read()->count(read_table(in)));
+      case query_kind::page: return page_of(in);
+      case query_kind::old_ids: return queries_.query([&](const auto& now) { return storage::shard_map::list_old(now, replica_.system); });
+      case query_kind::copy: return copy_for(in.fixed64());
+      case query_kind::piece: return piece_of(in);
     }
     throw decode_error("a node sent an unknown kind of query");
   }
 
-  // The asking node may be of another version. Then its view or finder is not the one here, even under the same number.
-  bool is_declared_alike(wire::reader& in) const { return queries_.derived().has(in.varint()); }
+  // Reads the fingerprint of the queried view or finder (declared query) from `in`, and returns whether this node has a definition with the
+  // same fingerprint. The id alone is not enough, because the sender may run another version of the program.
+  bool has_same_declaration(wire::reader& in) const { return queries_.derived().has(in.varint()); }
 
   result<std::string> row_of(wire::reader& in) const {
-    if (!is_declared_alike(in)) return storage::declaration_mismatch();
+    if (!has_same_declaration(in)) return storage::declaration_mismatch();
     const collection_id from{in.varint() != 0, static_cast<stored_id>(in.varint())};
     const auto id = in.varint();
     return queries_.query([&](const storage::snapshot& now) -> result<std::string> {
@@ -252,7 +257,7 @@ class shard_server {
   }
 
   result<std::string> page_of(wire::reader& in) const {
-    if (!is_declared_alike(in)) return storage::declaration_mismatch();
+    if (!has_same_declaration(in)) return storage::declaration_mismatch();
     const auto wanted = read_page_query(in, replica_.system);
     const auto found = wanted.finder != nullptr ? queries_.find(wanted.from, *wanted.finder, wanted.arguments, wanted.request)
                                                 : queries_.list(wanted.from, wanted.request);
@@ -265,7 +270,8 @@ class shard_server {
     return out;
   }
 
-  // Empty: it is still being made.
+  // Starts copying the shard's data for another node's backup, unless that copy has already been started. Returns this server's id and the
+  // size of the copy, or an empty string while the copy is still being made.
   std::string copy_for(std::uint64_t backup) {
     const auto directory = directory_ / std::to_string(backup);
     unique_lock lock(mutex_);
@@ -274,7 +280,7 @@ class shard_server {
     if (!copy.made.valid())
       copy.made = env_.spawn([this, directory] {
         replica_.state.copy_to(directory, stop_.get_token());
-        if (!replica_.is_there()) throw query_rejected(has_no_replica());
+        if (!replica_.is_present()) throw query_rejected(has_no_replica());
       });
     const auto made = copy.made;
     lock.unlock();
@@ -286,7 +292,8 @@ class shard_server {
     return out;
   }
 
-  // A read past the end means that the node has the whole copy.
+  // Returns one chunk of the copy that was made for another node's backup. A read past the end means that the download is complete, so the
+  // copy is then removed.
   result<std::string> piece_of(wire::reader& in) {
     const auto backup = in.fixed64(), made_by = in.fixed64(), offset = in.varint();
     std::ifstream file(directory_ / std::to_string(backup) / storage::data_file_name, std::ios::binary);
@@ -294,7 +301,8 @@ class shard_server {
       const lock_guard lock(mutex_);
       const auto copy = copies_.find(backup);
       if (copy == copies_.end() || made_by != name_ || !file)
-        return rejection::conflict("The leader of a shard changed during the copy; try again.");
+        return rejection::conflict(
+            "The node that provided a shard's data for the backup has changed, or no longer has its copy. Start the backup again.");
       copy->second.asked_ms = time_.steady_ms();
     }
     std::string piece(answer_bytes_max, '\0');
@@ -305,7 +313,7 @@ class shard_server {
   }
 
   void remove_copy(std::uint64_t backup) {
-    std::error_code ignored;  // then the next start does it
+    std::error_code ignored;  // if the removal fails, the next start removes the directory
     std::filesystem::remove_all(directory_ / std::to_string(backup), ignored);
     const lock_guard lock(mutex_);
     copies_.erase(backup);
@@ -331,18 +339,20 @@ class shard_server {
   const local_replica& replica_;
   const actors::clock& time_;
   environment& env_;
-  const std::uint64_t name_;  // of this server: no other one's copy has the same bytes
+  // A random id of this server. A node that downloads a backup sends it with each request, so that chunks from two different servers are
+  // never mixed.
+  const std::uint64_t name_;
   const actors::stored_queries queries_;
   const std::filesystem::path directory_;
-  const bool has_other_shards_;  // else it stores no intents
+  const bool has_other_shards_;  // a system with one shard stores no intents
 
-  struct lent_copy {
+  struct served_copy {
     std::shared_future<void> made;
     std::int64_t asked_ms = 0;
   };
   mutex mutex_;
   std::stop_source stop_;
-  std::map<std::uint64_t, lent_copy> copies_ GUARDED_BY(mutex_);  // by the number of their backup
+  std::map<std::uint64_t, served_copy> copies_ GUARDED_BY(mutex_);  // by the id of the backup
   std::deque<std::function<void()>> work_ GUARDED_BY(mutex_);
   std::array<std::unique_ptr<event_loop>, server_threads> workers_;
 };
@@ -356,23 +366,24 @@ class shard_calls {
 
   void call(std::string asked, reply done) {
     shard_query query{std::move(asked)};
-    const bool is_for_row = query.what() == question::value || query.what() == question::row;
+    const bool is_for_row = query.what() == query_kind::value || query.what() == query_kind::row;
     endpoint_.call(actors::destination::replica_of(parts_.runtime.place.shard), std::move(query),
                    {.time_limit = parts_.time_limit, .follows_availability = true, .is_batched = is_for_row},
-                   [done = std::move(done)](const actors::call_result<shard_answer>& r) {
+                   [done = std::move(done)](const actors::request_result<shard_answer>& r) {
                      r.response != nullptr ? done(std::move(r.response->is)) : done(no_replica_answers());
                    });
   }
 
-  /// The result waits for the answer.
+  /// Sends a query, and returns a function that waits for the response.
   std::function<result<std::string>()> start(std::string asked) {
     const awaited_value<result<std::string>> answer;
     call(std::move(asked), answer.handler());
-    const auto wait_max = 2 * parts_.time_limit + parts_.restart_time_limit;  // a node that fails ticks no more
+    // The request layer's timeouts do not fire on a node that has failed, so the wait needs its own limit.
+    const auto wait_max = 2 * parts_.time_limit + parts_.restart_time_limit;
     return [this, answer, wait_max] { return answer.wait(*parts_.env, wait_max).value_or(no_replica_answers()); };
   }
 
-  /// Waits for the answer. Throws query_rejected.
+  /// Sends a query, and waits for the response. Throws query_rejected if the query fails.
   std::string call(std::string asked) {
     auto answer = start(std::move(asked))();
     if (!answer) throw query_rejected(answer.why());
@@ -389,7 +400,7 @@ class shard_calls {
 
 namespace {
 
-// It asks for more and more entries at a time, as long as it goes forward.
+// A cursor over a table on another node. While it moves forward, it fetches larger and larger batches of entries, to save round trips.
 class remote_cursor final : public storage::cursor {
  public:
   remote_cursor(shard_calls& calls, storage::table t) : calls_(calls), table_(t) {}
@@ -400,28 +411,29 @@ class remote_cursor final : public storage::cursor {
   }
   bool next() override {
     if (!rest_.done()) return step();
-    if (!has_more_) return fall_off();
+    if (!has_more_) return move_past_end();
     bytes_wanted_ = std::min(4 * bytes_wanted_, most_bytes);
-    return ask_from(place_, true);
+    return ask_from(position_, true);
   }
-  bool prev() override { return seek_before(place_); }
+  bool prev() override { return seek_before(position_); }
   bool seek_before(std::string_view key) override {
-    take(calls_.call(encode(question::last_entry, table_).append(key)));
+    take(calls_.call(encode(query_kind::last_entry, table_).append(key)));
     if (!rest_.done()) return step();
-    place_.clear();
+    position_.clear();
     return is_positioned_ = false;
   }
-  std::string_view key() const override { return place_; }
+  std::string_view key() const override { return position_; }
   std::string_view value() const override { return value_; }
 
  private:
-  static constexpr std::uint64_t first_bytes = 4U << 10U, most_bytes = 64U << 10U;  // what is not read of the last answer is wasted
+  // The batch sizes are small, because the part of the last batch that the caller does not read is wasted.
+  static constexpr std::uint64_t first_bytes = 4U << 10U, most_bytes = 64U << 10U;
 
-  bool ask_from(std::string key, bool behind_it) {
-    take(calls_.call(encode(question::entries, table_, bytes_wanted_, behind_it).append(key)));
+  bool ask_from(std::string key, bool is_exclusive) {
+    take(calls_.call(encode(query_kind::entries, table_, bytes_wanted_, is_exclusive).append(key)));
     if (!rest_.done()) return step();
-    if (behind_it) return fall_off();
-    place_ = std::move(key);
+    if (is_exclusive) return move_past_end();
+    position_ = std::move(key);
     return is_positioned_ = false;
   }
   void take(std::string answer) {
@@ -430,21 +442,21 @@ class remote_cursor final : public storage::cursor {
     has_more_ = rest_.byte() != 0;
   }
   bool step() {
-    place_ = rest_.bytes();
+    position_ = rest_.bytes();
     value_ = rest_.bytes();
     return is_positioned_ = true;
   }
-  // To the smallest key behind the last one, so that prev() comes back to that.
-  bool fall_off() {
-    if (std::exchange(is_positioned_, false) && place_.size() < storage::max_key_bytes) place_.push_back('\0');
+  // Moves to the smallest possible key after the last entry, so that prev() returns to the last entry. Always returns false.
+  bool move_past_end() {
+    if (std::exchange(is_positioned_, false) && position_.size() < storage::max_key_bytes) position_.push_back('\0');
     return false;
   }
 
   shard_calls& calls_;
   const storage::table table_;
   std::string answer_;
-  wire::reader rest_{{}};  // of the answer
-  std::string place_;      // empty: before the first key
+  wire::reader rest_{{}};  // the unread part of `answer_`
+  std::string position_;   // the current key; empty before the first key
   std::string_view value_;
   bool is_positioned_ = false, has_more_ = true;
   std::uint64_t bytes_wanted_ = first_bytes;
@@ -455,22 +467,22 @@ class remote_snapshot final : public storage::snapshot {
   explicit remote_snapshot(shard_calls& calls) : calls_(calls) {}
 
   std::optional<std::string_view> get(storage::table t, std::string_view key) const override {
-    const std::string_view answer = values_.emplace_back(calls_.call(encode(question::value, t).append(key)));
+    const std::string_view answer = values_.emplace_back(calls_.call(encode(query_kind::value, t).append(key)));
     return answer.empty() ? std::nullopt : std::optional(answer.substr(1));
   }
   std::unique_ptr<storage::cursor> open(storage::table t) const override { return std::make_unique<remote_cursor>(calls_, t); }
-  std::uint64_t count(storage::table t) const override { return wire::reader(calls_.call(encode(question::count, t))).varint(); }
+  std::uint64_t count(storage::table t) const override { return wire::reader(calls_.call(encode(query_kind::count, t))).varint(); }
 
  private:
   shard_calls& calls_;
-  mutable std::deque<std::string> values_;  // which get() has given views of
+  mutable std::deque<std::string> values_;  // keeps alive the values of which get() has returned views
 };
 
 std::optional<stored_row> row_in(std::string_view answer, const record_type& type, std::uint64_t id) {
   return answer.size() <= 1 ? std::nullopt : std::optional(storage::decode_row(type, id, answer.substr(1), newer_data::skip_fields));
 }
 
-// `read` makes a T of an answer, or throws decode_error.
+// Decodes a response with `read`, which returns a T or throws decode_error. An exception is returned as a rejection.
 template <class T, class Read>
 result<T> decoded(const result<std::string>& answer, Read read) try {
   if (!answer) return answer.why();
@@ -485,11 +497,11 @@ shard_reader::shard_reader(parts p)
       calls_(std::make_unique<shard_calls>(parts_, *server_)),
       random_(parts_.seed) {}
 
-shard_reader::~shard_reader() { server_->stop(); }  // its threads answer through calls_
+shard_reader::~shard_reader() { server_->stop(); }  // stops the server before calls_ is destroyed, because the server's threads use calls_
 
 std::string shard_reader::row_request(collection_ref from, std::uint64_t id) const {
   const auto stored = resource_of(parts_.replica.system, from).id;
-  return encode(question::row, server_->derived().fingerprint_of(stored), stored.view, stored.id, id);
+  return encode(query_kind::row, server_->derived().fingerprint_of(stored), stored.view, stored.id, id);
 }
 
 void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done) {
@@ -507,10 +519,10 @@ void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done
 }
 
 void shard_reader::fetch_open_entries(const storage::open_query& wanted, bool is_current, open_entries_handler done) {
-  if (is_current && is_here())  // asked twice, as in read()
+  if (is_current && is_here())  // is_here() is checked again after the read, because the replica may be removed meanwhile
     if (auto found = open_entries_in(parts_.replica.state, wanted); is_here()) return done(std::move(found));
   const std::uint64_t context = wanted.context ? to_number(*wanted.context) + 1U : 0U;
-  calls_->call(encode(question::open_entries, context, wanted.number, wanted.verdicts_from, wanted.all_intents).append(wanted.key),
+  calls_->call(encode(query_kind::open_entries, context, wanted.id, wanted.commit_decisions_from, wanted.all_intents).append(wanted.key),
                [done = std::move(done)](const result<std::string>& answer) {
                  done(decoded<std::vector<storage::open_entry>>(answer, open_entries_from));
                });
@@ -529,7 +541,8 @@ pending_page shard_reader::request_page(const page_query& wanted) const {
     if (wanted.finder != nullptr) of_source.finder = &view->in_source(*wanted.finder);
     return [view, source = request_page(of_source)] { return view->select(source()); };
   }
-  auto asked = encode(question::page, server_->derived().fingerprint_of(resource_of(parts_.replica.system, wanted.from).id, wanted.finder));
+  auto asked =
+      encode(query_kind::page, server_->derived().fingerprint_of(resource_of(parts_.replica.system, wanted.from).id, wanted.finder));
   put_page_query(asked, wanted, parts_.replica.system);
   return [answer = calls_->start(std::move(asked)), &row = *resource_of(parts_.replica.system, wanted.from).row]() -> result<page> {
     const auto bytes = answer();
@@ -545,9 +558,10 @@ pending_page shard_reader::request_page(const page_query& wanted) const {
   };
 }
 
-std::string shard_reader::old_numbers() const { return calls_->call(encode(question::old_numbers)); }
+std::string shard_reader::old_ids() const { return calls_->call(encode(query_kind::old_ids)); }
 
-// Asked twice: a replica may have come or gone in between. While its snapshot lives, it stays.
+// is_here() is checked before and after the snapshot is taken, because the replica may be added or removed in between. Once the snapshot
+// exists, the replica stays until the snapshot is destroyed.
 std::unique_ptr<storage::snapshot> shard_reader::read() const {
   if (is_here())
     if (auto now = parts_.replica.state.read(); is_here()) return now;
@@ -559,12 +573,14 @@ void shard_reader::copy_to(const std::filesystem::path& directory, const std::st
   if (is_here()) {
     parts_.replica.state.copy_to(directory, stop);
     if (is_here()) return;
-    storage::remove_file(file);  // it may be of the empty state that takes a replica's place
+    // The replica was removed during the copy, so the file may be a copy of the empty state that replaces it.
+    storage::remove_file(file);
   }
   storage::make_private_directories(directory);
   if (!std::filesystem::is_empty(directory))
-    throw storage::storage_error(storage::storage_errc::unsupported,
-                                 "The directory " + directory.string() + " is not empty; copy into a new one.");
+    throw storage::storage_error(
+        storage::storage_errc::unsupported,
+        "The directory " + directory.string() + " is not empty; a copy of the data needs a new or empty directory.");
   try {
     fetch_copy(unfinished, stop);
     storage::rename_durably(unfinished, file);
@@ -578,22 +594,24 @@ void shard_reader::fetch_copy(const std::filesystem::path& file, const std::stop
   using storage::storage_errc;
   std::string backup;
   wire::put_fixed64(backup, random_.next());
-  const auto call = [&](question what, std::string_view more) {
+  const auto call = [&](query_kind what, std::string_view more) {
     if (stop.stop_requested()) throw storage::storage_error(storage_errc::stopped, "The copy was stopped; the partial copy was removed.");
     return calls_->call(encode(what).append(backup).append(more));
   };
   std::string made;
-  while (made.empty()) made = call(question::copy, {});  // each waits a while over there
+  while (made.empty()) made = call(query_kind::copy, {});  // not a busy loop: the other node waits before it responds
   wire::reader in(made);
   const auto made_by = in.take(8);
   const auto bytes = in.varint();
-  const auto piece_at = [&](std::uint64_t offset) { return call(question::piece, std::string(made_by) + encode(offset)); };
-  storage::replace_file(file, {});  // so that it is private
+  const auto piece_at = [&](std::uint64_t offset) { return call(query_kind::piece, std::string(made_by) + encode(offset)); };
+  storage::replace_file(file, {});  // creates the file with private permissions
   std::ofstream out(file, std::ios::binary);
-  constexpr std::uint64_t sync_each_bytes = 32U << 20U;  // bounds the delay of concurrent commits
+  constexpr std::uint64_t sync_each_bytes = 32U << 20U;  // small syncs limit how long concurrent commits are delayed
   for (std::uint64_t have = 0, synced = 0; have < bytes;) {
     const auto piece = piece_at(have);
-    if (piece.empty()) throw storage::storage_error(storage_errc::stopped, "Another node could not read its copy to the end; try again.");
+    if (piece.empty())
+      throw storage::storage_error(storage_errc::stopped,
+                                   "Another node could not send all of a shard's data for the backup. Start the backup again.");
     if (!out.write(piece.data(), static_cast<std::streamsize>(piece.size())).flush())
       throw storage::storage_error(storage_errc::full, file.string() + " cannot be written; free disk space, or choose another disk.");
     have += piece.size();
@@ -603,7 +621,7 @@ void shard_reader::fetch_copy(const std::filesystem::path& file, const std::stop
   }
   try {
     (void)piece_at(bytes);
-  } catch (const query_rejected&) {}  // then the copy over there is deleted later
+  } catch (const query_rejected&) {}  // harmless: this last read only lets the other node delete its copy early
 }
 
 void shard_reader::tick() { server_->tick(); }

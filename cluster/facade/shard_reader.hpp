@@ -1,7 +1,9 @@
-// Reads a shard's state from the local replica or, if there is none, from the shard's leader (ADR 72).
+// Reads a shard's state from the local replica or, if this node has no replica, from the shard's leader (ADR 72). It also serves such reads
+// for other nodes. cluster_facade uses it, directly and as the store behind its queries.
 //
 // Remote reads are linearizable. Calls through the store interface block, and each call sees the latest state rather than a fixed snapshot.
-// That suffices for single rows and for the append-only journal. Pages are built on the remote node from one snapshot.
+// That is sufficient for single rows and for the append-only journal. A page of rows needs a snapshot, so the remote node builds the whole
+// page.
 //
 // Thread-safe. Blocking calls may throw query_rejected.
 #pragma once
@@ -27,13 +29,13 @@
 
 namespace crema::cluster {
 
-/// A shard as this node has it. All of it outlives shard_reader::stop().
+/// Access to this node's replica of a shard. Everything that it refers to must stay valid until shard_reader::stop() has returned.
 struct local_replica {
   const system_declaration& system;
   const storage::store& state;
-  /// If false, `state` must not be read. It turns false before the state is removed.
-  std::function<bool()> is_there;
-  std::function<void(std::function<void(std::optional<rejection>)> go)> await_linearizable;
+  /// Whether this node has a replica now. If not, `state` must not be read. The result becomes false before the state is removed.
+  std::function<bool()> is_present;
+  std::function<void(std::function<void(std::optional<rejection>)> resume)> await_linearizable;
 };
 
 class shard_calls;
@@ -45,40 +47,45 @@ class shard_reader final : public storage::store {
     local_replica replica;
     const actors::clock& time;
     std::shared_ptr<environment> env;
-    std::uint64_t seed = 0;                           ///< random
-    actors::request_layer& requests;                  ///< its route must know whether this node has a replica
-    actors::runtime_settings runtime{};               ///< for the limits of queries
-    std::filesystem::path directory;                  ///< its own: copies wait there until other nodes fetch them
-    std::chrono::milliseconds time_limit{0};          ///< of each question
-    std::chrono::milliseconds restart_time_limit{0};  ///< how long a question may wait for the leader's restart
+    std::uint64_t seed = 0;              ///< a random number
+    actors::request_layer& requests;     ///< its route to the shard must be told whenever this node gains or loses a replica
+    actors::runtime_settings runtime{};  ///< provides the limits of queries
+    /// A directory that only this reader uses. Copies of the state for a backup stay there until another node has fetched them.
+    std::filesystem::path directory;
+    std::chrono::milliseconds time_limit{0};          ///< the time limit of each remote read
+    std::chrono::milliseconds restart_time_limit{0};  ///< how long a remote read may wait for the leader's restart
   };
 
   explicit shard_reader(parts p);
   ~shard_reader() override;
 
-  bool is_here() const { return parts_.replica.is_there(); }
+  /// Whether this node has a replica of the shard now.
+  bool is_here() const { return parts_.replica.is_present(); }
 
-  /// An aggregate that has an intent counts as pending: only the shard router can learn whether its transaction has committed.
+  /// Reads one row without blocking. If the aggregate has an intent, the row may be outdated, and `done` receives this shard in its mask of
+  /// pending shards. The caller, shard_router, then finds out whether the intent's transaction has committed.
   void fetch(collection_ref from, std::uint64_t id, row_handler done);
-  /// As intent_resolver::shard::read.
+  /// Reads intents or commit decisions without blocking. This implements intent_resolver::shard::read.
   void fetch_open_entries(const storage::open_query& wanted, bool is_current, open_entries_handler done);
 
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
-  result<page> ask_for(const page_query& wanted) const { return request_page(wanted)(); }
-  /// Its result throws nothing but decode_error.
+  result<page> read_page(const page_query& wanted) const { return request_page(wanted)(); }
+  /// Starts reading a page, and returns a function that waits for the page. That function returns a failure as a rejection, except that it
+  /// throws decode_error for a malformed response.
   pending_page request_page(const page_query& wanted) const;
-  /// As storage::shard_map::list_old() has them.
-  std::string old_numbers() const;
+  /// Returns the ids of this shard's aggregates that were created before a resharding, encoded as by storage::shard_map::list_old().
+  std::string old_ids() const;
 
-  // store: to read only
+  // The interface storage::store, for reading only.
   std::unique_ptr<storage::snapshot> read() const override;
-  std::unique_ptr<storage::transaction> write() override { throw std::logic_error("only a shard's leader writes to it"); }
+  std::unique_ptr<storage::write_transaction> write() override { throw std::logic_error("only a shard's leader writes to it"); }
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override;
   storage::store_usage usage() const override { return parts_.replica.state.usage(); }
   storage::shortage current_shortage() const noexcept override { return parts_.replica.state.current_shortage(); }
   void reclaim_space() noexcept override {}
 
-  /// Call periodically: removes abandoned copies.
+  /// Call periodically. Removes the copies of the shard's data that were made for another node's backup, if that node has stopped
+  /// downloading them.
   void tick();
   /// Rejects all pending and future requests, and stops the threads.
   void stop();

@@ -14,7 +14,7 @@
 #include "cluster/facade/intent_resolver.hpp"
 #include "cluster/facade/merged_events.hpp"
 #include "cluster/facade/merged_page.hpp"
-#include "cluster/facade/shard_levelling.hpp"
+#include "cluster/facade/watermark_advancer.hpp"
 #include "cluster/host/cluster_status.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/step.hpp"
@@ -31,10 +31,10 @@ namespace crema::cluster {
 
 namespace {
 
-// When all have completed, calls `done` with the first rejection, if any.
-class gathering {
+// Collects the results of `open` concurrent operations. When all of them have completed, it calls `done` with the first rejection, if any.
+class result_collector {
  public:
-  gathering(std::size_t open, std::function<void(std::optional<rejection>)> done) : open_(open), done_(std::move(done)) {}
+  result_collector(std::size_t open, std::function<void(std::optional<rejection>)> done) : open_(open), done_(std::move(done)) {}
   void add(std::optional<rejection> why) {
     unique_lock lock(mutex_);
     if (why && !why_) why_ = std::move(why);
@@ -52,13 +52,15 @@ class gathering {
 };
 
 rejection still_starting(completion progress = completion::not_done) {
-  return without_leader("This node has not reached the shards yet", progress);
+  return without_leader("This node is still starting, and has not reached all shards yet", progress);
 }
 
 bool is_unavailable(const shard_facade& shard) { return shard.others() != nullptr && shard.others()->is_unavailable(); }
 
-rejection has_no_leader() { return rejection::overloaded("No leader is known, as a majority of the replicas has not been reached."); }
-rejection has_too_few_nodes() { return rejection::overloaded("Too few of its nodes can be reached."); }
+rejection has_no_leader() {
+  return rejection::overloaded("No leader is known, because this node has not reached a majority of the replicas.");
+}
+rejection has_too_few_nodes() { return rejection::overloaded("Too few of the nodes that store the data can be reached."); }
 
 bool passes(const value& row, const std::vector<row_filter>& filters, const text_formats& formats) {
   return std::ranges::all_of(filters, [&](const row_filter& filter) {
@@ -67,7 +69,8 @@ bool passes(const value& row, const std::vector<row_filter>& filters, const text
   });
 }
 
-// What the finder's index would say.
+// Whether the finder (a declared query) would return this row for the arguments. It is used for rows of another shard that are read from a
+// local copy, which has no index.
 bool is_found(const value& row, const finder_declaration& finder, const std::vector<scalar>& arguments, const text_formats& formats) {
   return std::ranges::any_of(finder.arguments_of(row), [&](const std::vector<scalar>& own) {
     for (std::size_t i = 0; i < own.size(); ++i) {
@@ -83,7 +86,8 @@ int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : rol
 
 bool is_leaderless(const nlohmann::json& shard) { return shard.at("leader") == nlohmann::json(""); }
 
-// Shards without a leader come first. All shards report the same node problems, and those of a microservice the same outage.
+// Lists the problems of all shards, beginning with the shards that have no leader. Duplicates are removed: every shard reports the same
+// problem of a node, and every shard of a microservice reports the same outage.
 std::vector<std::string> problems_of_shards(const std::vector<nlohmann::json>& shards) {
   std::vector<std::string> all;
   const auto add = [&](const nlohmann::json& problem) {
@@ -96,7 +100,8 @@ std::vector<std::string> problems_of_shards(const std::vector<nlohmann::json>& s
   return all;
 }
 
-// For a shard without a leader, this node's information may be missing or stale.
+// Merges what the shards report about each node. The reports of shards that have a leader take precedence, because this node's information
+// about a shard without a leader may be missing or stale.
 nlohmann::json nodes_of_shards(const std::vector<nlohmann::json>& shards) {
   std::map<std::string, nlohmann::json> by_name;
   for (const bool has_leader : {true, false})
@@ -135,12 +140,12 @@ nlohmann::json merge_cluster_status(const std::vector<nlohmann::json>& shards) {
   return all;
 }
 
-rejection shard_router::naming(shard_mask missing, rejection why) const {
+rejection shard_router::with_missing_shards(shard_mask missing, rejection why) const {
   why.detail = describe_unavailable(system(), missing, count()) + " " + why.detail;
   return why;
 }
 
-rejection shard_router::unavailable(shard_id shard) const { return naming(shard_mask().set(shard), has_too_few_nodes()); }
+rejection shard_router::unavailable(shard_id shard) const { return with_missing_shards(shard_mask().set(shard), has_too_few_nodes()); }
 
 void shard_router::ask_in(shard_id shard, command_request request, response_handler on_answer) {
   if (!is_down(shard)) return shards_[shard]->ask(std::move(request), std::move(on_answer));
@@ -148,19 +153,22 @@ void shard_router::ask_in(shard_id shard, command_request request, response_hand
   on_answer({without_leader(cause, progress_before(request)), {}, false});
 }
 
-// Unplaced aggregates are routed by idempotency key, so that a retry finds the stored response.
+// If a command creates an aggregate and no placement rule chooses its shard, any shard of the bounded context will do. If the request has
+// an idempotency key, the key selects the shard, so that a retry finds the stored response.
 void shard_router::ask(command_request request, response_handler on_answer) {
   if (is_starting()) return on_answer({still_starting(progress_before(request)), {}, false});
   const auto& context = system().contexts[request.context];
-  if (const auto id = request.id) return ask_in(home_of(context.index, *id), std::move(request), std::move(on_answer));
+  if (const auto id = request.id) return ask_in(shard_of_aggregate(context.index, *id), std::move(request), std::move(on_answer));
   std::optional<shard_id> placed;
   try {
     placed = process::run_step(
         {request.command.type().name, context.name, 0, actors::identity_of_request(request.idempotency, request.trace), request.sender},
         [&] { return context.shard_for(0, request.command, count()); });
   } catch (const std::exception& e) {
-    telemetry::log(telemetry::level::error, "the shard of a command cannot be computed", {{"context", context.name}, {"error", e.what()}});
-    const auto why = "The '" + context.name + "' failed to handle the request.";
+    telemetry::log(telemetry::level::error,
+                   "computing the shard for a command threw an exception, so the request fails; check the context's placement",
+                   {{"context", context.name}, {"error", e.what()}});
+    const auto why = "The context '" + context.name + "' failed to handle the request.";
     return on_answer({progress_before(request) == completion::unknown ? rejection::internal(why) : rejection::failed(why), {}, false});
   }
   const auto own = context.microservice.shards(count());
@@ -181,7 +189,7 @@ shard_range shard_router::shards_for(const query_scope& reads) const {
   if (!reads.collection) return {0, count()};
   const auto from = *reads.collection;
   const auto all = shards_of(system(), from, count());
-  const bool is_anywhere = !reads.id || (from.view && system().views[from.index].chooses_numbers()) || is_old(*reads.id);
+  const bool is_anywhere = !reads.id || (from.view && system().views[from.index].chooses_ids()) || is_old(*reads.id);
   return is_anywhere ? all : shard_range{all.of(*reads.id), 1};
 }
 
@@ -205,13 +213,14 @@ std::optional<stored_row> shard_router::get(collection_ref from, std::uint64_t i
 
 void shard_router::fetch(collection_ref from, std::uint64_t id, row_handler done) {
   if (is_starting()) return done(still_starting(), {});
-  const auto all = from.view ? shards_for({from, id}) : shard_range{home_of(from.index, id), 1};
+  const auto all = from.view ? shards_for({from, id}) : shard_range{shard_of_aggregate(from.index, id), 1};
   if (all.count > 1) return fetch_parts(all, from, id, std::move(done));
   if (is_down(all.first)) return done(unavailable(all.first), {});
   auto& home = *shards_[all.first];
   if (from.view) return home.fetch(from, id, std::move(done));
   if (!home.may_lag()) return fetch_after_steps(from, id, std::move(done));
-  // The row's shard reports an intent with the row, so a row without one takes a single round trip.
+  // The shard returns the row together with a flag that says whether the row has an intent. Reading a row without an intent therefore takes
+  // only one round trip.
   home.fetch(from, id, [this, from, id, done = std::move(done)](result<std::optional<stored_row>> row, shard_mask pending) mutable {
     pending.any() ? fetch_after_steps(from, id, std::move(done)) : done(std::move(row), {});
   });
@@ -227,36 +236,39 @@ void shard_router::fetch_after_steps(collection_ref from, std::uint64_t id, row_
   });
 }
 
-void shard_router::await_committed_steps(const query_scope& reads, shard_mask missing, std::function<void(shard_mask)> go) {
-  if (parts_.intents == nullptr || (reads.collection && reads.collection->view)) return go({});
+void shard_router::await_committed_steps(const query_scope& reads, shard_mask missing, std::function<void(shard_mask)> resume) {
+  if (parts_.intents == nullptr || (reads.collection && reads.collection->view)) return resume({});
   const auto all = shards_for(reads);
   shard_mask among;
   for (auto shard = all.first; shard < all.end(); ++shard) among[shard] = !missing[shard];
-  if (reads.is_stream && all.count > 1 && parts_.levelling != nullptr && missing.none())  // the steps may lie above the watermarks
-    go = [this, all, next = std::move(go)](shard_mask pending) {
-      parts_.levelling->raise_watermarks(all, [next, pending] { next(pending); });
+  // An event stream must also wait until the shards' watermarks have risen. The committed changes may lie above the lowest watermark, where
+  // the merged stream would not show them yet.
+  if (reads.is_stream && all.count > 1 && parts_.advancer != nullptr && missing.none())
+    resume = [this, all, next = std::move(resume)](shard_mask pending) {
+      parts_.advancer->raise_watermarks(all, [next, pending] { next(pending); });
     };
-  if (!reads.collection) return parts_.intents->await_steps({.all_intents = true}, among, std::move(go));
-  parts_.intents->await_steps({resource_of(system(), *reads.collection).id.id, reads.id.value_or(0), reads.key}, among, std::move(go));
+  if (!reads.collection) return parts_.intents->await_steps({.all_intents = true}, among, std::move(resume));
+  parts_.intents->await_steps({resource_of(system(), *reads.collection).id.id, reads.id.value_or(0), reads.key}, among, std::move(resume));
 }
 
-// Asks all shards at once for a view's row. Unless the view adds up, the first that has the row answers, so that no other is needed.
+// Asks all shards concurrently for a row of a view. If the view's rows are sums over the shards, the partial rows from all shards are
+// added. Otherwise the first shard that has the row provides the response, so the other shards need not be available.
 void shard_router::fetch_parts(shard_range parts, collection_ref from, std::uint64_t id, row_handler done) {
   struct found_parts {
-    explicit found_parts(row_handler tell) : done(std::move(tell)) {}
+    explicit found_parts(row_handler callback) : done(std::move(callback)) {}
     crema::mutex mutex;
     std::optional<stored_row> row GUARDED_BY(mutex);
-    row_handler done GUARDED_BY(mutex);  // empty once it was called
+    row_handler done GUARDED_BY(mutex);  // empty after it has been called
   };
   const auto found = std::make_shared<found_parts>(std::move(done));
   const auto answer = [found](std::optional<rejection> why) {
     unique_lock lock(found->mutex);
-    const auto tell = std::exchange(found->done, nullptr);
+    const auto callback = std::exchange(found->done, nullptr);
     auto row = std::exchange(found->row, std::nullopt);
     lock.unlock();
-    if (tell) why ? tell(std::move(*why), {}) : tell(std::move(row), {});
+    if (callback) why ? callback(std::move(*why), {}) : callback(std::move(row), {});
   };
-  const auto all = std::make_shared<gathering>(parts.count, answer);
+  const auto all = std::make_shared<result_collector>(parts.count, answer);
   for (auto shard = parts.first; shard < parts.end(); ++shard)
     is_down(shard) ? all->add(unavailable(shard))
                    : shards_[shard]->fetch(from, id, [=, this](result<std::optional<stored_row>> part, shard_mask) {
@@ -270,7 +282,8 @@ void shard_router::fetch_parts(shard_range parts, collection_ref from, std::uint
                      });
 }
 
-// Until `shard_map` is loaded, it reads the shards. For a remote shard, that would block the caller's thread.
+// Whether requests must be rejected because `shard_map` is not loaded yet. Until it is loaded, a lookup in the map reads the shards. For a
+// remote shard, that read would block the caller's thread.
 bool shard_router::is_starting() const noexcept {
   if (parts_.shard_map == nullptr || parts_.shard_map->has_loaded()) return false;
   return parts_.loads_shard_map || std::any_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->queries_wait({}); });
@@ -280,54 +293,57 @@ bool shard_router::queries_wait(const query_scope& reads) const noexcept try {
   if (is_starting()) return true;
   const auto all = shards_for(reads);
   return std::any_of(shards_.begin() + all.first, shards_.begin() + all.end(), [](const auto* s) { return s->queries_wait({}); });
-} catch (const std::exception&) { return true; }  // the query will tell why
+} catch (const std::exception&) { return true; }  // the query itself will report the error
 
-// A read of one row waits for the next leader, even if another request has given up on it.
-void shard_router::await_linearizable_of(const query_scope& reads, std::function<void(std::optional<rejection>)> go) {
-  if (is_starting()) return go(still_starting());
+// A read of a single shard waits for the next leader, even if an earlier request has timed out and marked the shard as unavailable.
+void shard_router::await_linearizable_of(const query_scope& reads, std::function<void(std::optional<rejection>)> resume) {
+  if (is_starting()) return resume(still_starting());
   const auto all = shards_for(reads);
-  if (reads.is_stream && all.count > 1 && parts_.levelling != nullptr)
-    go = [this, all, next = std::move(go)](std::optional<rejection> why) {
-      why ? next(std::move(why)) : parts_.levelling->raise_watermarks(all, [next] { next(std::nullopt); });
+  if (reads.is_stream && all.count > 1 && parts_.advancer != nullptr)
+    resume = [this, all, next = std::move(resume)](std::optional<rejection> why) {
+      why ? next(std::move(why)) : parts_.advancer->raise_watermarks(all, [next] { next(std::nullopt); });
     };
-  if (all.count == 1 && !is_down(all.first)) return shards_[all.first]->await_linearizable(std::move(go));
-  await_shards(all, {}, [go = std::move(go)](shard_mask, std::optional<rejection> why) { go(std::move(why)); });
+  if (all.count == 1 && !is_down(all.first)) return shards_[all.first]->await_linearizable(std::move(resume));
+  await_shards(all, {}, [resume = std::move(resume)](shard_mask, std::optional<rejection> why) { resume(std::move(why)); });
 }
 
-shard_mask shard_router::without_leader_in(shard_range of) const {
+shard_mask shard_router::leaderless_shards_in(shard_range of) const {
   shard_mask found;
   for (auto shard = of.first; shard < of.end(); ++shard)
     if (const auto* const others = shards_[shard]->others()) found[shard] = others->is_down() || !others->has_leader();
   return found;
 }
 
-void shard_router::await_shards(shard_range wanted, shard_mask skipped, std::function<void(shard_mask, std::optional<rejection>)> go) {
+void shard_router::await_shards(shard_range wanted, shard_mask skipped, std::function<void(shard_mask, std::optional<rejection>)> resume) {
   const auto missing = std::make_shared<std::atomic<std::uint64_t>>(0);
-  const auto all = std::make_shared<gathering>(wanted.count, [this, missing, go = std::move(go)](std::optional<rejection> why) {
-    const shard_mask shards(missing->load());
-    go(shards, why ? std::optional(naming(shards, std::move(*why))) : std::nullopt);
-  });
+  const auto all =
+      std::make_shared<result_collector>(wanted.count, [this, missing, resume = std::move(resume)](std::optional<rejection> why) {
+        const shard_mask shards(missing->load());
+        resume(shards, why ? std::optional(with_missing_shards(shards, std::move(*why))) : std::nullopt);
+      });
   for (auto shard = wanted.first; shard < wanted.end(); ++shard) {
-    // Other requests still wait for the next leader of a shard that was only skipped.
-    auto take = [all, missing, shard, others = skipped[shard] ? nullptr : shards_[shard]->others()](std::optional<rejection> why) {
+    // Do not mark a skipped shard as unavailable. No request has timed out on it, so other requests should still wait for its next leader.
+    auto on_shard_result = [all, missing, shard,
+                            others = skipped[shard] ? nullptr : shards_[shard]->others()](std::optional<rejection> why) {
       if (why) *missing |= std::uint64_t{1} << shard;
       if (why && others != nullptr) others->mark_unavailable();
       all->add(std::move(why));
     };
-    skipped[shard] || is_unavailable(*shards_[shard]) ? take(is_down(shard) ? has_too_few_nodes() : has_no_leader())
-                                                      : shards_[shard]->await_linearizable(std::move(take));
+    skipped[shard] || is_unavailable(*shards_[shard]) ? on_shard_result(is_down(shard) ? has_too_few_nodes() : has_no_leader())
+                                                      : shards_[shard]->await_linearizable(std::move(on_shard_result));
   }
 }
 
-// Each shard has a copy of reference data.
-void shard_router::await_available_shards(const query_scope& reads, std::function<void(result<shard_mask>)> go) {
-  if (is_starting()) return go(still_starting());
+// A read of reference data (shared lookup data, such as a menu) succeeds while any shard is available, because every shard has a copy of
+// these data.
+void shard_router::await_available_shards(const query_scope& reads, std::function<void(result<shard_mask>)> resume) {
+  if (is_starting()) return resume(still_starting());
   const bool has_copies = reads.collection && !reads.collection->view && system().contexts[reads.collection->index].is_reference_data;
   const auto wanted = shards_for(reads.is_stream ? reads : query_scope{has_copies ? std::nullopt : reads.collection});
-  const auto skipped = reads.is_stream ? without_leader_in(wanted) : shard_mask();
+  const auto skipped = reads.is_stream ? leaderless_shards_in(wanted) : shard_mask();
   await_shards(wanted, skipped.count() < wanted.count ? skipped : shard_mask(),
-               [wanted, go = std::move(go)](shard_mask missing, std::optional<rejection> why) {
-                 missing.count() < wanted.count ? go(missing) : go(std::move(*why));
+               [wanted, resume = std::move(resume)](shard_mask missing, std::optional<rejection> why) {
+                 missing.count() < wanted.count ? resume(missing) : resume(std::move(*why));
                });
 }
 
@@ -337,7 +353,8 @@ std::int64_t shard_router::lag_ms() const noexcept {
   return most;
 }
 
-// The newest copy that an available shard has of a missing shard's rows (ADR 105). Only reference data have copies.
+// Returns the rows of the unavailable shard `owner`, from the newest copy that an available shard has (ADR 105). Only reference data
+// (shared lookup data) are copied to other shards, so the result is empty for other collections.
 std::vector<stored_row> shard_router::copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const {
   if (from.view || !system().contexts[from.index].is_reference_data) return {};
   const auto of = static_cast<shard_id>(owner);
@@ -350,7 +367,7 @@ std::vector<stored_row> shard_router::copied_rows(collection_ref from, std::size
     if (newest == nullptr || number > highest) newest = &state;
     highest = std::max(highest, number);
   }
-  if (newest == nullptr) throw query_rejected(naming(missing, has_no_leader()));
+  if (newest == nullptr) throw query_rejected(with_missing_shards(missing, has_no_leader()));
   return storage::reference_part::read_rows(*newest->read(), of, system().contexts[from.index]);
 }
 
@@ -358,13 +375,13 @@ result<page> shard_router::merged(collection_ref from, const finder_declaration*
                                   const page_request& request) const {
   const auto copied_page = [&](std::size_t shard, const page_request& wanted) -> result<page> {
     if (!wanted.after.empty() && !order_in_shard(wanted).fits(wanted.after.front(), *resource_of(system(), from).row))
-      return foreign_cursor();
+      return cursor_mismatch();
     auto copy = copied_rows(from, shard, request.without_shards);
     std::erase_if(copy, [&](const stored_row& r) {
       return (finder != nullptr && !is_found(r.row, *finder, arguments, system().formats)) ||
              !passes(r.row, wanted.filters, system().formats);
     });
-    return cut_page(std::move(copy), wanted);
+    return select_page(std::move(copy), wanted);
   };
   const auto all = shards_for({from});
   const auto part_of = [&](std::size_t position, const page_request& wanted) -> pending_page {
@@ -376,12 +393,12 @@ result<page> shard_router::merged(collection_ref from, const finder_declaration*
       auto part = asked ? asked() : result<page>(has_no_leader());
       if (part || part.why().kind != rejection_kind::overloaded) return part;
       if (auto* const others = facade.others()) others->mark_unavailable();
-      return result<page>(naming(shard_mask().set(shard), part.why()));
+      return result<page>(with_missing_shards(shard_mask().set(shard), part.why()));
     };
   };
   const auto missing = request.without_shards & (shard_mask().set() >> (shard_mask().size() - all.count) << all.first);
-  if (missing.any() && (is_global(from) || adds_up(from))) return naming(missing, has_no_leader());
-  if (all.count == 1 && missing.none()) return part_of(0, request)();  // for speed: there is nothing to merge
+  if (missing.any() && (is_global(from) || adds_up(from))) return with_missing_shards(missing, has_no_leader());
+  if (all.count == 1 && missing.none()) return part_of(0, request)();  // a shortcut: one shard needs no merge
   if (!adds_up(from)) return merged_page(request, all.count, parts_.rows_max, part_of);
   added_source source{part_of, [&](const value& row) { return passes(row, request.filters, system().formats); }};
   if (finder != nullptr) source.get = [&](std::size_t position, std::uint64_t id) { return shards_[all.first + position]->get(from, id); };
@@ -405,21 +422,26 @@ result<page> shard_router::find(collection_ref from, const finder_declaration& f
   return merged(from, &finder, arguments, ordered);
 }
 
-shard_range shard_router::recorders_of(const event_query& query) const {
+shard_range shard_router::source_shards_of(const event_query& query) const {
   if (!query.context) return {0, count()};
-  return query.id ? shard_range{home_of(*query.context, *query.id), 1} : system().contexts[*query.context].microservice.shards(count());
+  return query.id ? shard_range{shard_of_aggregate(*query.context, *query.id), 1}
+                  : system().contexts[*query.context].microservice.shards(count());
 }
 
 std::uint64_t shard_router::watermark(shard_id of) const {
-  return parts_.levelling != nullptr ? parts_.levelling->watermark(of) : shards_[of]->next_offset();
+  return parts_.advancer != nullptr ? parts_.advancer->watermark(of) : shards_[of]->next_offset();
 }
 
-// One shard's events, with global offsets.
+// Reads one shard's events. The query and the result use system-wide offsets, which are converted to and from the shard's sequences.
 event_page shard_router::events_of(shard_id shard, event_query query) const {
   query.from = query.from <= shard ? 0 : (query.from - shard + count() - 1) / count();
   const auto complete_before = watermark(shard);
   auto part = shards_[shard]->events(query);
-  // The caller may be ahead of the shard. An aggregate's trail ends with the record that was its newest at the first page.
+  // At the end of the shard's events, `next` is raised to the shard's watermark. If the read made no progress, `next` is set to the
+  // watermark even if that is lower, because the caller's offset may be ahead of this shard.
+  //
+  // A read that continues from a saved cursor (`trail`) keeps its `next`. Such a cursor ends at the record that was newest when the first
+  // page was read, so later records may exist.
   if (part.at_end && !query.trail) part.next = part.next > query.from ? std::max(part.next, complete_before) : complete_before;
   for (auto& e : part.events) e.offset = e.offset * count() + shard;
   part.next = part.next * count() + shard;
@@ -427,19 +449,21 @@ event_page shard_router::events_of(shard_id shard, event_query query) const {
 }
 
 event_page shard_router::events(const event_query& query) const {
-  const auto sources = recorders_of(query);
-  const auto missing = query.may_be_partial ? without_leader_in(sources) : shard_mask();
+  const auto sources = source_shards_of(query);
+  const auto missing = query.may_be_partial ? leaderless_shards_in(sources) : shard_mask();
   if (missing.count() == sources.count) return {.at_end = true, .missing = missing};
   if (query.context && query.id) {
     auto own = query;
     own.begin_at({query.position().from_in(sources.first)});
     auto part = events_of(sources.first, own);
-    part.next = std::max(part.next, own.from);  // never back: the leader's events may be ahead of its metadata
+    // Never move the position backwards. On a node without a replica, the caller may already have read events beyond the last sequence that
+    // the leader has reported.
+    part.next = std::max(part.next, own.from);
     return part;
   }
   const auto is_remote = [this](shard_id shard) { return shards_[shard]->queries_wait({}); };
   auto all = merged_events(query, sources, {std::bind_front(&shard_router::events_of, this), is_remote, missing});
-  if (all.waits && parts_.levelling != nullptr) parts_.levelling->raise_watermarks(sources);
+  if (all.waits && parts_.advancer != nullptr) parts_.advancer->raise_watermarks(sources);
   return all;
 }
 
@@ -449,10 +473,13 @@ std::uint64_t shard_router::furthest_end(shard_range of) const {
   return end;
 }
 
-// Another microservice must not hold a context's stream back: that may be down since long ago.
-// A partial stream begins at each shard's own watermark, so that a shard which is down does not send it back in the others.
+// Returns the position at which a new subscriber starts. Only the shards that record the selected events count. A shard of another
+// microservice may have been down for a long time, and would move the start far back.
+//
+// A stream that may skip unavailable shards (`may_be_partial`) starts at each shard's own watermark, so that a shard that is down does not
+// move the start back in the other shards.
 event_position shard_router::stream_end(const event_query& of) const {
-  const auto sources = recorders_of(of);
+  const auto sources = source_shards_of(of);
   event_position end{furthest_end(sources)};
   for (auto shard = sources.first; shard < sources.end(); ++shard) {
     const auto own = watermark(shard) * count() + shard;
@@ -471,7 +498,7 @@ std::unique_ptr<subscription> shard_router::subscribe(std::function<void()> wake
   };
   auto all = std::make_unique<of_all>();
   for (auto* const s : shards_) all->each.push_back(s->subscribe(wake));
-  if (parts_.levelling != nullptr) all->each.push_back(parts_.levelling->subscribe(wake));
+  if (parts_.advancer != nullptr) all->each.push_back(parts_.advancer->subscribe(wake));
   return all;
 }
 
@@ -492,7 +519,7 @@ health_report shard_router::health() const {
 nlohmann::json shard_router::cluster_status() const {
   std::vector<nlohmann::json> of_each;
   for (auto* const s : shards_) of_each.push_back(s->cluster_status());
-  if (of_each.front().is_null()) return nullptr;  // the shards are in no cluster
+  if (of_each.front().is_null()) return nullptr;  // the node runs standalone
   auto all = merge_cluster_status(of_each);
   for (const auto& contexts : system().microservices) {
     const auto& first = system().contexts[contexts.front()];
@@ -513,11 +540,13 @@ nlohmann::json shard_router::cluster_status() const {
   return all;
 }
 
-// Each copy has all that was acknowledged before, with its causes. A restore cuts off later records whose causes a copy lacks.
+// Backs up all shards after a linearizable read of each. The shards' copies therefore include all records that were acknowledged before the
+// call, and the records that caused them. A copy may also include a later record whose cause is missing from another shard's copy. A
+// restore discards such records.
 void shard_router::backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   await_linearizable([this, wanted, done = std::move(done)](std::optional<rejection> why) {
     if (why) return done(std::move(why));
-    const auto all = std::make_shared<gathering>(count(), done);
+    const auto all = std::make_shared<result_collector>(count(), done);
     for (auto* const s : shards_) s->backup(wanted, [all](std::optional<rejection> failed) { all->add(std::move(failed)); });
   });
 }

@@ -1,13 +1,15 @@
-// The shard router: presents a system with several shards to clients as one system.
+// The shard router presents a system with several shards to its clients as one system. The HTTP server and the event feed call it through
+// the interface system_facade, on their own threads.
 //
-// A command goes to its aggregate's shard (placement.hpp). Pages, finder results and events are read from every shard and merged. An
-// event's offset encodes its shard: `sequence · shards + shard`. An event is published only once no other shard can record an
-// earlier one (shard_levelling.hpp), so subscribers see strictly increasing offsets. A partial stream does not wait for a shard without a
-// leader, so its offsets increase only within each shard.
+// A command goes to the shard of its aggregate (placement.hpp). Pages, finder results and events are read from every shard and merged.
+//
+// An event's offset encodes its shard: `sequence · shards + shard`. An event is published only when no other shard can still record an
+// event with a lower offset (watermark_advancer.hpp), so subscribers see strictly increasing offsets. A partial stream is the exception: it
+// does not wait for a shard that has no leader, so its offsets increase only within each shard.
 //
 // In a system of microservices, a request needs only the shards of the microservice that it concerns.
 //
-// Leader-only information is available from each shard's facade. Thread-safe.
+// The router does not provide information that only a leader has. Get that from the facade of each shard. Thread-safe.
 #pragma once
 
 #include <functional>
@@ -25,19 +27,24 @@
 namespace crema::cluster {
 
 class intent_resolver;
-class shard_levelling;
+class watermark_advancer;
 
 class shard_router final : public system_facade {
  public:
   struct parts {
     std::vector<shard_facade*> shards;              ///< must outlive the router
-    std::uint64_t rows_max = 0;                     ///< rows read per shard at a time
-    std::uint64_t seed = 0;                         ///< random
-    const storage::shard_map* shard_map = nullptr;  ///< null if every number gives its shard
-    shard_levelling* levelling = nullptr;           ///< null: a shard holds the others' events back until it has a later record
-    bool loads_shard_map = false;                   ///< reject requests until `shard_map` is loaded; else only while a shard is remote
-    std::function<bool()> has_joined = [] { return true; };  ///< from then on, it is ready while any shard is
-    intent_resolver* intents = nullptr;                      ///< null: reads do not wait for committed steps
+    std::uint64_t rows_max = 0;                     ///< the most rows to read from one shard at a time
+    std::uint64_t seed = 0;                         ///< a random number
+    const storage::shard_map* shard_map = nullptr;  ///< null if the shard of every id can be computed from the id alone
+    /// Raises the watermarks of idle shards, so that merged events need not wait for them. If null, an idle shard delays the events of the
+    /// other shards until it appends a later record.
+    watermark_advancer* advancer = nullptr;
+    /// If true, requests are always rejected until `shard_map` is loaded. If false, they are rejected before the load only while this node
+    /// lacks a replica of some shard.
+    bool loads_shard_map = false;
+    /// Whether this node has joined the cluster. Once it has, the router is ready as long as at least one shard is ready.
+    std::function<bool()> has_joined = [] { return true; };
+    intent_resolver* intents = nullptr;  ///< if null, reads do not wait for the intents of committed transactions to be applied
   };
   explicit shard_router(parts p) : parts_(std::move(p)), random_(parts_.seed) {}
 
@@ -48,23 +55,24 @@ class shard_router final : public system_facade {
   const system_declaration& system() const noexcept override { return shards_.front()->system(); }
   void ask(command_request request, response_handler on_answer) override;
   bool may_lag() const noexcept override { return true; }
-  void await_linearizable(std::function<void(std::optional<rejection>)> go) override { await_linearizable_of({}, std::move(go)); }
-  void await_linearizable_of(const query_scope& reads, std::function<void(std::optional<rejection>)> go) override;
-  void await_available_shards(const query_scope& reads, std::function<void(result<shard_mask>)> go) override;
-  void await_committed_steps(const query_scope& reads, shard_mask missing, std::function<void(shard_mask)> go) override;
+  void await_linearizable(std::function<void(std::optional<rejection>)> resume) override { await_linearizable_of({}, std::move(resume)); }
+  void await_linearizable_of(const query_scope& reads, std::function<void(std::optional<rejection>)> resume) override;
+  void await_available_shards(const query_scope& reads, std::function<void(result<shard_mask>)> resume) override;
+  void await_committed_steps(const query_scope& reads, shard_mask missing, std::function<void(shard_mask)> resume) override;
   bool queries_wait(const query_scope& reads) const noexcept override;
   void fetch(collection_ref from, std::uint64_t id, row_handler done) override;
   std::int64_t lag_ms() const noexcept override;
   other_nodes* others() const noexcept override { return shards_.front()->others(); }
-  /// Any shard would do: these faults need neither its leader nor its data.
+  /// Uses the first shard. Any shard would do, because faults between nodes need neither a shard's leader nor its data.
   node_fault_port* faults_of_nodes() const noexcept override { return shards_.front()->faults_of_nodes(); }
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override;
   result<page> list(collection_ref from, const page_request& request) const override;
   result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                     const page_request& request) const override;
   event_page events(const event_query& query) const override;
-  /// Empty on a node that has no replica of shard 0, and has not heard its leader since the start.
-  std::string_view history() const noexcept override { return shards_.front()->history(); }
+  /// Returns the id of shard 0's timeline (its history since the last restore). The id is empty if this node has no replica of shard 0, and
+  /// has had no contact with that shard's leader since the node started.
+  std::string_view timeline() const noexcept override { return shards_.front()->timeline(); }
   std::uint64_t next_offset() const override { return furthest_end({0, count()}); }
   event_position stream_end(const event_query& of) const override;
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override;
@@ -74,36 +82,39 @@ class shard_router final : public system_facade {
   nlohmann::json cluster_status() const override;
   nlohmann::json traces(std::string_view trace_id) const override { return shards_.front()->traces(trace_id); }
   std::string metrics() const override { return shards_.front()->metrics(); }
-  /// Each shard creates its own subdirectory. `restore` uses the records before a consistent cut.
+  /// Backs up all shards, each into its own subdirectory. The copies are not made at the same instant, so `restore` uses only the records
+  /// before a consistent cut.
   void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override;
 
  private:
   shard_id count() const noexcept { return static_cast<shard_id>(shards_.size()); }
-  shard_id home_of(std::uint16_t context, std::uint64_t id) const {
+  shard_id shard_of_aggregate(std::uint16_t context, std::uint64_t id) const {
     return parts_.shard_map != nullptr ? parts_.shard_map->of(context, id) : shards_of(system(), {false, context}, count()).of(id);
   }
-  shard_facade& facade_of(std::uint16_t context, std::uint64_t id) const { return *shards_[home_of(context, id)]; }
+  shard_facade& facade_of(std::uint16_t context, std::uint64_t id) const { return *shards_[shard_of_aggregate(context, id)]; }
   shard_range shards_for(const query_scope& reads) const;
-  /// Whether the number may predate resharding, in any context.
+  /// Whether an aggregate with this id, of any type, may have been created before a resharding. The shard of such an aggregate cannot be
+  /// computed from its id.
   bool is_old(std::uint64_t id) const;
   bool is_starting() const noexcept;
   bool is_down(shard_id shard) const { return shards_[shard]->others() != nullptr && shards_[shard]->others()->is_down(); }
-  /// Says which shards are missing, or which microservices.
-  rejection naming(shard_mask missing, rejection why) const;
+  /// Returns the rejection `why`, prefixed with a sentence that names the unavailable shards or their microservices.
+  rejection with_missing_shards(shard_mask missing, rejection why) const;
   rejection unavailable(shard_id shard) const;
   void ask_in(shard_id shard, command_request request, response_handler on_answer);
-  shard_mask without_leader_in(shard_range of) const;
-  /// The `skipped` ones count as missing.
-  void await_shards(shard_range wanted, shard_mask skipped, std::function<void(shard_mask missing, std::optional<rejection> why)> go);
+  shard_mask leaderless_shards_in(shard_range of) const;
+  /// Calls await_linearizable() on the `wanted` shards, and then calls `resume` with the shards that failed and the first rejection. The
+  /// `skipped` shards are not asked, and are reported as missing.
+  void await_shards(shard_range wanted, shard_mask skipped, std::function<void(shard_mask missing, std::optional<rejection> why)> resume);
   bool adds_up(collection_ref from) const { return from.view && system().views[from.index].adds_up(); }
   bool is_global(collection_ref from) const { return from.view && system().views[from.index].is_global(); }
   void fetch_after_steps(collection_ref from, std::uint64_t id, row_handler done);
   void fetch_parts(shard_range parts, collection_ref from, std::uint64_t id, row_handler done);
   std::vector<stored_row> copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const;
-  /// Without a finder, a list.
+  /// Returns one page of the rows of all shards: the results of the declared query `finder`, or the whole collection if `finder` is null.
   result<page> merged(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
                       const page_request& request) const;
-  shard_range recorders_of(const event_query& query) const;
+  shard_range source_shards_of(const event_query& query) const;
   std::uint64_t furthest_end(shard_range of) const;
   std::uint64_t watermark(shard_id of) const;
   event_page events_of(shard_id shard, event_query query) const;
@@ -113,8 +124,8 @@ class shard_router final : public system_facade {
   actors::random_source random_;
 };
 
-/// Merges the per-shard reports for `/actuator/cluster`, and includes them as `shards`. For each node, `leads` covers the shards that it
-/// leads, and its lag is that of its worst shard.
+/// Merges the shards' status reports into one report for `/actuator/cluster`, which also includes the original reports as `shards`. In each
+/// node's entry, `leads` lists the shards that the node leads, and `behind` is the node's largest lag in any shard.
 nlohmann::json merge_cluster_status(const std::vector<nlohmann::json>& shards);
 
 }  // namespace crema::cluster

@@ -9,7 +9,8 @@
 
 namespace crema::cluster {
 
-/// Subscribers that are woken when the state advances. Thread-safe.
+/// A list of subscribers that are woken when a shard's state advances. Thread-safe. The callbacks run under the list's lock, so they must
+/// not add or destroy a subscription.
 class state_listeners {
  public:
   std::unique_ptr<subscription> add(std::function<void()> wake);

@@ -22,21 +22,23 @@ struct read_index_request {
   static constexpr auto kind = actors::message_kind::read_index;
   using response = read_index_response;
 
-  std::uint64_t question = 0;  ///< as in linearizable_reads. A leader that asks itself passes it on to Raft
+  /// The number that linearizable_reads gave the request. If the leader is the local node, it passes this number on to Raft.
+  std::uint64_t request_id = 0;
 
-  std::string encode() const { return cluster::encode(question); }
+  std::string encode() const { return cluster::encode(request_id); }
   static read_index_request decode(std::string_view bytes) { return {cluster::decode<std::uint64_t>(bytes)}; }
 };
 
-/// From a leader that stops on purpose and has no successor, to the nodes without a replica (docs/adr/0156).
-struct stop_notice {
-  static constexpr auto kind = actors::message_kind::stop_notice;
+/// Sent by a leader that shuts down without a successor. It goes to the nodes that have no replica, and tells them to hold their requests
+/// until the leader has restarted (docs/adr/0156).
+struct shutdown_notice {
+  static constexpr auto kind = actors::message_kind::shutdown_notice;
   using response = empty_response;
 
   std::uint64_t term = 0;
 
   std::string encode() const { return cluster::encode(term); }
-  static stop_notice decode(std::string_view bytes) { return {cluster::decode<std::uint64_t>(bytes)}; }
+  static shutdown_notice decode(std::string_view bytes) { return {cluster::decode<std::uint64_t>(bytes)}; }
 };
 
 /// The channel for a request of this kind, and for its replies.

@@ -11,41 +11,53 @@
 
 namespace crema::cluster {
 
-/// Stands for the declaration in a shard that any version of the system can lead.
+/// A placeholder for the digest of a node's system definition (its declaration). It is used for a shard that any node can lead, whichever
+/// version of the definition the node runs.
 inline constexpr std::uint64_t any_declaration = 1;
 
-/// The name under which a standalone node is a member of its shards. Its row has no address.
+/// The member name of a node that runs without a cluster. Such a member has no address.
 inline constexpr const char* standalone_node_name = "standalone";
 
 /// A node's settings for one shard.
 struct host_settings {
-  std::string cluster, node;                        ///< their names
-  bool is_standalone = false;                       ///< as in node_settings
+  std::string cluster, node;                        ///< the names of the cluster and of this node
+  bool is_standalone = false;                       ///< see node_settings::is_standalone()
   std::string listen;                               ///< the address for peer connections
   std::vector<std::string> join;                    ///< addresses of the cluster's nodes; needed for bootstrap
-  std::chrono::milliseconds remove_after{0};        ///< remove a node that is silent this long; 0: never
-  std::chrono::milliseconds restart_time_limit{0};  ///< as in node_dependencies
-  bool leaves_on_stop = false;                      ///< unless `join` lists this node
+  std::chrono::milliseconds remove_after{0};        ///< a node that is unreachable for this long is removed; 0 disables removal
+  std::chrono::milliseconds restart_time_limit{0};  ///< how long requests wait for a leader that has shut down; see node_dependencies
+  /// Whether this node leaves the cluster when it stops. A node that is listed in `join` never leaves.
+  bool leaves_on_stop = false;
   replica_placement placement;
-  std::string microservice;        ///< as in node_row
-  std::string shard_name;          ///< as describe_shard() gives it; empty: by its number
-  bool is_one_of_several = false;  ///< if set, the placement's first node is the preferred leader
-  std::uint64_t shards_led = 1;    ///< by each node, about. They share some of its limits
-  replica_dependencies replica;    ///< without its id, order and events
-  std::uint64_t seed = 0;          ///< random
-  std::string version;             ///< of this program
-  std::uint64_t declaration = 0;   ///< storage::declaration_digest() of its system
-  /// Throws storage_error if this node's declaration would misread the state. Then the node does not go on.
+  std::string microservice;  ///< the stored name of the microservice that this node runs; see node_row
+  /// The shard's name in messages, from describe_shard(). If it is empty, messages use the shard's number.
+  std::string shard_name;
+  /// Whether the cluster has several shards. If so, each shard prefers as its leader the first of the nodes that `placement` chooses.
+  bool is_one_of_several = false;
+  /// About how many shards each node leads. Some limits of a node are divided among these shards.
+  std::uint64_t shards_led = 1;
+  /// The replica's storage and options. shard_machine and replica_slot add the id, the commit order and the callbacks.
+  replica_dependencies replica;
+  std::uint64_t seed = 0;         ///< a random number, for replica ids and election timeouts
+  std::string version;            ///< the version of this program
+  std::uint64_t declaration = 0;  ///< the storage::declaration_digest() of the system that this node runs
+  /// Throws storage_error if the system definition in this node's program would misread the stored state. The node then stops.
   std::function<void(const storage::snapshot&)> check_declaration = {};
-  /// Asked before this node bootstraps the shard: the directory with the data to begin with, whose file is moved. Empty: there are none.
-  /// Nothing: ask again later. If it throws, the node does not go on.
+  /// Called before this node bootstraps the shard. Returns the directory with the shard's initial data, whose data file is then moved into
+  /// the shard's directory. An empty path means that the shard starts empty, and nullopt means that the function should be called again
+  /// later. If it throws, the node stops.
   std::function<std::optional<std::filesystem::path>()> first_state = [] { return std::filesystem::path(); };
 
-  // For a microservice whose nodes have all lost their data
-  std::function<node_rows()> all_nodes = {};  ///< as the coordination shard knows them; empty: not yet. Not set: this is no microservice
-  bool has_only_views = false;                ///< then it begins empty by itself; otherwise the node does not go on
-  bool begins_empty = false;                  ///< an operator has accepted the loss
-  std::function<void(storage::transaction&)> write_empty_state = {};
+  // The remaining members are used when all nodes of a microservice have lost their data; see total_loss_detector.
+  /// Returns all nodes of the cluster from the coordination shard, or no rows if they are not known yet. Not set if the shard does not
+  /// belong to a microservice.
+  std::function<node_rows()> all_nodes = {};
+  /// Whether the shard has only views, which can be rebuilt from events. If all replicas are lost, such a shard starts empty automatically.
+  /// For any other shard, that loss stops the node.
+  bool has_only_views = false;
+  bool begins_empty = false;  ///< whether an operator has accepted the loss of all replicas, so that the shard may start empty
+  /// Writes the initial state of a shard that starts empty because all of its replicas were lost.
+  std::function<void(storage::write_transaction&)> write_empty_state = {};
 };
 
 }  // namespace crema::cluster

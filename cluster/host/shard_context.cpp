@@ -16,7 +16,7 @@ shard_context::shard_context(const host_settings& of_shard, const shard_ports& t
 
 node_row shard_context::own_row() const {
   const auto& placement = settings.placement;
-  const bool claims = placement.is_spare && !placement.microservice.empty() && placement.microservice == settings.microservice;
+  const bool claims = placement.is_reserved && !placement.microservice.empty() && placement.microservice == settings.microservice;
   return {replica->id(), peers.own_address(), settings.microservice, claims};
 }
 
@@ -26,25 +26,26 @@ const std::string& shard_context::leader_name() const {
   return name == settings.node ? nobody : name;
 }
 
-// An added microservice runs only once no other node has a replica of its shard, since an older version could not read what it records.
+// An added microservice starts only after all other nodes have given up their replicas of its shard. Those nodes may run an older version,
+// which could not read the records of the new microservice.
 bool shard_context::awaits_handover() const {
   const auto& placement = settings.placement;
-  if (!placement.is_spare || placement.microservice.empty()) return false;
+  if (!placement.is_reserved || placement.microservice.empty()) return false;
   const auto& view = status_.view;
-  const auto is_foreign = [&](const auto& n) { return !placement.admits(n.second) && is_member(view.who, n.second.replica); };
+  const auto is_foreign = [&](const auto& n) { return !placement.admits(n.second) && is_member(view.configuration, n.second.replica); };
   return claimant_among(view.nodes).empty() || std::ranges::any_of(view.nodes, is_foreign);
 }
 
 void shard_context::follow_log() {
   const auto& metadata = replica.leader_metadata();
   auto& view = status_.view;
-  view.agreement = replica.status(now);
+  view.raft = replica.status(now);
   view.applied = metadata ? metadata->applied : replica->applied();
   status_.has_cluster = replica.cluster_id() != 0;
-  const auto& who = metadata ? metadata->who : replica->who();
+  const auto& configuration = metadata ? metadata->configuration : replica->configuration();
   const auto replicas = metadata ? metadata->replicas : settings.placement.replicas;
-  if (view.who == who && view.replicas == replicas) return;
-  revise().view.who = who;
+  if (view.configuration == configuration && view.replicas == replicas) return;
+  revise().view.configuration = configuration;
   view.replicas = replicas;
 }
 

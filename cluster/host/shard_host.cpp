@@ -28,8 +28,8 @@ shard_host::shard_host(host_dependencies parts)
   };
   route_.connect({.send = transmit, .has_replica = &readers_.has_replica, .now_ms = [this] { return to_ms(env_.now()); }});
   endpoint_.handle<read_index_request>([this](shard_id, const auto& request, const auto& respond) { serve_read_index(request, respond); });
-  endpoint_.handle<stop_notice>([this](shard_id, const stop_notice& notice, const auto& respond) {
-    post(input::leader_stops{notice.term});  // the machine takes it before it learns that the leader's connection has ended
+  endpoint_.handle<shutdown_notice>([this](shard_id, const shutdown_notice& notice, const auto& respond) {
+    post(input::leader_stopping{notice.term});  // queued before the disconnect, so the machine knows that the disconnect is planned
     respond({});
   });
 }
@@ -49,13 +49,13 @@ shard_machine::ports shard_host::machine_ports() {
   return {.peer_connections = peer_connections_,
           .requests = endpoint_,
           .readers = readers_,
-          .fitness = *parts_.fitness,
+          .node_health = *parts_.node_health,
           .commits = *this,
           .post = lifetime_guard_.guard([this](input::any what) { post(std::move(what)); }),
           .wake = [loop = machine_loop_] { loop->wake(); },
           .publish = [this](const shard_status& s) { publish(s); },
           .tick_facade = tick_facade,
-          .on_loss = [this](const std::string& node) { route_.lose(node); },
+          .on_loss = [this](const std::string& node) { route_.on_connection_lost(node); },
           .usage = [this] { return env_.usage(parts_.replica.directory); }};
 }
 
@@ -70,12 +70,12 @@ actor_runner::ports shard_host::runner_ports() {
           }};
 }
 
-fitness_monitor::ports shard_host::monitor_ports() {
+node_health_monitor::ports shard_host::monitor_ports() {
   return {.nodes = [this] { return nodes().size(); },
           .reachable = [this] { return reachable(); },
-          .duplicates = [this] { return peer_connections_.port().refused().duplicates; },
+          .duplicates = [this] { return peer_connections_.port().rejected().duplicates; },
           .is_ready = parts_.is_node_ready,
-          .send = [this](const std::string& node, const std::string& report) { send(node, fitness_channel, report); }};
+          .send = [this](const std::string& node, const std::string& report) { send(node, node_health_channel, report); }};
 }
 
 void shard_host::start(receivers facade, telemetry::metrics& metrics) {
@@ -93,7 +93,7 @@ void shard_host::start(receivers facade, telemetry::metrics& metrics) {
   metrics_ = &metrics;
   show_metrics();
   is_running_ = true;
-  if (parts_.placement.shard == 0 && !parts_.is_standalone) parts_.fitness->start(monitor_ports());
+  if (parts_.placement.shard == 0 && !parts_.is_standalone) parts_.node_health->start(monitor_ports());
   machine_loop_->wake();
 }
 
@@ -112,7 +112,7 @@ void shard_host::await_departure() {
 
 void shard_host::stop() {
   await_departure();
-  if (parts_.placement.shard == 0) parts_.fitness->stop();
+  if (parts_.placement.shard == 0) parts_.node_health->stop();
   runner_loop_->stop();
   machine_loop_->stop();
   lifetime_guard_.close();
@@ -122,7 +122,7 @@ void shard_host::stop() {
   std::exchange(metrics_, nullptr)->remove_refresh(metrics_refresh_);
   facade_.forwarder->stop_serving();
   route_.set_leader({});
-  runner_.end(*facade_.forwarder);  // they still run if the machine has failed
+  runner_.end(*facade_.forwarder);  // the actors are still running if the state machine has failed
   if (facade_.reader) facade_.reader->stop();
 }
 
@@ -132,17 +132,18 @@ instant shard_host::step_machine() try {
   auto inputs = std::exchange(inputs_, {});
   lock.unlock();
   const auto now = env_.now();
-  signs_.busy_since = now;
+  flags_.busy_since = now;
   const auto next = machine_.step(std::move(inputs), now);
   if (machine_.awaits_disk()) return event_loop::when_woken;
-  signs_.busy_since = fitness_monitor::replica_signs::idle;
+  flags_.busy_since = node_health_monitor::replica_state_flags::idle;
   return next;
 } catch (const std::exception& e) {
   fail(e.what());
   return event_loop::when_woken;
 }
 
-// The machine takes no more steps, so all that wait for it are released: a program that embeds the node stops it, and goes on.
+// Handles a fatal error of the state machine. The machine takes no more steps, so every caller that waits for it is released. A program
+// that embeds the node can then stop the node and keep running.
 void shard_host::fail(const std::string& why) {
   is_running_ = leads_alone_ = false;
   readers_.lease_until_ms = 0;
@@ -167,7 +168,8 @@ instant shard_host::step_runner() {
 }
 
 void shard_host::post(input::any what, bool is_urgent) {
-  constexpr std::size_t inputs_max = 10'000;  // they pile up while the disk hangs; any message may be lost
+  // Inputs pile up while the disk hangs. Beyond this limit, messages from other nodes are dropped, which the protocols tolerate.
+  constexpr std::size_t inputs_max = 10'000;
   unique_lock lock(mutex_);
   if (inputs_.size() >= inputs_max &&
       (std::holds_alternative<input::message>(what) || std::holds_alternative<input::read_index_wanted>(what)))
@@ -177,16 +179,17 @@ void shard_host::post(input::any what, bool is_urgent) {
   if (is_urgent) machine_loop_->wake();
 }
 
-// Also a leader whose actors do not run answers read index requests, so the route follows Raft. Other requests wait for their handlers.
+// Requests are routed to Raft's leader even if that leader's actors are not running yet, because it can already answer read index requests.
+// Other requests wait there until the actors have started.
 void shard_host::update_route(const shard_status& status) {
   using enum actors::availability;
   route_.set_availability(status.is_down ? down : status.is_restarting ? restarting : up);
-  const auto& raft = status.view.agreement;
-  const auto& leader = raft.as == role::leader ? parts_.node : status.lead.node;
+  const auto& raft = status.view.raft;
+  const auto& leader = raft.current_role == role::leader ? parts_.node : status.lead.node;
   if (status.lead.term == routed_leader_.term && leader == routed_leader_.node) return;
   routed_leader_ = {status.lead.term, leader};
   route_.set_leader(routed_leader_);
-  readers_.subscribers.wake();  // a merged stream does not wait for a shard without a leader
+  readers_.subscribers.wake();  // a merged event stream must notice when a shard loses its leader, to stop waiting for it
 }
 
 void shard_host::publish(const shard_status& status) {
@@ -195,11 +198,12 @@ void shard_host::publish(const shard_status& status) {
   unique_lock lock(mutex_);
   const bool has_advanced = status.view.applied != status_.view.applied,
              has_other_lead = status.leadership_version != status_.leadership_version;
-  // Another history comes with a leader's snapshot or metadata, so never to a leader.
-  const bool may_have_other_history = has_other_lead || status.revision != status_.revision || (has_advanced && !status.lead.is_here);
+  // Applying entries on the leader never changes the timeline id (which identifies the history since the last restore). Only a snapshot or
+  // metadata from a leader can change it.
+  const bool may_have_other_timeline = has_other_lead || status.revision != status_.revision || (has_advanced && !status.lead.is_here);
   status_.update(status);
-  if (may_have_other_history) ++history_revision_;
-  leads_alone_ = status.lead.is_here && status.view.who.voters.size() == 1 && status.view.who.voters_outgoing.empty();
+  if (may_have_other_timeline) ++timeline_revision_;
+  leads_alone_ = status.lead.is_here && status.view.configuration.voters.size() == 1 && status.view.configuration.voters_outgoing.empty();
   lock.unlock();
   if (has_advanced || was_down != status.is_down) readers_.subscribers.wake();
   if (has_advanced) passive_listeners_.wake();
@@ -223,25 +227,28 @@ void shard_host::receive(input::message m) try {
   }
   if (m.channel == request_channel || m.channel == bulk_request_channel || m.channel == shard_request_channel)
     return route_.receive(m.node, actors::request_envelope::decode(m.bytes));
-  if (m.channel == fitness_channel) return parts_.fitness->receive(m.node, m.bytes);
+  if (m.channel == node_health_channel) return parts_.node_health->receive(m.node, m.bytes);
   const bool is_urgent = m.channel != report_channel;
   post(std::move(m), is_urgent);
 } catch (const decode_error& e) { log_undecodable(m.node, e); }
 
-actors::request_handle shard_host::ask_for_read_index(std::uint64_t question) {
-  return endpoint_.request(parts_.placement.shard, read_index_request{question}, "a linearizable read",
-                           [this, question](const read_index_response& r) {
+actors::request_handle shard_host::ask_for_read_index(std::uint64_t request_id) {
+  return endpoint_.request(parts_.placement.shard, read_index_request{request_id}, "a linearizable read",
+                           [this, request_id](const read_index_response& r) {
                              if (!is_confirmed()) confirm();
-                             readers_.reads.answer(question, r.index);
+                             readers_.reads.answer(request_id, r.index);
                              readers_.reads.advance(env_.now());
                            });
 }
 
-// The state machine must handle the request if it needs a majority, or if shard metadata must be sent first.
+// Answers a request for a read index directly if the lease allows it. The request goes to the state machine instead if it needs a majority,
+// or if shard metadata must be sent first.
 void shard_host::serve_read_index(const read_index_request& request, const actors::responder<read_index_response>& respond) {
   const auto& node = respond.origin().node;
-  if (!node) {  // under the lock of the reads. They get Raft's answer directly
-    readers_.question_for_raft = request.question;
+  // The request comes from this node, whose caller holds the mutex of `readers_.reads`. So only note it for the state machine, which passes
+  // Raft's answer to the reads directly, not through `respond`.
+  if (!node) {
+    readers_.pending_read_request = request.request_id;
     if (!readers_.is_advancing) machine_loop_->wake();
     return;
   }
@@ -256,7 +263,7 @@ void shard_host::serve_read_index(const read_index_request& request, const actor
 std::unique_ptr<subscription> shard_host::subscribe(std::function<void()> wake) {
   const bool is_first = readers_.subscribers.empty();
   auto added = readers_.subscribers.add(std::move(wake));
-  if (is_first && !has_replica()) machine_loop_->wake();  // to announce it
+  if (is_first && !has_replica()) machine_loop_->wake();  // so that the leader is asked to report each commit to this node
   return added;
 }
 
@@ -265,14 +272,15 @@ void shard_host::confirm() {
   machine_loop_->wake();
 }
 
-// Another leader's read index confirms the shard, so only the reads of a leader wait in `unconfirmed`.
-void shard_host::await_linearizable(read_handler go) {
+// After a start, reads also wait until the shard's data are confirmed as not outdated. Only reads on a leader ever wait for that, because a
+// follower takes the leader's read index as the confirmation.
+void shard_host::await_linearizable(read_handler resume) {
   if (!is_confirmed())
-    go = [this, next = std::move(go)](std::optional<rejection> why) {
+    resume = [this, next = std::move(resume)](std::optional<rejection> why) {
       why ? next(std::move(why)) : readers_.unconfirmed.add(next, env_.now());
     };
-  if (leads_alone_ || readers_.use_lease(to_ms(env_.now()))) return go(std::nullopt);
-  readers_.reads.gather(std::move(go));
+  if (leads_alone_ || readers_.use_lease(to_ms(env_.now()))) return resume(std::nullopt);
+  readers_.reads.gather(std::move(resume));
   const auto ask = [this] {
     const auto now = env_.now();
     readers_.reads.close(now, to_ms(now));
@@ -287,7 +295,7 @@ std::int64_t shard_host::lag_ms() noexcept {
   return current_at_ms < 0 ? unknown_lag_ms : to_ms(env_.now()) - current_at_ms;
 }
 
-// Throws storage_error if the machine has failed already.
+// Registers `wake` to be called if the state machine fails. Throws storage_error if the machine has already failed.
 void shard_host::wake_on_failure(storage::waker wake) {
   const lock_guard lock(mutex_);
   if (!machine_failure_.empty()) throw storage::storage_error(storage::storage_errc::io, machine_failure_);
@@ -313,7 +321,7 @@ bool shard_host::try_commit(std::string_view changes, const storage::waker& wake
   return poll_request(propose, wake);
 }
 
-// If no majority answers, it asks again. A leader without one steps down by itself.
+// If no majority answers, the next call asks again. That cannot go on forever, because a leader without a majority steps down.
 bool shard_host::confirm_leadership(const storage::waker& wake) {
   if (request_ == progress::none && leads_alone_) return true;
   const auto ask = [this](std::function<void(progress)> end) {
@@ -343,11 +351,11 @@ cluster_view shard_host::view() const {
   auto view = status_.view;
   lock.unlock();
   for (const auto& l : peer_connections_.port().state()) view.peer_connections[l.node] = l;
-  view.fitness = *parts_.fitness->view();
-  view.is_stale = signs_.is_stalled(env_.now());
+  view.node_health = *parts_.node_health->view();
+  view.is_stale = flags_.is_stalled(env_.now());
   if (view.is_stale) {
-    view.agreement.leader = 0;
-    view.agreement.as = role::follower;
+    view.raft.leader = 0;
+    view.raft.current_role = role::follower;
     view.reports.clear();
   }
   return view;
@@ -374,13 +382,13 @@ std::string shard_host::unpurged_node(std::uint64_t purge) const {
   const auto& known = status_.view;
   for (const auto& [name, row] : known.nodes) {
     const auto report = known.reports.find(name);
-    if (is_member(known.who, row.replica) && (report == known.reports.end() || report->second.purged < purge)) return name;
+    if (is_member(known.configuration, row.replica) && (report == known.reports.end() || report->second.purged < purge)) return name;
   }
   return {};
 }
 
 bool shard_host::takes_requests() const {
-  if (!parts_.is_standalone && (signs_.is_stalled(env_.now()) || parts_.fitness->view()->leaves_requests_to_others())) return false;
+  if (!parts_.is_standalone && (flags_.is_stalled(env_.now()) || parts_.node_health->view()->defers_to_healthier_node())) return false;
   const lock_guard lock(mutex_);
   return status_.takes_requests;
 }
@@ -397,31 +405,32 @@ bool shard_host::has_cluster() const {
 
 bool shard_host::knows_leader() const {
   const lock_guard lock(mutex_);
-  return status_.view.agreement.leader != 0;
+  return status_.view.raft.leader != 0;
 }
 
-std::string shard_host::history() const {
-  if (auto own = storage::find_history(readers_.state)) return std::move(*own);
+std::string shard_host::timeline() const {
+  if (auto own = storage::find_timeline(readers_.state)) return std::move(*own);
   const lock_guard lock(mutex_);
-  return status_.reported_history;
+  return status_.reported_timeline;
 }
 
 void shard_host::show_metrics() {
   auto& m = *metrics_;
   metrics_refresh_ =
-      m.add_refresh([this, leads = m.make_gauge("crema_cluster_leads", "1 while this node leads the cluster"),
+      m.add_refresh([this, leads = m.make_gauge("crema_cluster_leads", "1 while this node is the leader of the shard"),
                      term = m.make_gauge("crema_cluster_term", "Current Raft term; increases with each failover"),
                      applied = m.make_gauge("crema_cluster_applied", "Index of the last log entry that this node applied"),
                      load = m.make_gauge("crema_cluster_load", "CPU usage of this node, as a fraction of its cores"),
                      nodes = m.make_gauge("crema_cluster_nodes", "Cluster members known to this node"),
-                     rebuilds = m.make_counter("crema_cluster_rebuilds_total", "Damaged replicas that this node has set aside"),
+                     rebuilds = m.make_counter("crema_cluster_rebuilds_total",
+                                               "Damaged replicas that this node has set aside, to receive a snapshot from the leader"),
                      counted = std::uint64_t{0}, up = m.make_gauge("crema_cluster_peers_up", "Peers that this node can reach")]() mutable {
         auto v = view();
         rebuilds.add(static_cast<double>(v.rebuilds - std::exchange(counted, v.rebuilds)));
         up.set(static_cast<double>(std::ranges::count_if(v.peer_connections, [](const auto& l) { return l.second.up; })));
-        leads.set(v.agreement.as == role::leader ? 1 : 0);
+        leads.set(v.raft.current_role == role::leader ? 1 : 0);
         nodes.set(static_cast<double>(v.nodes.size()));
-        term.set(static_cast<double>(v.agreement.term));
+        term.set(static_cast<double>(v.raft.term));
         applied.set(static_cast<double>(v.applied));
         load.set(static_cast<double>(v.reports[v.node].load_permille) / 1000);
       });

@@ -32,7 +32,7 @@ struct snapshot_arrived {
 };
 struct snapshot_sent {
   replica_id to = 0;
-  std::string offer;  ///< the message that follows it; empty: it did not arrive
+  std::string offer;  ///< the Raft message to send after the snapshot; empty if the transfer failed
 };
 struct repair_sent {
   repair_offer offer;
@@ -43,23 +43,25 @@ struct proposal {
   std::uint64_t term = 0;
   std::function<void(proposal_result)> done;
 };
-/// Does this node still lead in the term? Nothing: no majority has answered.
+/// Asks whether this node still leads in `term`. `done` receives nullopt if no majority has answered.
 struct leadership_check {
   std::uint64_t term = 0;
   std::function<void(std::optional<bool>)> done;
 };
-/// Another node asks for a read index that the lease does not cover.
+/// Another node asks for a read index, and the leader cannot answer from its lease alone.
 struct read_index_wanted {
   actors::responder<read_index_response> respond;
 };
-/// The leader of this term has sent a stop_notice.
-struct leader_stops {
+/// The leader of this term has sent a shutdown_notice.
+struct leader_stopping {
   std::uint64_t term = 0;
 };
+/// The result of read_coordinator::ask_majority(). It is posted as an input, so that the handler runs in the state machine's loop.
 struct quorum_reply {
-  read_handler go;
+  read_handler resume;
   std::optional<rejection> why;
 };
+/// An operator's request to remove, drain or add a node, or to make it the leader.
 struct change {
   std::string node;
   node_change what = node_change::lead;
@@ -73,12 +75,12 @@ struct actors_failed {
   std::uint64_t leadership_version = 0;
   std::string why;
 };
-/// The node stops. `done`: its actors have ended, and another node leads if any can.
+/// The node is stopping. `done` is called when its actors have stopped, and another node leads if any node can.
 struct leave {
   std::function<void()> done;
 };
 using any = std::variant<message, peer_disconnected, send_failed, snapshot_arrived, snapshot_sent, repair_sent, proposal, leadership_check,
-                         read_index_wanted, leader_stops, quorum_reply, change, step_down, actors_ended, actors_failed, leave>;
+                         read_index_wanted, leader_stopping, quorum_reply, change, step_down, actors_ended, actors_failed, leave>;
 }  // namespace input
 
 }  // namespace crema::cluster

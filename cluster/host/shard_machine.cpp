@@ -9,7 +9,7 @@ namespace crema::cluster {
 
 namespace {
 
-constexpr std::uint32_t heartbeat_ticks = 2;  // of the ten after which a follower gives up its leader
+constexpr std::uint32_t heartbeat_ticks = 2;  // a follower starts an election after at least ten ticks without a heartbeat
 constexpr std::int64_t node_heartbeat_ticks = heartbeat_interval / tick_interval;
 constexpr std::int64_t maintenance_ticks = 2 * node_heartbeat_ticks;
 
@@ -34,8 +34,8 @@ replica_dependencies shard_machine::wire_replica() {
   r.send = [this](const outgoing& o) { link_.send(o); };
   r.on_read = [this](const read_state& s) {
     reads_.answer(s);
-    // No message of another voter begins the step that lets the reads go on.
-    if (shard_.replica->who().voters.size() == 1) needs_another_step_ = true;
+    // With a single voter, no message from another voter will trigger the step that resumes the reads, so request that step here.
+    if (shard_.replica->configuration().voters.size() == 1) needs_another_step_ = true;
   };
   r.on_applying = [this](std::uint64_t index) { shard_.readers.readable_up_to = index; };
   r.on_applied = [this](std::string_view changes) {
@@ -50,8 +50,8 @@ void shard_machine::start(instant now) {
   tick_ = now.time_since_epoch() / tick_interval;
   availability_.start();
   directory_.check_declaration();
-  told_cluster_ = shard_.replica.cluster_id();
-  ports_.peer_connections.port().set_cluster(told_cluster_);
+  transport_cluster_id_ = shard_.replica.cluster_id();
+  ports_.peer_connections.port().set_cluster(transport_cluster_id_);
   shard_.peers.start();
   directory_.update_nodes();
   publish();
@@ -59,11 +59,11 @@ void shard_machine::start(instant now) {
 
 instant shard_machine::step(std::vector<input::any> inputs, instant now) {
   shard_.now = now;
-  shard_.replica->advance();  // what waited for the disk goes first
+  shard_.replica->advance();  // first finish the Raft work that was waiting for a log sync
 
   const bool has_tick = now.time_since_epoch() / tick_interval > tick_;
   if (has_tick) pass_time();
-  for (auto& one : inputs) take(one);
+  for (auto& one : inputs) handle(one);
   if (has_tick) tick();
   const bool announces = announcer_.has_unannounced_watch();
   if (announces) announcer_.announce(departure_.is_leaving_cluster());
@@ -71,7 +71,7 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
   link_.end_round();
   shard_.replica.update_readers();
 
-  const bool has_proposed = founder_.await_first_voters(), transfers = transfers_.is_under_way();
+  const bool has_proposed = bootstrapper_.await_first_voters(), transfers = transfers_.is_under_way();
   if (transfers) transfers_.advance(permit_.has_actors());
   if (transfers_.is_probed()) transfers_.answer_probe();
   if (reads_.advance() || has_proposed || transfers) shard_.replica->advance();
@@ -79,7 +79,7 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
   publish();
   permit_.check_failure();
   metadata_.broadcast();
-  if (departure_.has_begun() && !permit_.has_actors() && departure_.advance(!founder_.is_searching())) needs_another_step_ = true;
+  if (departure_.has_begun() && !permit_.has_actors() && departure_.advance(!bootstrapper_.is_searching())) needs_another_step_ = true;
 
   is_asleep_ = may_sleep();
   const auto next_tick = tick_ + (is_asleep_ ? node_heartbeat_ticks - tick_ % node_heartbeat_ticks : 1);
@@ -87,18 +87,18 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
   return std::exchange(needs_another_step_, false) ? now : due_at;
 }
 
-void shard_machine::take(input::any& what) {
+void shard_machine::handle(input::any& what) {
   const input_handlers handlers{[this](input::proposal& p) { shard_.replica->propose(p.changes, std::move(p.done), p.term); },
                                 [this](input::message& m) { receive(m); },
                                 [this](input::peer_disconnected& lost) {
                                   ports_.on_loss(lost.node);
                                   for (const auto id : shard_.peers.replicas_of(lost.node)) {
-                                    shard_.replica->agreement().report_unreachable(id);
+                                    shard_.replica->raft().report_unreachable(id);
                                     transfers_.drop(id);
                                   }
                                   directory_.update_routes();
                                 },
-                                [this](input::send_failed& f) { shard_.replica->agreement().report_unreachable(f.to); },
+                                [this](input::send_failed& f) { shard_.replica->raft().report_unreachable(f.to); },
                                 [this](input::snapshot_arrived& s) { link_.keep_snapshot(s.file); },
                                 [this](input::snapshot_sent& s) {
                                   if (s.offer.empty()) balancer_.yield_to_relay_of(shard_.peers.name_of(s.to));
@@ -106,12 +106,12 @@ void shard_machine::take(input::any& what) {
                                 },
                                 [this](input::repair_sent& s) {
                                   repair_.finish_copy(s);
-                                  if (!s.has_arrived) balancer_.yield_to_relay_of(shard_.peers.name_of(s.offer.who));
+                                  if (!s.has_arrived) balancer_.yield_to_relay_of(shard_.peers.name_of(s.offer.target));
                                 },
                                 [this](input::leadership_check& q) { reads_.check_leadership(std::move(q)); },
                                 [this](input::read_index_wanted& w) { reads_.receive(w.respond); },
-                                [this](input::leader_stops& s) { availability_.expect_restart(s.term); },
-                                [](input::quorum_reply& r) { r.go(r.why); },
+                                [this](input::leader_stopping& s) { availability_.expect_restart(s.term); },
+                                [](input::quorum_reply& r) { r.resume(r.why); },
                                 [this](input::change& c) { registrar_.change(std::move(c)); },
                                 [this](input::step_down&) {
                                   if (transfers_.keeps_leadership()) transfers_.begin(ranking_.candidates());
@@ -120,7 +120,9 @@ void shard_machine::take(input::any& what) {
                                 [this](input::actors_failed& f) { permit_.receive(std::move(f)); },
                                 [this](input::leave& l) {
                                   departure_.begin(std::move(l.done));
-                                  report();  // or a node of another version would wait to transfer leadership back
+                                  // Report the shutdown first. Otherwise, during an upgrade, the next leader would wait to transfer
+                                  // leadership back to this node.
+                                  report();
                                   transfers_.resign();
                                 }};
   std::visit(handlers, what);
@@ -131,11 +133,11 @@ void shard_machine::receive(const input::message& m) try {
     case raft_channel: return link_.receive(m.node, m.bytes);
     case raft_with_state_channel: return link_.receive_offer(m.node, m.bytes, permit_.has_actors());
     case bootstrap_channel: {
-      const auto said = decode<bootstrap_message>(m.bytes);
-      loss_.hear(said);
-      return founder_.receive(said);
+      const auto received = decode<bootstrap_message>(m.bytes);
+      loss_.observe(received);
+      return bootstrapper_.receive(received);
     }
-    case membership_channel: return registrar_.consider(decode<announcement>(m.bytes));
+    case membership_channel: return registrar_.handle_announcement(decode<announcement>(m.bytes));
     case report_channel: return directory_.receive(m.node, decode<node_report>(m.bytes));
     case metadata_channel: return directory_.receive(decode<shard_metadata>(m.bytes));
     case reset_channel: return repair_.reset(decode<replica_reset>(m.bytes), permit_.has_actors());
@@ -146,7 +148,8 @@ void shard_machine::receive(const input::message& m) try {
   }
 } catch (const decode_error& e) { log_undecodable(m.node, e); }
 
-// Only ticks that were left out on purpose count: a thread that is late must not begin an election.
+// Advances Raft's time, but only by the ticks that were planned. If the thread was delayed, the additional ticks are ignored, so that a
+// local delay does not start an election.
 void shard_machine::pass_time() {
   previous_tick_ = std::exchange(tick_, shard_.now.time_since_epoch() / tick_interval);
   const auto planned = is_asleep_ ? node_heartbeat_ticks - previous_tick_ % node_heartbeat_ticks : 1;
@@ -155,9 +158,9 @@ void shard_machine::pass_time() {
 
 void shard_machine::tick() {
   if (!permit_.has_actors()) repair_.advance();
-  repair_.update_signs();
-  shard_.replica->agreement().defer_elections(ranking_.has_fitter_voter());
-  balancer_.yield_to_fitter_node();
+  repair_.update_flags();
+  shard_.replica->raft().defer_elections(ranking_.has_healthier_voter());
+  balancer_.yield_to_healthier_node();
   transfers_.advance(permit_.has_actors());
 
   const bool is_quiescent = quiescence_.is_quiescent();
@@ -165,26 +168,27 @@ void shard_machine::tick() {
   const auto sent_before = link_.sent();
   shard_.replica->advance();
   const bool has_beaten =
-      link_.sent() != sent_before || (is_quiescent && is_due(heartbeat_ticks)) || shard_.replica->who().voters.size() == 1;
+      link_.sent() != sent_before || (is_quiescent && is_due(heartbeat_ticks)) || shard_.replica->configuration().voters.size() == 1;
   if (is_due(actors::shard_route::tick_interval / tick_interval)) ports_.tick_facade();
 
-  // Each shard of each node tells every other node. Microservices have many of both.
-  const bool is_split = !settings_.placement.microservice.empty() || settings_.placement.is_spare;
-  if (founder_.is_searching() && is_due(is_split ? maintenance_ticks : 2)) founder_.search(is_due(200));
+  // While searching for a cluster, each shard of each node sends messages to every other node. A system of microservices has many shards
+  // and many nodes, so it searches less often.
+  const bool is_split = !settings_.placement.microservice.empty() || settings_.placement.is_reserved;
+  if (bootstrapper_.is_searching() && is_due(is_split ? maintenance_ticks : 2)) bootstrapper_.search(is_due(200));
   const bool is_leaving = departure_.is_leaving_cluster();
-  if ((is_leaving || is_due(announcer_.only_needs_metadata() ? maintenance_ticks : 4)) && !(is_split && founder_.is_searching()))
+  if ((is_leaving || is_due(announcer_.only_needs_metadata() ? maintenance_ticks : 4)) && !(is_split && bootstrapper_.is_searching()))
     announcer_.announce(is_leaving);
   reads_.seek_confirmation();
-  if (has_beaten) reads_.refresh_if(shard_.readers.is_lease_wanted);  // the question goes with the heartbeat
+  if (has_beaten) reads_.refresh_if(shard_.readers.is_lease_wanted);  // the lease renewal is sent together with the heartbeat
   if (is_due(is_asleep_ && is_quiescent ? 2 * maintenance_ticks : maintenance_ticks)) maintain();
 }
 
 void shard_machine::maintain() {
   directory_.check_declaration();
-  directory_.refuse_duplicate_name();
-  directory_.refuse_other_cluster();
-  loss_.check(founder_);
-  if (auto why = ports_.peer_connections.port().refused().of_this_node; !why.empty()) throw std::invalid_argument(why);
+  directory_.reject_duplicate_name();
+  directory_.reject_other_cluster();
+  loss_.check(bootstrapper_);
+  if (auto why = ports_.peer_connections.port().rejected().of_this_node; !why.empty()) throw std::invalid_argument(why);
   registrar_.prune();
   directory_.update_nodes();
   directory_.update_routes();
@@ -201,24 +205,25 @@ void shard_machine::maintain() {
 void shard_machine::report() { directory_.report(comparison_.digest(), repair_.asks_for_repair(), departure_.has_begun()); }
 
 void shard_machine::publish() {
-  if (const auto cluster = shard_.replica.cluster_id(); std::exchange(told_cluster_, cluster) != cluster)
+  if (const auto cluster = shard_.replica.cluster_id(); std::exchange(transport_cluster_id_, cluster) != cluster)
     ports_.peer_connections.port().set_cluster(cluster);
   shard_.follow_log();
-  availability_.update_readiness(founder_.is_forming());
-  permit_.update(founder_.is_forming());
+  availability_.update_readiness(bootstrapper_.is_forming());
+  permit_.update(bootstrapper_.is_forming());
   const auto& lead = shard_.status().lead;
   const auto lease_until_ms = lead.is_here ? reads_.lease_until_ms(lead.term) : 0;
-  invariants_.check({shard_.replica->id(), shard_.raft(), shard_.replica->applied(), lead.is_here, permit_.has_actors(),
-                     lease_until_ms > to_ms(shard_.now), shard_.readers.has_replica});
+  safety_checks_.check({shard_.replica->id(), shard_.raft(), shard_.replica->applied(), lead.is_here, permit_.has_actors(),
+                        lease_until_ms > to_ms(shard_.now), shard_.readers.has_replica});
   shard_.readers.lease_until_ms = lease_until_ms;
-  quiescence_.update_signs();
+  quiescence_.update_flags();
   ports_.publish(shard_.status());
 }
 
-// Whether no part needs a tick before the node's next heartbeat.
+// Whether the machine may skip all ticks until the node's next heartbeat, because no part needs them.
 bool shard_machine::may_sleep() const {
-  constexpr std::chrono::seconds awake_after_new_leader{2};  // the request layer repeats declined requests with its ticks
-  return shard_.now >= permit_.changed_at() + awake_after_new_leader && !founder_.is_searching() && !transfers_.is_probed() &&
+  // After a change of leader, the request layer needs ticks to retry the requests that were declined.
+  constexpr std::chrono::seconds awake_after_new_leader{2};
+  return shard_.now >= permit_.changed_at() + awake_after_new_leader && !bootstrapper_.is_searching() && !transfers_.is_probed() &&
          !repair_.has_offer() && !permit_.has_failure() && quiescence_.may_sleep();
 }
 

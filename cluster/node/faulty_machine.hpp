@@ -30,7 +30,8 @@ class faulty_machine final : public actors::clock {
   /// Blocks for the injected delay, or until the fault is removed.
   void delay_sync() const {
     constexpr std::chrono::milliseconds slice{10};
-    // It counts slices, because time stands still for a node that a simulation kills.
+    // Count the slices instead of reading the clock again. When a simulation kills the node, time stands still, and the loop would never
+    // end.
     for (auto now_ms = steady_ms(); now_ms < hangs_until_ms_; now_ms += slice.count()) env_.wait(never_, slice);
     for (std::chrono::milliseconds waited{0}; waited < sync_delay_.load(); waited += slice) env_.wait(never_, slice);
   }

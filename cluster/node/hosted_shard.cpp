@@ -20,14 +20,16 @@
 
 namespace crema::cluster {
 
-replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas, shard_id spare) {
-  constexpr std::uint32_t all_admitted = 64;  // the limit of cluster.replicas. 0 would give a replica to each node
+replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas, shard_id reserved) {
+  // A replica count that is high enough to give every eligible node a replica. The value 0 cannot be used for that, because it means every
+  // node of the cluster, eligible or not.
+  constexpr std::uint32_t all_admitted = 64;
   if (system.microservices.empty()) return {shard.shard, replicas};
   const auto owner = microservice_of(system, shard);
-  const bool is_spare = shard.shard + spare * shards_per_microservice(system, shard.shards) >= shard.shards;
-  if (!owner) return {shard.shard, all_admitted, {}, true, is_spare};
+  const bool is_reserved = shard.shard + reserved * shards_per_microservice(system, shard.shards) >= shard.shards;
+  if (!owner) return {shard.shard, all_admitted, {}, true, is_reserved};
   return {shard.shard, replicas == 0 ? all_admitted : replicas, system.contexts[system.microservices[*owner].front()].stored_name, false,
-          is_spare};
+          is_reserved};
 }
 
 transport_factory transport_factory_of(const node_dependencies& p, const std::string& cluster) {
@@ -42,13 +44,13 @@ hosted_shard::parts hosted_shard::parts::of_node(const node_dependencies& p, tra
   parts made{p, std::move(connect)};
   made.machine = std::make_shared<faulty_machine>(*p.shard.time, *p.env, p.cluster.peer_connections.expiries.get());
   if (p.runtime.faults_enabled) made.shard.time = made.machine.get();
-  made.fitness = std::make_shared<fitness_monitor>(p.cluster, p.env, *made.shard.time, *p.shard.metrics);
-  made.store.log.log.run_sync = [machine = made.machine, fitness = made.fitness, run = p.store.log.log.run_sync](const auto& sync) {
+  made.node_health = std::make_shared<node_health_monitor>(p.cluster, p.env, *made.shard.time, *p.shard.metrics);
+  made.store.log.log.run_sync = [machine = made.machine, node_health = made.node_health, run = p.store.log.log.run_sync](const auto& sync) {
     const auto delayed = [&] {
       machine->delay_sync();
       sync();
     };
-    fitness->measure([&] { run(delayed); });
+    node_health->measure([&] { run(delayed); });
   };
   made.store = with_shared_parts(std::move(made.store), p.directory, *p.env);
   return made;
@@ -65,8 +67,8 @@ hosted_shard::hosted_shard(parts p)
       facade_(facade_dependencies_of()) {}
 
 void hosted_shard::start() {
-  storage::refuse_if_gone_back(*host_.state().read());  // also for reads that would need no leader
-  // A follower parses commands, and may lead at any time.
+  storage::reject_if_gone_back(*host_.state().read());  // rejects reverted data now, because some reads are served before there is a leader
+  // A follower checks the settings too, because it parses commands and may become the leader at any time.
   storage::check_fixed_settings(*host_.state().read(), *parts_.shard.system);
   host_.start({facade_.forwarder(), facade_.requests(), facade_.faults_between_nodes(), reader_}, *parts_.shard.metrics);
 }
@@ -92,7 +94,7 @@ bool hosted_shard::awaits_confirmation() const {
   return parts_.shard.requests->route(parts_.runtime.place.shard).leader().node == node_name() && !(here && here->is_recovering());
 }
 
-// The copy has all changes that were acknowledged before this call.
+// Backs up this shard. The backup has all changes that were acknowledged before this call.
 void hosted_shard::back_up(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   const backup_request own{std::filesystem::path(wanted.directory) / storage::name_of_shard(parts_.runtime.place.shard)};
   host_.await_linearizable(
@@ -108,9 +110,9 @@ running_actors hosted_shard::start_actors(storage::store& on, std::function<void
   given.unpurged_node = [this](std::uint64_t purge) { return host_.unpurged_node(purge); };
   if (!host_.is_confirmed()) given.on_confirmed = [this] { host_.confirm(); };
   const auto& store = parts_.store;
-  const auto learns = store.log.flush_in_background ? storage::learning::in_background : storage::learning::at_opening;
+  const auto learns = store.log.flush_in_background ? storage::filter_loading::in_background : storage::filter_loading::at_opening;
   auto state = parts_.wrap_store(
-      storage::make_filtered_store({std::shared_ptr<void>(), &on}, store.filter_bytes, learns, store.filter_learnt), given);
+      storage::make_filtered_store({std::shared_ptr<void>(), &on}, store.filter_bytes, learns, store.on_filter_loaded), given);
   auto started = parts_.start_actors(std::move(state), std::move(given), runtime);
   const lock_guard lock(leading_mutex_);
   leading_ = started.shard;
@@ -131,8 +133,8 @@ host_dependencies hosted_shard::host_dependencies_of() {
   h.remove_after = parts_.cluster.remove_after;
   h.restart_time_limit = parts_.restart_time_limit;
   const auto& system = *parts_.shard.system;
-  h.placement = placement_of(system, parts_.runtime.place, parts_.cluster.replicas, parts_.cluster.spare_microservices);
-  // With fewer replicas than nodes, a replica must move before its node goes, which takes a drain.
+  h.placement = placement_of(system, parts_.runtime.place, parts_.cluster.replicas, parts_.cluster.reserved_shard_ranges);
+  // A node does not leave automatically if cluster.replicas is set. Its replicas must then move before it stops, which requires a drain.
   h.leaves_on_stop = !system.microservices.empty() && h.remove_after.count() > 0 && parts_.cluster.replicas == 0;
   if (h.leaves_on_stop) h.placement.permanent = h.join;
   h.microservice = parts_.cluster.microservice;
@@ -144,7 +146,7 @@ host_dependencies hosted_shard::host_dependencies_of() {
   h.replica.open_state = [this, open = h.replica.open_state](const std::filesystem::path& directory) {
     auto state = open(directory);
     if (const auto warning = state->integrity_warning(); !warning.empty()) {
-      storage::require_intact_pages(directory, warning);  // before anything reads them
+      storage::require_intact_pages(directory, warning);  // check the pages before anything reads them
       parts_.verify_suspect_state(*state);
     }
     return state;
@@ -153,7 +155,7 @@ host_dependencies hosted_shard::host_dependencies_of() {
   h.replica.started_at = parts_.started_at;
   h.replica.storage.purge.leftovers.push_back(parts_.directory.parent_path() / "arriving" / partial_file_name("state", h.placement.shard));
   h.start_actors = [this](storage::store& on, auto on_failure) { return start_actors(on, std::move(on_failure)); };
-  h.fitness = parts_.fitness;
+  h.node_health = parts_.node_health;
   h.is_node_ready = [this] { return whole().facade().ready(); };
   h.version = parts_.version;
   h.declaration = h.placement.one_per_microservice ? any_declaration : parts_.declaration;
@@ -164,15 +166,16 @@ host_dependencies hosted_shard::host_dependencies_of() {
   return h;
 }
 
-// Without aggregates it makes no call, so none is paused.
+// Configures how the shard starts again after all of its replicas were lost. Calls to external services are then paused, as after a
+// restore. A shard that has only views makes no calls, so it needs no pause.
 void hosted_shard::prepare_for_total_loss(host_settings& h, std::span<const std::uint16_t> contexts) {
-  h.all_nodes = [this] { return parts_.old_numbers() ? whole().host(coordination_shard).view().nodes : node_rows(); };
+  h.all_nodes = [this] { return parts_.old_ids() ? whole().host(coordination_shard).view().nodes : node_rows(); };
   h.has_only_views = std::ranges::none_of(contexts, [this](auto c) { return parts_.shard.system->contexts[c].state != nullptr; });
   h.begins_empty = storage::begin_empty_marker.exists(parts_.directory.parent_path());
-  h.write_empty_state = [this, pauses_calls = !h.has_only_views](storage::transaction& tx) {
+  h.write_empty_state = [this, pauses_calls = !h.has_only_views](storage::write_transaction& tx) {
     tx.put(storage::table::meta, storage::pending_recovery::key, storage::pending_recovery{}.encode());
     storage::put_offset_jump(tx, 1, parts_.started_at);
-    storage::shard_map::put_list(tx, parts_.old_numbers().value());
+    storage::shard_map::put_list(tx, parts_.old_ids().value());
     if (pauses_calls) storage::record_restore(tx, {parts_.started_at, {}});
   };
 }

@@ -13,10 +13,11 @@ namespace crema::cluster {
 
 class node;
 
-/// Which nodes have a replica of the shard. `replicas`: as in node_settings.
-replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas, shard_id spare = 0);
+/// Returns the rule that assigns the shard's replicas to nodes. `replicas` is the setting cluster.replicas, and `reserved` is the number of
+/// future microservices for which shards are reserved.
+replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas, shard_id reserved = 0);
 
-/// Opens the peer transport of a node in the named cluster.
+/// Returns the function that opens this node's peer transport in the named cluster.
 transport_factory transport_factory_of(const node_dependencies& p, const std::string& cluster);
 
 /// One shard on this node: its host, its facade and, while the node leads it, its actors. Thread-safe.
@@ -24,14 +25,16 @@ class hosted_shard final {
  public:
   struct parts : node_dependencies {
     transport_factory connect;
-    timestamp started_at = {};  ///< the same for all shards
+    timestamp started_at = {};  ///< when the node started; the same for all shards
     std::shared_ptr<faulty_machine> machine = {};
-    std::shared_ptr<fitness_monitor> fitness = {};
-    std::uint64_t shards_led = 1;                                  ///< by each node, about
-    node* whole = nullptr;                                         ///< that has all shards
-    std::function<std::optional<std::string>()> old_numbers = {};  ///< storage::shard_map::list_old(); nothing: not known yet
+    std::shared_ptr<node_health_monitor> node_health = {};
+    std::uint64_t shards_led = 1;  ///< about how many shards each node leads
+    node* whole = nullptr;         ///< the node that hosts this shard
+    /// Returns the ids of the aggregates that were created before a resharding (storage::shard_map::list_old()), or nullopt if they are not
+    /// known yet.
+    std::function<std::optional<std::string>()> old_ids = {};
 
-    /// Makes what all shards of a node share.
+    /// Creates the parts that all shards of a node share.
     static parts of_node(const node_dependencies& p, transport_factory connect);
   };
   explicit hosted_shard(parts p);
@@ -41,13 +44,14 @@ class hosted_shard final {
   shard_host& host() noexcept { return host_; }
   feed_source& feed() noexcept { return feed_; }
   bool is_confirmed_leader() const;
-  /// This node leads the shard, which will soon know whether it is current. A recovery may take any time, and does not count.
+  /// Whether this node leads the shard, and waits for the other shards to confirm that its data are not outdated. It is false while the
+  /// shard recovers from a loss of data, because a recovery can take arbitrarily long.
   bool awaits_confirmation() const;
   void start();
   void stop();
   void cancel_backups() { copies_.cancel(); }
 
-  /// Its actors are null where another node leads.
+  /// The shard's actors on this node. The pointer in the result is null if another node leads.
   actors::stored_feed::leader leading() const;
   shard_reader& reader() noexcept { return *reader_; }
 
@@ -64,7 +68,7 @@ class hosted_shard final {
 
   const parts parts_;
   mutable mutex leading_mutex_;
-  std::weak_ptr<actors::shard> leading_ GUARDED_BY(leading_mutex_);  // while this node leads
+  std::weak_ptr<actors::shard> leading_ GUARDED_BY(leading_mutex_);  // the shard's actors, while this node leads
   std::uint64_t leads_begun_ GUARDED_BY(leading_mutex_) = 0;
   shard_host host_;
   const std::shared_ptr<shard_reader> reader_;

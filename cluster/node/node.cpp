@@ -15,7 +15,7 @@ namespace crema::cluster {
 
 namespace {
 
-// As far as this node can tell before it has joined.
+// Estimates the number of nodes in the cluster from the settings, because the node has not joined yet.
 std::uint64_t expected_nodes(const node_settings& c) {
   const auto is_another = [&c](const std::string& address) {
     return address != c.peer_connections.listen && address != c.peer_connections.advertise;
@@ -23,18 +23,21 @@ std::uint64_t expected_nodes(const node_settings& c) {
   return std::max<std::uint64_t>(1 + static_cast<std::uint64_t>(std::ranges::count_if(c.join, is_another)), c.replicas);
 }
 
-// A node with other shards or microservices is refused. A microservice may gain a context, and a spare one may be taken.
+// Returns the cluster name for the handshake. It includes the number of shards and the initial microservices, so that peers reject a node
+// with a different layout. It leaves out what may change later: microservices that are added, and all but the first bounded context of each
+// microservice.
 std::string cluster_name_of(const node_settings& c, const system_declaration& system) {
   if (c.shards == 1) return c.name;
   const auto each = shards_per_microservice(system, c.shards);
   auto name = c.name + " with " + std::to_string(each) + (each == 1 ? " shard" : " shards");
   if (system.microservices.empty()) return name;
-  for (shard_id index = 0; index + c.spare_microservices < count_ranges(system); ++index)
+  for (shard_id index = 0; index + c.reserved_shard_ranges < count_ranges(system); ++index)
     name.append(index == 0 ? " in each of " : ", ").append(system.contexts[system.microservices[index].front()].stored_name);
-  return c.spare_microservices == 0 ? name : name + " and " + std::to_string(c.spare_microservices) + " spare";
+  return c.reserved_shard_ranges == 0 ? name : name + " and " + std::to_string(c.reserved_shard_ranges) + " reserved";
 }
 
-// Divides a size down to its lower bound, for a shared shard, which has little data.
+// A divisor so large that share_of() returns its minimum size. It is used for a shard that has little data, such as the shard that
+// coordinates the microservices.
 constexpr std::uint64_t no_share = ~std::uint64_t{0};
 
 bool is_gateway(const node_dependencies& p) { return !p.shard.system->microservices.empty() && p.cluster.microservice.empty(); }
@@ -49,7 +52,8 @@ node_dependencies with_small_log(node_dependencies p) {
   return p;
 }
 
-// Shards that were closed need no log.
+// Discards a corrupt write-ahead log if all shards were closed cleanly, because their states then need no log. Otherwise rethrows the
+// error.
 void discard_if_damaged_and_unneeded(storage::shared_log& log, const node_dependencies& p) try {
   (void)log.resume({}, 0);
 } catch (const storage::storage_error& e) {
@@ -69,7 +73,7 @@ node::node(const node_dependencies& p)
       lock_(created(directory_)),
       requests_({p.cluster.is_standalone() ? standalone_node_name : p.cluster.node, p.cluster.shards, *p.shard.time, env_->random()}),
       intents_([this] { return env_->now(); }, std::bind_front(&environment::make_loop, env_, loop_kind::replica)),
-      levelling_(env_, requests_),
+      advancer_(env_, requests_),
       joining_(env_->make_loop(loop_kind::waiting, [this] { return step_joining(); })) {
   const auto& system = *p.shard.system;
   const auto shards = p.cluster.shards;
@@ -118,20 +122,21 @@ node::node(const node_dependencies& p)
     if (p.make_copy) parts.shard.copy = p.make_copy({shard, shards});
     parts.start_actors = [this, &system, start = p.start_actors](std::shared_ptr<storage::store> state, auto given, const auto& settings) {
       if (!shard_map_->has_loaded())
-        load_shard_map(storage::shard_map::list_old(*state->read(), system));  // or an actor would wait for other shards
+        // Load the map from ids to shards out of the local state, so that no actor waits for other shards.
+        load_shard_map(storage::shard_map::list_old(*state->read(), system));
       return start(std::move(state), std::move(given), settings);
     };
-    parts.old_numbers = [this] {
+    parts.old_ids = [this] {
       const lock_guard lock(mutex_);
-      return old_numbers_;
+      return old_ids_;
     };
     auto& added = shards_.emplace_back(std::move(parts));
-    levelling_.add(
+    advancer_.add(
         {added.facade(), std::bind_front(&shard_host::subscribe_passively, &added.host()), [&added] { return added.leading().here; }});
     intents_.add({added.facade(), std::bind_front(&shard_reader::fetch_open_entries, &added.reader())});
   }
   if (shards == 1) return;
-  shard_router::parts facade{levelling_.facades(), p.runtime.sort_rows_max, env_->random(), shard_map_.get(), &levelling_};
+  shard_router::parts facade{advancer_.facades(), p.runtime.sort_rows_max, env_->random(), shard_map_.get(), &advancer_};
   facade.loads_shard_map = p.cluster.replicas != 0 || is_split;
   facade.has_joined = [this] { return has_joined_.load(); };
   facade.intents = &intents_;
@@ -149,18 +154,18 @@ void node::start() {
   may_begin_empty_ = storage::begin_empty_marker.exists(directory_);
   for (auto& s : shards_) s.start();
   if (!router_) return;
-  levelling_.start();
+  advancer_.start();
   joining_->wake();
 }
 
 void node::stop() {
-  levelling_.stop();
+  advancer_.stop();
   intents_.stop();
   for (shard_id shard = 0; shard < shards_.size(); ++shard) host(shard).leave();
-  // A shard that ends its transactions needs the routes to all other shards.
+  // Stop no shard until all shards have departed, because a shard that is ending its transactions needs the routes to all other shards.
   for (shard_id shard = 0; shard < shards_.size(); ++shard) host(shard).await_departure();
   for (auto& s : shards_) s.stop();
-  joining_->stop();  // it may have waited for a shard
+  joining_->stop();  // stopped last, because its step may be waiting for a shard
 }
 
 void node::cancel_backups() {
@@ -171,7 +176,8 @@ void node::reload_certificates() {
   for (auto& s : shards_) s.host().reload_certificates();
 }
 
-// The operator's consent must outlast a crash, until each shard has data again.
+// Removes the marker with which an operator has allowed lost shards to start empty. The marker stays until every shard has a leader again,
+// so that the permission survives a crash.
 void node::end_empty_start() try {
   for (shard_id shard = 0; shard < shards_.size(); ++shard)
     if (!host(shard).knows_leader()) return;
@@ -179,8 +185,8 @@ void node::end_empty_start() try {
   may_begin_empty_ = false;
 } catch (const storage::storage_error&) {}  // the next step tries again
 
-// After a start, the node is not ready before it does its part in every shard: a rolling restart relies on that. Only a shard that stays
-// without a leader, or a microservice that is down, is not waited for. Nor is the node ready while its data may be out of date.
+// Decides when a node that has just started becomes ready. A rolling restart relies on readiness, so the node waits until it can serve
+// every shard, and until its data are confirmed as current. It skips a shard that stays without a leader, and a microservice that is down.
 instant node::step_joining() {
   constexpr std::chrono::milliseconds again_after_min{2}, again_after_max{50}, election_max{3000};
   std::vector<shard_id> serving;
@@ -195,11 +201,15 @@ instant node::step_joining() {
     is_missed = is_missed || !host(shard).takes_requests();
     is_unconfirmed = is_unconfirmed || shards_[shard].awaits_confirmation();
     try {
-      // Also where this node has every shard: a leader with another setting may take one away.
-      if (!shard_map_->has_loaded()) load_shard_map(shards_[shard].reader().old_numbers());
-    } catch (const query_rejected&) {  // its leader is lost, as the status says
+      // Load the shard map even if this node has a replica of every shard. A leader with a different cluster.replicas may remove a replica
+      // later.
+      if (!shard_map_->has_loaded()) load_shard_map(shards_[shard].reader().old_ids());
+    } catch (const query_rejected&) {  // the shard has lost its leader, which the cluster status already reports
     } catch (const std::exception& e) {
-      telemetry::log(telemetry::level::error, "a shard's old numbers cannot be read", {{"what", e.what()}});
+      telemetry::log(
+          telemetry::level::error,
+          "cannot read the list of ids from before the last change of the shard count; the node is not ready until a retry succeeds",
+          {{"what", e.what()}});
     }
   }
   const auto now = env_->now();
@@ -215,7 +225,7 @@ instant node::step_joining() {
 
 void node::load_shard_map(const std::string& listed) {
   const lock_guard lock(mutex_);
-  if (!shard_map_->has_loaded()) shard_map_->learn(old_numbers_.emplace(listed));
+  if (!shard_map_->has_loaded()) shard_map_->load_list(old_ids_.emplace(listed));
 }
 
 }  // namespace crema::cluster

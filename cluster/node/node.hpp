@@ -1,7 +1,8 @@
-// One system on one node: a host for each shard, the log and the request layer that they share, and the facade in front of them. Start
-// here.
+// Runs one system on one node: a host for each shard, the log and the request layer that the shards share, and the facade in front of them.
+// Start here.
 //
-// Every node is assembled here, whether it is standalone, a member of a cluster, a microservice or simulated (docs/adr/0164).
+// Every kind of node is assembled here: a standalone node, a member of a cluster, a node of a microservice, and a simulated node
+// (docs/adr/0164).
 //
 // Thread-safe.
 #pragma once
@@ -12,8 +13,8 @@
 #include <vector>
 
 #include "cluster/facade/intent_resolver.hpp"
-#include "cluster/facade/shard_levelling.hpp"
 #include "cluster/facade/shard_router.hpp"
+#include "cluster/facade/watermark_advancer.hpp"
 #include "cluster/node/hosted_shard.hpp"
 #include "core/base/process/mutex.hpp"
 #include "storage/kv/directory/data_directory.hpp"
@@ -23,8 +24,8 @@ namespace crema::cluster {
 
 class node {
  public:
-  /// Locks the data directory, and opens the replicas or makes them. Throws storage::storage_error, std::runtime_error, and
-  /// std::invalid_argument, say for a system that cannot live in several shards.
+  /// Locks the data directory, and opens or creates the replicas. Throws storage::storage_error, std::runtime_error or
+  /// std::invalid_argument, for example if the system does not support several shards.
   explicit node(const node_dependencies& p);
   ~node() { stop(); }
   node(const node&) = delete;
@@ -33,16 +34,17 @@ class node {
   /// The whole system, as clients use it.
   system_facade& facade() noexcept { return router_ ? static_cast<system_facade&>(*router_) : shards_.front().facade(); }
   shard_host& host(shard_id shard) noexcept { return shards_[shard].host(); }
-  /// Whether the shard's actors run here; see actors::shard::is_confirmed().
+  /// Whether the shard's actors run on this node, and have confirmed that the shard's data are current; see actors::shard::is_confirmed().
   bool is_confirmed_leader(shard_id shard) const { return shards_[shard].is_confirmed_leader(); }
-  /// By shard.
+  /// The event feed of each shard, indexed by shard.
   std::vector<feed_source*> feeds();
 
-  /// Returns at once. A shard's actors start when this node has become its leader. Throws as the constructor does.
+  /// Starts the shards, and returns at once. A shard's actors start when this node has become its leader. Throws storage::storage_error,
+  /// std::runtime_error or std::invalid_argument.
   void start();
   /// Stops the actors, and transfers leadership where another node can take it.
   void stop();
-  /// Running backups fail promptly, and leave no files.
+  /// Cancels the running backups. They fail promptly, and leave no files behind.
   void cancel_backups();
   /// Reloads the certificates for peer connections. On error, throws std::invalid_argument and keeps the old ones.
   void reload_certificates();
@@ -54,21 +56,21 @@ class node {
 
   const std::shared_ptr<environment> env_;
   const std::filesystem::path directory_;
-  const storage::directory_lock lock_;  // of all shards' directories; its file names this process
+  const storage::directory_lock lock_;  // covers the directories of all shards; the lock file contains the process id
   std::shared_ptr<storage::shared_log> log_;
-  std::deque<telemetry::metrics> metrics_;  // by shard
+  std::deque<telemetry::metrics> metrics_;  // indexed by shard
   actors::request_layer requests_;
-  intent_resolver intents_;  // before the shards, which answer its reads
+  intent_resolver intents_;  // declared before the shards, which answer its reads, so that it outlives them
   std::deque<hosted_shard> shards_;
   std::unique_ptr<storage::shard_map> shard_map_;
   std::unique_ptr<shard_router> router_;  // null if there is one shard: nothing needs to be routed or merged
-  shard_levelling levelling_;
+  watermark_advancer advancer_;
 
-  mutex mutex_;                                                // for the learning of shard_map_
-  std::optional<std::string> old_numbers_ GUARDED_BY(mutex_);  // what it has learnt
-  std::optional<instant> serves_since_;                        // any shard; only step_joining() uses it
+  mutex mutex_;                                            // guards the loading of shard_map_
+  std::optional<std::string> old_ids_ GUARDED_BY(mutex_);  // the ids from before a resharding, from which shard_map_ was loaded
+  std::optional<instant> serves_since_;                    // when the first shard became ready; only step_joining() uses it
   std::atomic<bool> has_joined_{false};
-  bool may_begin_empty_ = false;  // its directory has the marker of `crema recover`
+  bool may_begin_empty_ = false;  // whether the directory has the `begin-empty` marker, which `crema recover` writes
   const std::unique_ptr<event_loop> joining_;
 };
 

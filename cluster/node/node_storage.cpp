@@ -10,7 +10,7 @@
 #include "core/base/process/process.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/marker_file.hpp"
-#include "storage/maintenance/mend_copy.hpp"
+#include "storage/maintenance/repair_copy.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::cluster {
@@ -21,7 +21,7 @@ void remember_shared_settings(const std::filesystem::path& directory, const tran
   if (std::ifstream in(file, std::ios::binary); in) try {
       const std::string before(std::istreambuf_iterator<char>(in), {});
       if (before == now) return;
-      if (const auto objection = objection_to_opening(settings, decode<std::vector<shared_setting>>(before), "at its last start"))
+      if (const auto objection = check_openness(settings, decode<std::vector<shared_setting>>(before), "at its last start"))
         throw std::invalid_argument(*objection);
     } catch (const decode_error&) {
       throw std::invalid_argument(file.string() + " is damaged; check the node's settings, and remove the file");
@@ -63,12 +63,12 @@ replica_dependencies replica_dependencies_of(const std::filesystem::path& direct
   parts.storage = storage::log_options_of(store);
   parts.storage.purge.directory = directory;
   for (const auto* const copy :
-       {"offered", "mended", "lent", "removed", "differing", storage::replaced_directory_name, storage::base_backup_directory_name})
+       {"offered", "repaired", "lent", "removed", "differing", storage::replaced_directory_name, storage::base_backup_directory_name})
     parts.storage.purge.leftovers.push_back(directory / copy);
   parts.copy_in_background = store.log.flush_in_background;
   parts.consensus.recent_bytes_max = std::min(share_of(store.log.flush_bytes, 2, 1U << 20U), parts.consensus.recent_bytes_max);
-  parts.mend_copy = [of = store.state](const std::filesystem::path& copy, const storage::store& own, const std::stop_token& stop) {
-    storage::mend_copy(copy, of, own, stop);
+  parts.repair_copy = [of = store.state](const std::filesystem::path& copy, const storage::store& own, const std::stop_token& stop) {
+    storage::repair_copy(copy, of, own, stop);
   };
   auto watched = store;
   watched.state.on_damage = [is_damaged = parts.is_damaged] { *is_damaged = true; };

@@ -11,7 +11,7 @@ namespace crema::cluster {
 
 namespace {
 
-// Unlike the steady clock, this one goes on while the machine sleeps. A lease needs that.
+// Unlike the steady clock, CLOCK_BOOTTIME keeps running while the machine is suspended. The leader's lease relies on that.
 std::chrono::nanoseconds since_boot() noexcept {
   timespec now{};
   clock_gettime(CLOCK_BOOTTIME, &now);
@@ -33,7 +33,7 @@ class system_environment final : public environment {
   instant now() const noexcept override { return instant(since_boot() - started_); }
   std::uint64_t random() override { return process::random_number(); }
 
-  // Each shard asks, so a sample serves for a while.
+  // Every shard calls this periodically, so a sample is cached and reused for a short time.
   resource_usage usage(const std::filesystem::path& directory) override {
     constexpr std::chrono::milliseconds sample_min{400};
     unique_lock lock(mutex_);
@@ -44,7 +44,7 @@ class system_environment final : public environment {
     const auto busy = static_cast<double>(used - std::exchange(used_, used)) / CLOCKS_PER_SEC;
     usage_.load_permille = static_cast<std::uint64_t>(std::clamp(busy / (passed.count() * process::available_cores()), 0.0, 1.0) * 1000);
     lock.unlock();
-    std::error_code failed;  // then the disk's own errors say more
+    std::error_code failed;  // ignored: if the disk has failed, the storage layer reports a more useful error
     const auto disk = std::filesystem::space(directory, failed);
     lock.lock();
     usage_.disk_free_bytes = failed ? 0 : disk.available;

@@ -1,7 +1,7 @@
-// The C ABI of this crate: raft-rs as a state machine. Its one caller is cluster/consensus.cpp, where everything is explained; keep this
-// file and src/lib.rs alike.
+// The C ABI of this crate, which exposes raft-rs as a state machine. Its only caller is cluster/consensus.cpp, and cluster/consensus.hpp
+// documents the types and functions. Keep this file in sync with src/abi.rs and src/lib.rs.
 //
-// Bytes and arrays belong to the side that passes them, and live until the next call for the same replica.
+// Bytes and arrays are owned by the side that passes them. They stay valid until the next call for the same replica.
 #pragma once
 
 #include <stddef.h>
@@ -30,9 +30,9 @@ typedef struct {
 
 typedef struct {
   uint64_t index, term;
-  uint8_t kind;  // 0: data; 1: a change of the members
+  uint8_t kind;  // 0 for data, 1 for a membership change
   crema_raft_bytes payload;
-  const crema_raft_members* members;  // as a committed change leaves them; else null
+  const crema_raft_members* members;  // the new configuration if this is a committed membership change; otherwise null
 } crema_raft_entry;
 
 typedef struct {
@@ -52,7 +52,7 @@ typedef struct {
 
 typedef struct {
   uint64_t to;
-  uint64_t snapshot;  // the index of the one that it offers; else 0
+  uint64_t snapshot;  // the index of the snapshot that the message offers; 0 if it offers no snapshot
   crema_raft_bytes payload;
 } crema_raft_message;
 
@@ -69,12 +69,12 @@ typedef struct {
   uint64_t id, seed, recent_bytes_max;
   uint32_t election_ticks, heartbeat_ticks;
   crema_raft_ballot ballot;
-  crema_raft_snapshot state;  // what all entries up to its index made; no payload
+  crema_raft_snapshot state;  // the position and configuration of the applied state; its payload is empty
   crema_raft_entries entries;
 } crema_raft_options;
 
 typedef struct {
-  uint64_t number;  // 0: there is nothing to be made durable, nor anything that waits for it
+  uint64_t number;  // the number for crema_raft_persisted(); 0 if nothing in this work waits for the disk
   const crema_raft_ballot* ballot;
   const crema_raft_snapshot* install;
   crema_raft_entries append;
@@ -82,8 +82,8 @@ typedef struct {
   crema_raft_entries committed;
   const crema_raft_read* reads;
   size_t read_count;
-  uint64_t wanted_entries;   // from this index on; 0: none
-  uint64_t wanted_snapshot;  // of this index or a later one; 0: none
+  uint64_t wanted_entries;   // if not 0, a follower needs the entries from this index onwards
+  uint64_t wanted_snapshot;  // if not 0, a follower needs a snapshot with at least this index
 } crema_raft_work;
 
 typedef struct {
@@ -98,11 +98,12 @@ void crema_raft_close(crema_raft* replica);
 void crema_raft_tick(crema_raft* replica);
 void crema_raft_skip_ticks(crema_raft* replica, uint32_t ticks, uint32_t silence_max);
 void crema_raft_defer_elections(crema_raft* replica, uint8_t yes);
-uint8_t crema_raft_step(crema_raft* replica, crema_raft_bytes message);  // 0: taken, 1: of no use, 2: it contradicts the log
-uint8_t crema_raft_take_work(crema_raft* replica, crema_raft_work* work);  // 0: there is none
+// Returns 0 if the message was accepted, 1 if it was discarded, and 2 if it contradicts the local log.
+uint8_t crema_raft_step(crema_raft* replica, crema_raft_bytes message);
+uint8_t crema_raft_take_work(crema_raft* replica, crema_raft_work* work);  // returns 0 if there is no work
 void crema_raft_persisted(crema_raft* replica, uint64_t number);
 
-uint64_t crema_raft_propose(crema_raft* replica, crema_raft_bytes payload);  // 0: refused
+uint64_t crema_raft_propose(crema_raft* replica, crema_raft_bytes payload);  // returns the entry's index, or 0 if it is rejected
 uint8_t crema_raft_change_members(crema_raft* replica, crema_raft_ids voters, crema_raft_ids learners);
 uint8_t crema_raft_read_index(crema_raft* replica, uint64_t read);
 void crema_raft_campaign(crema_raft* replica);

@@ -26,7 +26,7 @@ constexpr std::size_t unwritten_bytes_max = 1U << 20U;
 constexpr int ticks_of_silence = 4;
 
 void send_without_delay(tcp::socket& socket) {
-  error_code ignored;  // a connection that has ended meanwhile says so when it is read
+  error_code ignored;  // if the connection has already ended, the next read reports that
   socket.set_option(tcp::no_delay(true), ignored);
   ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_in_system_bytes, sizeof unsent_in_system_bytes);
 }
@@ -50,13 +50,13 @@ std::optional<tcp::endpoint> numeric_endpoint(const std::string& address) {
 }
 
 connection::connection(tcp::socket socket, std::shared_ptr<ssl::context> tls, std::chrono::milliseconds silence_max,
-                       std::shared_ptr<connection_handler> user)
+                       std::shared_ptr<connection_handler> handler)
     : socket_(std::move(socket)),
       resolver_(socket_.get_executor()),
       ticks_(socket_.get_executor()),
       context_(std::move(tls)),
       silence_max_(silence_max),
-      user_(std::move(user)) {}
+      handler_(std::move(handler)) {}
 
 // A completion handler that keeps the connection alive. An error closes the connection, and `next` runs only on an open one.
 template <class Next>
@@ -69,11 +69,11 @@ auto connection::on_success(Next next) {
 }
 
 void connection::dial(const std::string& address, const hello& greeting) {
-  watch();
+  start_idle_timer();
   send({frame_kind::hello, 0, encode(greeting)});
-  if (const auto to = numeric_endpoint(address)) return connect(*to);  // the resolver looks for one name after the other
+  if (const auto to = numeric_endpoint(address)) return connect(*to);  // skip the resolver, which handles only one name at a time
   const auto [host, port] = host_and_port(address);
-  // Where one does not answer, the next attempt may take another.
+  // Pick one of the resolved addresses at random, so that the next attempt may use another address if this address does not answer.
   const auto connect_to_any = [this](const tcp::resolver::results_type& found) {
     const auto one = static_cast<std::size_t>(steady::now().time_since_epoch().count()) % found.size();
     connect(std::next(found.begin(), static_cast<std::ptrdiff_t>(one))->endpoint());
@@ -86,7 +86,7 @@ void connection::connect(const tcp::endpoint& to) {
 }
 
 void connection::accept() {
-  watch();
+  start_idle_timer();
   begin(ssl::stream_base::server);
 }
 
@@ -103,18 +103,18 @@ void connection::begin_frames() {
   read();
 }
 
-void connection::set_connection_handler(std::shared_ptr<connection_handler> user, std::chrono::milliseconds silence_max) {
-  user_ = std::move(user);
+void connection::set_connection_handler(std::shared_ptr<connection_handler> handler, std::chrono::milliseconds silence_max) {
+  handler_ = std::move(handler);
   silence_max_ = silence_max;
   idle_ticks_ = 0;
-  watch();
+  start_idle_timer();
 }
 
 void connection::read() {
   const auto room = frames_.room();
   auto done = on_success([this](std::size_t bytes) {
     frames_.filled(bytes);
-    take_frames();
+    process_frames();
   });
   if (tls_)
     tls_->async_read_some(net::buffer(room.data(), room.size()), std::move(done));
@@ -122,33 +122,33 @@ void connection::read() {
     socket_.async_read_some(net::buffer(room.data(), room.size()), std::move(done));
 }
 
-void connection::take_frames() {
+void connection::process_frames() {
   try {
     while (!closed() && reading_) {
       const auto f = frames_.next();
       if (!f) return read();
-      if (!refused_because_.empty()) continue;
+      if (!rejected_because_.empty()) continue;
       idle_ticks_ = 0;
-      take(*f);
+      handle_frame(*f);
     }
   } catch (const decode_error& e) { close(e.what()); }
 }
 
-void connection::take(const frame& f) {
-  if (f.kind == frame_kind::refused) return close("it refused: " + std::string(f.payload.substr(0, 1000)));
+void connection::handle_frame(const frame& f) {
+  if (f.kind == frame_kind::rejected) return close("it rejected: " + std::string(f.payload.substr(0, 1000)));
   if (f.kind == frame_kind::welcome && f.number != peer_protocol_version)
     return close("it uses version " + std::to_string(f.number) + " of the peer protocol, this node " +
                  std::to_string(peer_protocol_version));
   if (f.kind == frame_kind::welcome)
     if (const auto node = decode<welcome>(f.payload).node; !authenticates_as(node))
       return close("its certificate is not that of node " + node);
-  const auto user = user_;  // it may hand the connection on, or close it
-  user->on_frame(*this, f);
+  const auto handler = handler_;  // keeps the handler alive, because it may replace itself or close the connection
+  handler->on_frame(*this, f);
 }
 
 void connection::resume_reading() {
   if (closed() || std::exchange(reading_, true)) return;
-  take_frames();
+  process_frames();
 }
 
 void connection::send(const frame& f) {
@@ -168,8 +168,8 @@ void connection::write() {
   auto done = on_success([this](std::size_t) {
     being_written_.clear();
     if (!unwritten_.empty()) return write();
-    const auto user = user_;
-    user->on_written(*this);
+    const auto handler = handler_;
+    handler->on_written(*this);
   });
   if (tls_)
     net::async_write(*tls_, net::buffer(being_written_), std::move(done));
@@ -177,34 +177,36 @@ void connection::write() {
     net::async_write(socket_, net::buffer(being_written_), std::move(done));
 }
 
-// Counts ticks, not time, so that pending input is read first after a process pause. Each call cancels the previous watch.
-void connection::watch() {
+// Counts timer ticks instead of measuring time. After the process was paused, it thus reads the pending input before it can time out. Each
+// call cancels the previous timer.
+void connection::start_idle_timer() {
   ticks_.expires_after(silence_max_ / ticks_of_silence);
   ticks_.async_wait([self = shared_from_this()](const error_code& e) {
     if (e || self->closed()) return;
     if (self->reading_ && ++self->idle_ticks_ == ticks_of_silence)
       return self->close("no answer for " + std::to_string(self->silence_max_.count()) + " ms");
-    self->watch();
-    const auto user = self->user_;
-    if (self->begun_) user->on_tick(*self);
+    self->start_idle_timer();
+    const auto handler = self->handler_;
+    if (self->begun_) handler->on_tick(*self);
   });
 }
 
-void connection::refuse(const std::string& why) {
+void connection::reject(const std::string& why) {
   if (closed()) return;
-  refused_because_ = why;
-  send({frame_kind::refused, 0, std::string_view(why).substr(0, frame_payload_max)});
-  resume_reading();  // until the peer closes: closing with unread input would reset the connection and lose the reason
+  rejected_because_ = why;
+  send({frame_kind::rejected, 0, std::string_view(why).substr(0, frame_payload_max)});
+  // Keep reading until the peer closes. Closing with unread input would reset the connection, and the peer would not receive the reason.
+  resume_reading();
 }
 
 void connection::close(const std::string& why) {
-  const auto user = std::exchange(user_, nullptr);
-  if (!user) return;
+  const auto handler = std::exchange(handler_, nullptr);
+  if (!handler) return;
   error_code ignored;
   socket_.close(ignored);
   resolver_.cancel();
   ticks_.cancel();
-  user->on_closed(refused_because_.empty() ? why : refused_because_);
+  handler->on_closed(rejected_because_.empty() ? why : rejected_because_);
 }
 
 bool connection::authenticates_as(const std::string& node) {
@@ -217,9 +219,9 @@ bool connection::authenticates_as(const std::string& node) {
 std::string connection::reason_of(const error_code& e) {
   if (e == net::error::eof || e == ssl::error::stream_truncated || e == net::error::connection_reset || e == net::error::broken_pipe)
     return std::string(closed_by_peer);
-  // OpenSSL's error says that a certificate was not trusted; the verdict says why.
-  const long verdict = tls_ ? SSL_get_verify_result(tls_->native_handle()) : X509_V_OK;
-  return verdict == X509_V_OK ? e.message() : e.message() + ": " + X509_verify_cert_error_string(verdict);
+  // OpenSSL's error says that a certificate was not trusted; the verify result says why.
+  const long verify_result = tls_ ? SSL_get_verify_result(tls_->native_handle()) : X509_V_OK;
+  return verify_result == X509_V_OK ? e.message() : e.message() + ": " + X509_verify_cert_error_string(verify_result);
 }
 
 std::string engine::announce_settings() const {
@@ -228,19 +230,21 @@ std::string engine::announce_settings() const {
   return encode(announced_settings{up_ms, without_defaults(settings.shared)});
 }
 
-// A member that was there first stays, or else restricting one node would stop all others. A node that has run alone is no member yet: at
-// the start of a whole cluster, the order must not matter.
+// A node whose settings allow more access than its peer's must stop.
+//
+// The exception is a node that was already connected to its cluster before the peer started. Otherwise, restarting one node with stricter
+// settings would stop all other nodes. Merely starting first is not enough, so that the start order of a whole cluster does not matter.
 std::vector<std::string> engine::compare_settings(const std::string& node, std::string_view announced) {
-  if (announced.empty() || settings.shared.empty() || node == owner.node || !objection().empty()) return {};
+  if (announced.empty() || settings.shared.empty() || node == owner.node || !stop_reason().empty()) return {};
   const auto other = decode<announced_settings>(announced);
   const auto up_ms = static_cast<std::uint64_t>((steady::now() - started_at) / std::chrono::milliseconds(1));
-  const bool was_member_first = has_met_peer && cluster_id != 0 && up_ms > other.up_ms;
-  if (auto objection = was_member_first ? std::nullopt : objection_to_opening(settings, other.changed, "on " + node)) {
-    const lock_guard lock(objection_mutex);
-    objection_to_self = std::move(*objection);
+  const bool was_member_first = has_compatible_peer && cluster_id != 0 && up_ms > other.up_ms;
+  if (auto stop_reason = was_member_first ? std::nullopt : check_openness(settings, other.changed, "on " + node)) {
+    const lock_guard lock(stop_reason_mutex);
+    stop_reason_text = std::move(*stop_reason);
     return {};
   }
-  has_met_peer = true;
+  has_compatible_peer = true;
   return differences(settings.shared, "on " + owner.node, other.changed, "on " + node);
 }
 

@@ -1,5 +1,5 @@
-// One framed TCP connection between two nodes, with optional TLS and an idle timeout. It keeps itself alive while it is open. The engine
-// holds the state that all connections of a node share.
+// One framed TCP connection between two nodes, with optional TLS and an idle timeout. While a connection is open, its pending operations
+// hold a shared pointer to it, so it needs no other owner. `engine` holds the state that all connections of a node share.
 //
 // Internal to this folder. Runs on the transport thread.
 #pragma once
@@ -40,18 +40,18 @@ using steady = std::chrono::steady_clock;
 /// Parses "10.0.0.1:7000" or "[::1]:7000". Returns nullopt for a host name or an invalid address.
 std::optional<tcp::endpoint> numeric_endpoint(const std::string& address);
 
-/// The reason of a connection that its other end has closed or reset.
+/// The reason that on_closed() receives if the other end has closed or reset the connection.
 inline constexpr std::string_view closed_by_peer = "it closed the connection";
 
 class connection;
 
-/// The protocol handler of a connection, which owns it.
+/// Implements the protocol on one connection. The connection owns its handler.
 class connection_handler {
  public:
   virtual ~connection_handler() = default;
-  /// A decode_error that it throws closes the connection.
+  /// Called for each received frame. If it throws decode_error, the connection is closed.
   virtual void on_frame(connection& c, const frame& f) = 0;
-  /// All that was sent is written.
+  /// Called when all frames that were passed to send() have been written to the socket.
   virtual void on_written(connection&) {}
   /// Called four times per idle timeout.
   virtual void on_tick(connection&) {}
@@ -61,17 +61,19 @@ class connection_handler {
 
 class connection : public std::enable_shared_from_this<connection> {
  public:
-  /// `tls`: null for plain text. `silence_max`: the longest wait for a complete frame, including the first.
+  /// `tls` is null for an unencrypted connection. `silence_max` is the idle timeout: the longest wait for a complete frame, including the
+  /// first frame.
   connection(tcp::socket socket, std::shared_ptr<net::ssl::context> tls, std::chrono::milliseconds silence_max,
-             std::shared_ptr<connection_handler> user);
+             std::shared_ptr<connection_handler> handler);
 
-  /// `address`: a name or a number, and a port. The user gets the welcome as its first frame.
+  /// Connects to `address`, which is a host name or an IP address with a port, and sends the hello. The handler receives the peer's welcome
+  /// as its first frame.
   void dial(const std::string& address, const hello& greeting);
-  /// Starts on a socket that the peer has connected.
+  /// Starts the connection on a socket that the listener has accepted.
   void accept();
 
   /// Replaces the handler and the idle timeout.
-  void set_connection_handler(std::shared_ptr<connection_handler> user, std::chrono::milliseconds silence_max);
+  void set_connection_handler(std::shared_ptr<connection_handler> handler, std::chrono::milliseconds silence_max);
   void send(const frame& f);
   void send(std::string frames);
   bool writing() const noexcept { return !being_written_.empty(); }
@@ -80,13 +82,13 @@ class connection : public std::enable_shared_from_this<connection> {
   void resume_reading();
 
   /// Sends the reason to the peer. The peer then closes the connection, or it times out.
-  void refuse(const std::string& why);
+  void reject(const std::string& why);
   void close(const std::string& why);
   /// Whether the peer's certificate names `node`. Always true without TLS.
   bool authenticates_as(const std::string& node);
-  /// Whether it is connected, and TLS is set up.
+  /// Whether the TCP connection is established, and the TLS handshake, if any, is complete.
   bool has_begun() const noexcept { return begun_; }
-  bool closed() const noexcept { return user_ == nullptr; }
+  bool closed() const noexcept { return handler_ == nullptr; }
 
  private:
   template <class Next>
@@ -95,10 +97,10 @@ class connection : public std::enable_shared_from_this<connection> {
   void begin(net::ssl::stream_base::handshake_type side);
   void begin_frames();
   void read();
-  void take_frames();
-  void take(const frame& f);
+  void process_frames();
+  void handle_frame(const frame& f);
   void write();
-  void watch();
+  void start_idle_timer();
   std::string reason_of(const error_code& e);
 
   tcp::socket socket_;
@@ -107,48 +109,51 @@ class connection : public std::enable_shared_from_this<connection> {
   const std::shared_ptr<net::ssl::context> context_;
   std::optional<net::ssl::stream<tcp::socket&>> tls_;
   std::chrono::milliseconds silence_max_;
-  int idle_ticks_ = 0;                        // while it was reading, since the last frame
-  std::shared_ptr<connection_handler> user_;  // none: closed
+  int idle_ticks_ = 0;                           // ticks since the last frame, not counting the time while reading was suspended
+  std::shared_ptr<connection_handler> handler_;  // null once the connection is closed
 
   frame_reader frames_;
-  bool begun_ = false;  // frames may go
+  bool begun_ = false;  // whether frames may be written; see has_begun()
   bool reading_ = true;
-  std::string refused_because_;
+  std::string rejected_because_;
   std::string unwritten_, being_written_;
 };
 
+/// The state that all peer connections of a node share.
 struct engine {
   const transport_settings settings;
   const local_peer owner;
   const transport_events events;
-  std::shared_ptr<net::ssl::context> certificates;                       ///< none: in plain text
+  std::shared_ptr<net::ssl::context> certificates;                       ///< null if TLS is disabled
   net::io_context io{1};                                                 ///< run only by the transport thread
   net::thread_pool disk{1};                                              ///< for file I/O, which may block
-  std::map<std::string, std::weak_ptr<connection>> incoming_files = {};  ///< files, by name
+  std::map<std::string, std::weak_ptr<connection>> incoming_files = {};  ///< the connection that is receiving each file, by file name
   steady::time_point next_chunk_at = {};
-  std::atomic<std::uint64_t> cluster_id{0};  ///< 0: none yet
+  std::atomic<std::uint64_t> cluster_id{0};  ///< 0 until this node has a cluster
   const std::uint64_t incarnation = process::random_number();
   const steady::time_point started_at = steady::now();
-  bool has_met_peer = false;  ///< one whose settings did not refuse this node
-  mutable mutex objection_mutex = {};
-  std::string objection_to_self GUARDED_BY(objection_mutex) = {};  ///< as refusals::of_this_node
+  bool has_compatible_peer = false;  ///< whether this node has compared its settings with a peer, and allowed no more access than that peer
+  mutable mutex stop_reason_mutex = {};
+  /// Why this node must stop, or empty; see rejections::of_this_node.
+  std::string stop_reason_text GUARDED_BY(stop_reason_mutex) = {};
 
-  std::string objection() const {
-    const lock_guard lock(objection_mutex);
-    return objection_to_self;
+  std::string stop_reason() const {
+    const lock_guard lock(stop_reason_mutex);
+    return stop_reason_text;
   }
 
-  /// Whether this node and another one belong together, as far as both know.
+  /// Whether a peer with the cluster id `other` may belong to this node's cluster. A node that has no cluster id yet matches any cluster.
   bool is_of_cluster(std::uint64_t other) const noexcept { return other == 0 || cluster_id == 0 || other == cluster_id; }
 
-  /// For a handshake.
+  /// Encodes this node's shared settings for a handshake.
   std::string announce_settings() const;
-  /// Compares the settings in a peer's handshake, and returns the differences. Sets `objection_to_self`. Throws decode_error.
+  /// Compares this node's settings with the settings in a peer's handshake, and returns the differences. If this node allows more access
+  /// than the peer and must therefore stop, sets `stop_reason_text`. Throws decode_error.
   std::vector<std::string> compare_settings(const std::string& node, std::string_view announced);
 
   std::shared_ptr<connection> dial(const std::string& address, const std::string& node, connection_purpose purpose,
-                                   std::shared_ptr<connection_handler> user, std::optional<std::uint64_t> as_incarnation = {}) {
-    auto c = std::make_shared<connection>(tcp::socket(io), certificates, settings.silence_max, std::move(user));
+                                   std::shared_ptr<connection_handler> handler, std::optional<std::uint64_t> as_incarnation = {}) {
+    auto c = std::make_shared<connection>(tcp::socket(io), certificates, settings.silence_max, std::move(handler));
     const auto silence_ms_max = static_cast<std::uint32_t>(settings.silence_max.count());
     // A peer known only by its address may have any name.
     c->dial(address, {peer_protocol_version, owner.cluster, owner.system, owner.node, node == address ? std::string() : node, purpose,
@@ -156,8 +161,8 @@ struct engine {
     return c;
   }
 
-  /// Does `work` on the disk's thread, then `next` with its result, if the connection is still open. Where `work` throws, the other side is
-  /// told.
+  /// Runs `work` on the disk thread. Then calls `next` with the result on the transport thread, if the connection is still open. If `work`
+  /// throws, the connection is rejected, and the peer receives the error message.
   template <class Work, class Next>
   void on_disk(connection& of, Work work, Next next) {
     net::post(disk, [this, c = of.shared_from_this(), work = std::move(work), next = std::move(next)]() mutable {
@@ -166,12 +171,13 @@ struct engine {
           if (!c->closed()) next(std::move(result));
         });
       } catch (const std::exception& e) {
-        net::post(io, [c, why = std::string(e.what())] { c->refuse(why); });
+        net::post(io, [c, why = std::string(e.what())] { c->reject(why); });
       }
     });
   }
 
-  /// Rate limit across all file transfers: returns when `bytes` may be sent. A late sender may catch up a little.
+  /// Applies the rate limit that all file transfers share: reserves `bytes`, and returns the time at which they may be sent. A sender that
+  /// was delayed may catch up by at most 20 ms.
   steady::time_point reserve(std::size_t bytes) {
     using namespace std::chrono;
     const auto at = std::max(next_chunk_at, steady::now() - milliseconds(20));
@@ -180,8 +186,8 @@ struct engine {
   }
 };
 
-/// The two ends of a file's connection (file_transfer.cpp). The sender opens the file at once, or throws storage_error.
-/// `name` and `done`: as of peer_transport::send_file(). Any thread may make one.
+/// Create the handlers for the two ends of a file transfer (file_transfer.cpp). The sender opens the file at once, and throws storage_error
+/// if that fails. For `name` and `done`, see peer_transport::send_file(). Any thread may call these functions.
 std::shared_ptr<connection_handler> make_file_sender(engine& e, const std::filesystem::path& file, std::string name,
                                                      std::function<void(const std::string& error)> done);
 std::shared_ptr<connection_handler> make_file_receiver(engine& e, std::string node);

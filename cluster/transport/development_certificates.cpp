@@ -57,7 +57,7 @@ std::string alternative_names_of(const std::string& name) {
   return (not_an_address ? "DNS:" : "IP:") + name;
 }
 
-// Signed by `issuer`; without one, by itself: an authority.
+// Creates a key and a certificate that `issuer` signs. If `issuer` is null, creates a self-signed certificate authority.
 identity make(const std::string& name, const identity* issuer) {
   identity made{key_ptr(EVP_EC_gen("P-256")), certificate_ptr(X509_new())};
   require(made.key && made.certificate, "make a key");
@@ -66,14 +66,15 @@ identity make(const std::string& name, const identity* issuer) {
   std::uint64_t serial = 0;
   require(RAND_bytes(reinterpret_cast<unsigned char*>(&serial), sizeof serial) == 1, "make a random number");
   ASN1_INTEGER_set_uint64(X509_get_serialNumber(c), serial >> 1U);
-  X509_gmtime_adj(X509_getm_notBefore(c), -day_s);  // clocks differ
+  X509_gmtime_adj(X509_getm_notBefore(c), -day_s);  // valid since yesterday, in case the clocks of the machines differ
   X509_gmtime_adj(X509_getm_notAfter(c), valid_s);
   X509_set_pubkey(c, made.key.get());
   auto* const subject = X509_get_subject_name(c);
   X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1, 0);
   X509_set_issuer_name(c, issuer != nullptr ? X509_get_subject_name(issuer->certificate.get()) : subject);
   add_extension(c, NID_basic_constraints, issuer != nullptr ? "critical,CA:FALSE" : "critical,CA:TRUE");
-  // RFC 5280 demands the identifiers of keys, and an authority's key usage. Python refuses a certificate without them from 3.13 on.
+  // RFC 5280 requires the key identifiers, and the key usage of a certificate authority. Python 3.13 and later reject a certificate without
+  // them.
   add_extension(c, NID_subject_key_identifier, "hash");
   if (issuer != nullptr) {
     add_extension(c, NID_authority_key_identifier, "keyid,issuer", issuer->certificate.get());

@@ -23,12 +23,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// A file as pieces of frame_payload_max bytes, and a digest of those before the present place. One thread at a time.
+// Reads or writes a file sequentially, in pieces of frame_payload_max bytes, and maintains a digest of all pieces before the current
+// position. Only one thread at a time may use it.
 class file_pieces {
  public:
-  /// `flags`: as for open(2). Throws storage_error, as the others do.
+  /// `flags` are the flags of open(2). The constructor and all functions that do I/O throw storage_error.
   file_pieces(const fs::path& path, int flags) : path_(path), file_(::open(path.c_str(), flags | O_CLOEXEC, storage::private_file_mode)) {
-    if (file_ < 0) refuse("open");
+    if (file_ < 0) reject("open");
   }
 
   ~file_pieces() { ::close(file_); }
@@ -38,15 +39,15 @@ class file_pieces {
   /// The current file size.
   std::uint64_t bytes() const {
     struct stat s {};
-    if (::fstat(file_, &s) != 0) refuse("inspect");
+    if (::fstat(file_, &s) != 0) reject("inspect");
     return static_cast<std::uint64_t>(s.st_size);
   }
 
-  /// Everything before this place was read or written, and has this digest.
+  /// The current position. All bytes before it were read or written, and digest() covers them.
   std::uint64_t place() const noexcept { return place_; }
   std::uint64_t digest() const noexcept { return digest_; }
 
-  /// The next piece. Only the last one is shorter; empty: that was all.
+  /// Reads the next piece. Only the last piece of a file may be shorter than the maximum. Returns an empty string at the end of the file.
   std::string read() {
     std::string piece(frame_payload_max, '\0');
     std::size_t filled = 0;
@@ -56,14 +57,15 @@ class file_pieces {
       if (n > 0)
         filled += static_cast<std::size_t>(n);
       else if (errno != EINTR)
-        refuse("read");
+        reject("read");
     }
     piece.resize(filled);
     pass(piece);
     return piece;
   }
 
-  /// Reads on to that place for the digest, but a few pieces at most. True: it is there, or the file has no more.
+  /// Reads towards the position `place`, only to compute the digest. One call reads at most 16 pieces, so that it does not occupy the disk
+  /// thread for long. Returns true if it has reached `place` or the end of the file.
   bool read_towards(std::uint64_t place) {
     for (int few = 0; few < 16 && place_ < place; ++few)
       if (read().empty()) return true;
@@ -75,7 +77,7 @@ class file_pieces {
     for (auto rest = piece; !rest.empty();) {
       const auto n = ::pwrite(file_, rest.data(), rest.size(), at);
       if (n < 0 && errno == EINTR) continue;
-      if (n < 0) refuse("write");
+      if (n < 0) reject("write");
       rest.remove_prefix(static_cast<std::size_t>(n));
       at += n;
     }
@@ -87,9 +89,9 @@ class file_pieces {
     digest_ = 0;
   }
 
-  /// Ends the file at the present place, and syncs it.
+  /// Truncates the file at the current position, and syncs it.
   void finish() {
-    if (::ftruncate(file_, static_cast<off_t>(place_)) != 0 || ::fsync(file_) != 0) refuse("sync");
+    if (::ftruncate(file_, static_cast<off_t>(place_)) != 0 || ::fsync(file_) != 0) reject("sync");
   }
 
  private:
@@ -99,7 +101,7 @@ class file_pieces {
     place_ += piece.size();
   }
 
-  [[noreturn]] void refuse(const char* doing) const {
+  [[noreturn]] void reject(const char* doing) const {
     const int why = errno;
     throw storage::storage_error(why == ENOSPC || why == EDQUOT ? storage::storage_errc::full : storage::storage_errc::io,
                                  std::string("Cannot ") + doing + " " + path_.string() + ": " + std::strerror(why));
@@ -125,7 +127,7 @@ void check_name(std::string_view name) {
     throw decode_error("invalid file name for a transfer between nodes");
 }
 
-// The last one may be a short one.
+// Returns the number of pieces in `bytes`, counting a shorter last piece.
 std::uint32_t pieces_in(std::uint64_t bytes) { return static_cast<std::uint32_t>((bytes + frame_payload_max - 1) / frame_payload_max); }
 
 fs::path part_of(const fs::path& path) { return path.string() + ".part"; }
@@ -159,7 +161,7 @@ class file_sender : public connection_handler, public std::enable_shared_from_th
     if (f.kind == frame_kind::file_have) return skip(c, f.number, wire::reader(f.payload).fixed64());
     if (f.kind == frame_kind::file_arrived) {
       arrived_ = true;
-      return c.close("it has arrived");
+      return c.close("the file has arrived");
     }
     if (f.kind != frame_kind::pong) throw_bad_frame(f);
   }
@@ -180,7 +182,7 @@ class file_sender : public connection_handler, public std::enable_shared_from_th
           if (!there) return self->skip(c, pieces, digest);
           const auto& file = *self->file_;
           if (file.place() != pieces * std::uint64_t{frame_payload_max} || file.digest() != digest)
-            self->file_->restart();  // of another file
+            self->file_->restart();  // the receiver's partial data belong to another file
           self->read_next(c);
         });
   }
@@ -216,12 +218,12 @@ class file_receiver : public connection_handler, public std::enable_shared_from_
   file_receiver(engine& e, std::string node) : engine_(e), node_(std::move(node)) {}
 
   void on_frame(connection& c, const frame& f) override {
-    if (f.kind == frame_kind::ping) return;  // on_tick() speaks
-    if (f.kind == frame_kind::file_offer && !file_) return take_offer(c, f);
+    if (f.kind == frame_kind::ping) return;  // on_tick() sends the pongs
+    if (f.kind == frame_kind::file_offer && !file_) return handle_offer(c, f);
     if (!file_ || (f.kind != frame_kind::file_chunk && f.kind != frame_kind::file_end)) throw_bad_frame(f);
-    if (f.number == 0) file_->restart();  // what was there is of another file
+    if (f.number == 0) file_->restart();  // the sender starts over, because the partial data belong to another file
     if (f.number != pieces_in(file_->place())) throw_bad_frame(f);
-    if (f.kind == frame_kind::file_chunk) return take_chunk(c, f);
+    if (f.kind == frame_kind::file_chunk) return handle_chunk(c, f);
     finish(c, wire::reader(f.payload).fixed64());
   }
 
@@ -229,39 +231,40 @@ class file_receiver : public connection_handler, public std::enable_shared_from_
   void on_tick(connection& c) override { c.send({frame_kind::pong, 0, {}}); }
 
   void on_closed(const std::string& why) override {
-    telemetry::log(telemetry::level::info, "the connection for a file has ended",
+    telemetry::log(telemetry::level::info, "the connection for an incoming file transfer was closed",
                    {{"node", node_}, {"file", path_.filename()}, {"why", why}});
   }
 
  private:
-  void take_offer(connection& c, const frame& f) {
+  void handle_offer(connection& c, const frame& f) {
     wire::reader in(f.payload);
     bytes_ = in.fixed64();
     check_name(in.rest());
     path_ = engine_.owner.directory / in.rest();
     // The sender has restarted the transfer, or another node sends it now. The old connection's writes run first on the disk thread.
     std::erase_if(engine_.incoming_files, [](const auto& one) { return one.second.expired(); });
-    if (const auto old = std::exchange(engine_.incoming_files[path_.filename()], c.weak_from_this()).lock()) old->close("it is sent again");
+    if (const auto old = std::exchange(engine_.incoming_files[path_.filename()], c.weak_from_this()).lock())
+      old->close("a new transfer of the same file has started");
     c.stop_reading();
     engine_.on_disk(
         c, [path = path_, bytes = bytes_] { return open_part(path, bytes); },
         [self = shared_from_this(), &c](std::shared_ptr<file_pieces> part) {
           self->file_ = std::move(part);
-          self->look_back(c, static_cast<std::uint32_t>(self->file_->bytes() / frame_payload_max));  // whole ones
+          self->hash_partial_file(c, static_cast<std::uint32_t>(self->file_->bytes() / frame_payload_max));  // only complete pieces
         });
   }
 
-  void look_back(connection& c, std::uint32_t pieces) {
+  void hash_partial_file(connection& c, std::uint32_t pieces) {
     engine_.on_disk(
         c, [file = file_, pieces] { return file->read_towards(pieces * std::uint64_t{frame_payload_max}); },
         [self = shared_from_this(), &c, pieces](bool there) {
-          if (!there) return self->look_back(c, pieces);
+          if (!there) return self->hash_partial_file(c, pieces);
           c.send({frame_kind::file_have, pieces_in(self->file_->place()), fixed64(self->file_->digest())});
           c.resume_reading();
         });
   }
 
-  void take_chunk(connection& c, const frame& f) {
+  void handle_chunk(connection& c, const frame& f) {
     if (f.payload.size() > bytes_ - file_->place()) throw_bad_frame(f);
     c.stop_reading();
     engine_.on_disk(
@@ -291,7 +294,7 @@ class file_receiver : public connection_handler, public std::enable_shared_from_
   engine& engine_;
   const std::string node_;
   fs::path path_;
-  std::uint64_t bytes_ = 0;  // that the file will have
+  std::uint64_t bytes_ = 0;  // the size of the complete file
   std::shared_ptr<file_pieces> file_;
 };
 

@@ -12,14 +12,14 @@ namespace crema::cluster {
 
 namespace {
 
-constexpr std::size_t check_bytes = 8;  // the head ends with it
+constexpr std::size_t check_bytes = 8;  // the size of the checksum at the end of the frame header
 
 std::uint64_t check_of(const char* head, std::string_view payload) noexcept {
   const auto of_head = XXH3_64bits(head, frame_head_bytes - check_bytes);
   return XXH3_64bits_withSeed(payload.data(), payload.size(), of_head);
 }
 
-// The queue space that a message uses; even an empty one uses some.
+// The queue space that a message uses. It includes a frame header, so that empty messages also count towards the limit.
 std::size_t room_of(const std::string& message) noexcept { return message.size() + frame_head_bytes; }
 
 }  // namespace
@@ -28,7 +28,7 @@ void throw_bad_frame(const frame& f) {
   throw decode_error("a frame of kind " + std::to_string(static_cast<std::uint32_t>(f.kind)) + " is unexpected");
 }
 
-// Little endian, as every machine that we build for is.
+// The header is little-endian. It is copied without conversion, because all supported machines are little-endian.
 void put_frame(std::string& out, const frame& f) {
   const std::array<std::uint32_t, 3> words{static_cast<std::uint32_t>(f.payload.size()), static_cast<std::uint32_t>(f.kind), f.number};
   std::array<char, frame_head_bytes> head{};
@@ -39,7 +39,7 @@ void put_frame(std::string& out, const frame& f) {
 }
 
 std::span<char> frame_reader::room() noexcept {
-  // What is left is less than a frame, so that after this there is room for the rest of it.
+  // The remaining bytes are less than one frame. Move them to the front if a frame of the maximum size would not fit otherwise.
   if (begin_ == end_ || buffer_.size() - begin_ < frame_head_bytes + frame_payload_max) {
     std::memmove(buffer_.data(), buffer_.data() + begin_, end_ - begin_);
     end_ -= begin_;
@@ -59,7 +59,7 @@ std::optional<frame> frame_reader::next() {
   if (length > frame_payload_max) throw decode_error("a frame exceeds the size limit: the peer is not a node, or runs another version");
   if (end_ - begin_ < frame_head_bytes + length) return std::nullopt;
   const std::string_view payload(head + frame_head_bytes, length);
-  if (check != check_of(head, payload)) throw decode_error("a frame does not match its checksum");
+  if (check != check_of(head, payload)) throw decode_error("a frame from another node does not match its checksum");
   begin_ += frame_head_bytes + length;
   return frame{static_cast<frame_kind>(kind), number, payload};
 }
@@ -67,7 +67,7 @@ std::optional<frame> frame_reader::next() {
 bool message_queue::push(std::uint32_t channel, std::string message) {
   if (room_of(message) > unsent_bytes_max - bytes_) return false;
   bytes_ += room_of(message);
-  auto& waiting = lines_[channel];
+  auto& waiting = queues_[channel];
   if (waiting.messages.empty()) turns_.push_back(channel);
   waiting.messages.push_back(std::move(message));
   return true;
@@ -79,7 +79,7 @@ std::string message_queue::take() {
   while (!turns_.empty() && frames.size() < frame_payload_max) {
     const auto channel = turns_.front();
     turns_.pop_front();
-    auto& [messages, taken] = lines_[channel];
+    auto& [messages, taken] = queues_[channel];
     const auto payload = std::string_view(messages.front()).substr(taken, frame_payload_max);
     taken += payload.size();
     const bool ends = taken == messages.front().size();
@@ -98,7 +98,7 @@ std::optional<std::string> message_joiner::add(const frame& f) {
   const bool ends = f.kind == frame_kind::message_end;
   const auto begun = begun_.find(f.number);
   if (ends && begun == begun_.end()) return std::string(f.payload);
-  // Parts are full, so that few bytes cannot make many entries here.
+  // Every part except the last must have the maximum size. Otherwise a peer could create many entries in `begun_` with few bytes.
   if (!ends && f.payload.size() != frame_payload_max) throw decode_error("a part of a message is too short");
   if (f.payload.size() > unsent_bytes_max - bytes_) throw decode_error("the peer has too many incomplete messages in flight");
   bytes_ += f.payload.size();

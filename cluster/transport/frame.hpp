@@ -22,18 +22,28 @@ inline constexpr std::size_t frame_head_bytes = 20, frame_payload_max = 64U << 1
 
 /// Determines the meaning of a frame's number and payload. FROZEN
 enum class frame_kind : std::uint32_t {
-  hello = 1,    ///< payload: a hello; the first frame of the node that dials
-  welcome = 2,  ///< number: the version that is spoken from here on; payload: a welcome; the first frame of the other node
-  refused = 3,  ///< payload: why, in words; the last frame
-  ping = 4,     ///< number: comes back with the pong
+  /// The first frame of the node that dials. The payload is a `hello`.
+  hello = 1,
+  /// The first frame of the node that accepts. The number is the protocol version to use, and the payload is a `welcome`.
+  welcome = 2,
+  /// The last frame of a rejected connection. The payload is the reason, as text.
+  rejected = 3,
+  ping = 4,  ///< the peer replies with a pong that has the same number
   pong = 5,
-  message_part = 6,  ///< number: channel; as long as a payload may be, and more of the message follows
-  message_end = 7,   ///< number: channel; the last of a message, or all of it
-  file_offer = 8,    ///< payload: fixed64 bytes of the file, and its name
-  file_have = 9,     ///< number: whole pieces that the receiver has; payload: fixed64 digest of them
-  file_chunk = 10,   ///< number: of the pieces before it: as many as there are, or 0, for all anew
-  file_end = 11,     ///< number: of all pieces; payload: fixed64 digest of them
-  file_arrived = 12  ///< it is on the receiver's disk
+  /// A part of a message that continues in a later frame. The number is the channel, and the payload has the maximum size.
+  message_part = 6,
+  /// The last part of a message, or a whole message. The number is the channel.
+  message_end = 7,
+  /// Starts a file transfer. The payload is the file's size as a fixed64, followed by the file's name.
+  file_offer = 8,
+  /// The reply to an offer. The number counts the complete pieces that the receiver already has, and the payload is their digest as a
+  /// fixed64.
+  file_have = 9,
+  /// One piece of the file. The number counts the pieces before it, so 0 restarts the transfer from the beginning.
+  file_chunk = 10,
+  /// Ends a file. The number counts all pieces, and the payload is their digest as a fixed64.
+  file_end = 11,
+  file_arrived = 12  ///< confirms that the file is durable on the receiver's disk
 };
 
 struct frame {
@@ -53,29 +63,32 @@ class frame_reader {
  public:
   frame_reader() : buffer_(2 * (frame_head_bytes + frame_payload_max), '\0') {}
 
-  /// Where the next bytes go, once next() has found no more frame.
+  /// Returns the buffer space into which the caller reads the next bytes. Call it only after next() has returned nullopt.
   std::span<char> room() noexcept;
   void filled(std::size_t bytes) noexcept { end_ += bytes; }
-  /// Valid until room() is called. Nothing: more has to be read. Throws decode_error.
+  /// Returns the next frame, or nullopt if more bytes must be read first. The frame is valid until room() is called. Throws decode_error.
   std::optional<frame> next();
 
  private:
   std::string buffer_;
-  std::size_t begin_ = 0, end_ = 0;  // what was read and not taken yet
+  std::size_t begin_ = 0, end_ = 0;  // the range of `buffer_` that was read, but not yet returned by next()
 };
 
-enum class connection_purpose : std::uint64_t { messages, file };  // FROZEN. This wide, it is read as a varint
+// FROZEN. The type is 64 bits wide, so that it is encoded as a varint.
+enum class connection_purpose : std::uint64_t { messages, file };
 
+/// The first message on a connection, sent by the node that dials.
 struct hello {
   std::uint32_t version = peer_protocol_version;
-  std::string cluster, system, node;  ///< of the node that dials
-  std::string to;                     ///< the node that it means to reach
+  std::string cluster, system, node;  ///< the names of the sender's cluster, system and node
+  std::string to;                     ///< the name of the node that the sender wants to reach; empty if it is unknown
   connection_purpose purpose = connection_purpose::messages;
-  std::uint32_t silence_ms_max = 0;  ///< it is heard of at least so often
-  std::uint64_t cluster_id = 0;      ///< of the node that dials; 0: it has none yet
-  std::string fixed_settings{};      ///< as in local_peer
-  std::uint64_t incarnation = 0;     ///< name_guard.hpp
-  std::string settings{};            ///< announced_settings; empty: the node compares none
+  /// The sender's idle timeout. The sender sends a frame at least this often.
+  std::uint32_t silence_ms_max = 0;
+  std::uint64_t cluster_id = 0;   ///< the sender's cluster id; 0 if it has no cluster yet
+  std::string fixed_settings{};   ///< see local_peer::fixed_settings
+  std::uint64_t incarnation = 0;  ///< the random number that identifies the sender's process; see name_guard.hpp
+  std::string settings{};         ///< the encoded announced_settings; empty if the sender compares no settings
 };
 void layout(auto& io, is<hello> auto& h) {
   io(h.version, h.cluster, h.system, h.node, h.to, h.purpose);
@@ -86,11 +99,11 @@ void layout(auto& io, is<hello> auto& h) {
   io.rest(h.settings);
 }
 
-/// Of the node that was dialled.
+/// The reply to a hello, sent by the node that accepts the connection.
 struct welcome {
   std::string node;
   std::uint64_t cluster_id = 0, incarnation = 0;
-  std::string settings{};  ///< as in hello
+  std::string settings{};  ///< the encoded announced_settings; empty if the sender compares no settings
 };
 void layout(auto& io, is<welcome> auto& w) {
   io(w.node);
@@ -107,31 +120,31 @@ inline constexpr std::size_t unsent_bytes_max = 64U << 20U;
 /// message or a burst delays another channel by only one frame.
 class message_queue {
  public:
-  /// False: it does not fit.
+  /// Queues a message. Returns false if the queue would exceed unsent_bytes_max.
   [[nodiscard]] bool push(std::uint32_t channel, std::string message);
-  /// The next frames, some 64 KiB of them. Empty: nothing waits.
+  /// Removes and returns the next frames, about 64 KiB in total. Returns an empty string if no message is waiting.
   std::string take();
 
  private:
-  struct line {
+  struct channel_queue {
     std::deque<std::string> messages;
-    std::size_t taken = 0;  // bytes of the first one
+    std::size_t taken = 0;  // how many bytes of the first message were already taken
   };
 
   std::size_t bytes_ = 0;
-  std::map<std::uint32_t, line> lines_;  // by channel
-  std::deque<std::uint32_t> turns_;      // each channel that has messages, once
+  std::map<std::uint32_t, channel_queue> queues_;  // keyed by channel
+  std::deque<std::uint32_t> turns_;                // the round-robin order of the channels that have messages
 };
 
 /// Reassembles messages from frames.
 class message_joiner {
  public:
-  /// The message, where the frame was the last of it. Throws decode_error.
+  /// Adds a frame. Returns the complete message if this was its last frame. Throws decode_error.
   std::optional<std::string> add(const frame& f);
 
  private:
   std::size_t bytes_ = 0;
-  std::map<std::uint32_t, std::string> begun_;  // by channel
+  std::map<std::uint32_t, std::string> begun_;  // the incomplete message of each channel
 };
 
 }  // namespace crema::cluster

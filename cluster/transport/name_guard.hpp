@@ -1,7 +1,10 @@
 // Keeps a second process from connecting under the name of a running node.
 //
-// Each process has a random incarnation number. A name belongs to the incarnation that answers on this node's own connection to it. After a
-// restart, that connection ends within the peer timeout. So a process that is refused for twice as long is a duplicate. Pure.
+// Each process has a random incarnation number. A node name belongs to the incarnation that answers on this node's outgoing connection to
+// that name. If the named node has only restarted, that connection ends within the peer timeout. So a process that is still rejected after
+// twice that time must be a duplicate.
+//
+// This class does no I/O and is not thread-safe. The transport's listener calls it under a mutex.
 #pragma once
 
 #include <chrono>
@@ -17,23 +20,24 @@ namespace crema::cluster {
 class name_guard {
  public:
   using time = std::chrono::steady_clock::time_point;
-  /// The refusal that a duplicate gets. FROZEN: it recognizes the text.
+  /// The reason with which a duplicate is rejected. FROZEN: the duplicate recognizes this text, and stops.
   static constexpr std::string_view name_is_taken = "a running node has the same name";
   static constexpr std::chrono::minutes remembered_for{5};
 
-  explicit name_guard(std::chrono::milliseconds peer_timeout) : patience_(2 * peer_timeout) {}
+  explicit name_guard(std::chrono::milliseconds peer_timeout) : grace_period_(2 * peer_timeout) {}
 
-  /// The reason to refuse the process; empty to accept it. `holder`: the incarnation that has the name, if any.
-  std::string_view objection_to(const std::string& name, std::uint64_t incarnation, std::optional<std::uint64_t> holder, time now) {
+  /// Returns the reason to reject a connecting process, or an empty string to accept it. `holder` is the incarnation that currently has the
+  /// name, if any.
+  std::string_view rejection_reason(const std::string& name, std::uint64_t incarnation, std::optional<std::uint64_t> holder, time now) {
     if (holder.value_or(incarnation) == incarnation) return {};
     auto& c = claims_.try_emplace(name, claim{incarnation, now}).first->second;
     if (c.incarnation != incarnation) c = {incarnation, now};
-    if (now - c.since < patience_) return "another process is still connected under this name";
+    if (now - c.since < grace_period_) return "another process is still connected under this name";
     proven_at_[name] = now;
     return name_is_taken;
   }
 
-  /// The names under which a duplicate was refused recently.
+  /// The names under which a duplicate was rejected recently.
   std::vector<std::string> duplicates(time now) const {
     std::vector<std::string> all;
     for (const auto& [name, at] : proven_at_)
@@ -47,7 +51,7 @@ class name_guard {
     time since;
   };
 
-  const std::chrono::milliseconds patience_;
+  const std::chrono::milliseconds grace_period_;
   std::map<std::string, claim> claims_;
   std::map<std::string, time> proven_at_;
 };

@@ -19,7 +19,7 @@ class null_transport final : public peer_transport {
   }
   void reload_certificates() override {}
   std::vector<peer_status> state() const override { return {}; }
-  refusals refused() const override { return {}; }
+  rejections rejected() const override { return {}; }
 };
 
 }  // namespace crema::cluster

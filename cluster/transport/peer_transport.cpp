@@ -31,28 +31,28 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::chrono::milliseconds wait_min = 50ms, wait_max = 1s;  // between two attempts to dial
-constexpr std::size_t strangers_max = 64;
-constexpr std::string_view cut_on_purpose = "an injected fault cuts it";
+constexpr std::chrono::milliseconds wait_min = 50ms, wait_max = 1s;  // the range of the backoff between two attempts to dial
+constexpr std::size_t unauthenticated_max = 64;
+constexpr std::string_view cut_on_purpose = "an injected fault has cut the connection";
 // A node that stops on purpose ends its connections with this reason, so that its peers log no warning. FROZEN
 constexpr std::string_view stops_on_purpose = "it is stopping";
-constexpr std::chrono::milliseconds farewell_max = 250ms;  // for the peers to read that reason
-constexpr std::chrono::seconds planned_absence_max = 30s;  // after that, they warn
+constexpr std::chrono::milliseconds shutdown_wait_max = 250ms;  // how long a stopping node waits for its peers to read that reason
+constexpr std::chrono::seconds planned_absence_max = 30s;       // peers log a warning if a stopped node is not back within this time
 
 // For mutually authenticated TLS 1.3: this node's certificate and its trusted CA. Throws std::invalid_argument, which names the setting.
 std::shared_ptr<net::ssl::context> load_certificates(const transport_settings& s) {
   auto context = std::make_shared<net::ssl::context>(net::ssl::context::tls);
   SSL_CTX_set_min_proto_version(context->native_handle(), TLS1_3_VERSION);
-  SSL_CTX_set_num_tickets(context->native_handle(), 0);  // a resumed session would not be asked for its certificate
+  SSL_CTX_set_num_tickets(context->native_handle(), 0);  // no session resumption, because a resumed session skips the certificate check
   const tls::named_file certificate{"cluster.certificateFile", s.certificate_file},
       authority{"cluster.authorityFile", s.authority_file, "Peer connections need it. cluster.tls=false turns their encryption off."};
   tls::require_certificates_of(*context, authority);
-  tls::show(*context, certificate, {"cluster.keyFile", s.key_file});
-  tls::note_expiries(s.expiries.get(), {certificate, authority});
+  tls::load_certificate(*context, certificate, {"cluster.keyFile", s.key_file});
+  tls::record_expiries(s.expiries.get(), {certificate, authority});
   return context;
 }
 
-// The connection of an injected duplicate, which is expected to be refused.
+// Handles the connection with which an injected fault imitates a second process with this node's name. The peer is expected to reject it.
 class duplicate_dialler : public connection_handler {
   void on_frame(connection& c, const frame&) override { c.close("it is an injected fault"); }
   void on_closed(const std::string&) override {}
@@ -63,7 +63,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
  public:
   peer(engine& e, std::string node) : engine_(e), node_(std::move(node)), redial_(e.io), next_delayed_(e.io) { state_.node = node_; }
 
-  // Any thread.
+  // Any thread may call the functions from here to injected().
   void set_address(const std::string& address) {
     {
       const lock_guard lock(mutex_);
@@ -71,7 +71,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
     }
     net::post(engine_.io, [self = shared_from_this()] {
       if (const auto c = self->connection_.lock())
-        c->close("its address has changed");
+        c->close("the node's address has changed");
       else
         self->dial();
     });
@@ -129,7 +129,8 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   // Transport thread only.
   std::optional<std::uint64_t> incarnation() const { return incarnation_; }
 
-  // The node has dialled this one, so it is back. DNS may still have its previous address, so a name is bypassed for one attempt.
+  // Dials the node at once, because an incoming connection from it shows that it is back. DNS may still return the node's previous address,
+  // so this attempt uses the IP address of the incoming connection instead of the host name.
   void dial_back(const net::ip::address& from) {
     if (incarnation_ || failed_dials_ == 0) return;
     auto to = address();
@@ -144,7 +145,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
     stopped_ = true;
     redial_.cancel();
     next_delayed_.cancel();
-    if (const auto c = connection_.lock()) c->close("it is no longer a peer");
+    if (const auto c = connection_.lock()) c->close("the node is no longer a peer");
   }
 
   void on_frame(connection& c, const frame& f) override {
@@ -157,9 +158,9 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
 
   void on_written(connection&) override { write_next(); }
 
-  // A ping leaves with the next messages, or else at the next tick.
+  // A ping that is due is sent together with the next messages. If there are no messages, it is sent at the next tick.
   void on_tick(connection& c) override {
-    if (std::exchange(owes_ping_, true)) c.send(ping());
+    if (std::exchange(is_ping_due_, true)) c.send(ping());
     if (injected().duplicate)
       engine_.dial(address(), node_, connection_purpose::messages, std::make_shared<duplicate_dialler>(), ~engine_.incarnation);
   }
@@ -167,13 +168,13 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   void on_closed(const std::string& why) override {
     connection_.reset();
     incarnation_.reset();
-    owes_ping_ = false;
-    bool was_up = false, is_news = false;
+    is_ping_due_ = false;
+    bool was_up = false, has_changed = false;
     {
       const lock_guard lock(mutex_);
       was_up = std::exchange(state_.up, false);
       if (was_up) changed_at_ = steady::now();
-      is_news = std::exchange(state_.last_error, why) != why || was_up;
+      has_changed = std::exchange(state_.last_error, why) != why || was_up;
       queue_ = {};
       writes_ = false;
     }
@@ -181,7 +182,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
     if (why.ends_with(stops_on_purpose)) expected_until_ = steady::now() + planned_absence_max;
     const bool is_overdue = expected_until_ && steady::now() >= *expected_until_;
     if (is_overdue) expected_until_.reset();
-    if (is_news || is_overdue)
+    if (has_changed || is_overdue)
       telemetry::log(expected_until_ ? telemetry::level::info : telemetry::level::warn,
                      was_up ? "a peer connection is down" : "a node cannot be reached", {{"node", node_}, {"why", why}});
     dial_later();
@@ -199,7 +200,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   void come_up(connection& c, const welcome& w) {
     if (!engine_.is_of_cluster(w.cluster_id)) return c.close(std::string(another_cluster));
     auto differences = engine_.compare_settings(w.node, w.settings);
-    if (const auto objection = engine_.objection(); !objection.empty()) return c.close(objection);
+    if (const auto stop_reason = engine_.stop_reason(); !stop_reason.empty()) return c.close(stop_reason);
     failed_dials_ = 0;
     expected_until_.reset();
     incarnation_ = w.incarnation;
@@ -212,12 +213,12 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
       changed_at_ = steady::now();
     }
     telemetry::log(telemetry::level::info, "a peer connection is up", {{"node", node_}});
-    owes_ping_ = true;
+    is_ping_due_ = true;
     on_tick(c);
   }
 
   frame ping() {
-    owes_ping_ = false;
+    is_ping_due_ = false;
     pinged_at_ = steady::now();
     return {frame_kind::ping, ++ping_, {}};
   }
@@ -229,7 +230,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
     });
   }
 
-  // Any thread.
+  // Schedules write_next() on the transport thread. Any thread may call this.
   void write_soon() {
     {
       const lock_guard lock(mutex_);
@@ -240,7 +241,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
 
   void write_next() {
     const auto c = connection_.lock();
-    if (!c || c->writing()) return;  // on_written() calls again
+    if (!c || c->writing()) return;  // on_written() calls this function again
     std::string frames;
     {
       const lock_guard lock(mutex_);
@@ -249,7 +250,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
       state_.bytes_sent += frames.size();
     }
     if (frames.empty()) return;
-    if (owes_ping_) put_frame(frames, ping());
+    if (is_ping_due_) put_frame(frames, ping());
     c->send(std::move(frames));
   }
 
@@ -271,22 +272,22 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
 
   engine& engine_;
   const std::string node_;
-  std::weak_ptr<connection> connection_;      // none: it waits to dial again
-  std::optional<std::uint64_t> incarnation_;  // of the process at its other end
+  std::weak_ptr<connection> connection_;      // expired while this peer waits to dial again
+  std::optional<std::uint64_t> incarnation_;  // the random id of the process at the other end of the connection
   net::steady_timer redial_;
   std::uint32_t failed_dials_ = 0;
-  bool stopped_ = false, owes_ping_ = false;
-  std::uint32_t ping_ = 0;  // the latest
+  bool stopped_ = false, is_ping_due_ = false;
+  std::uint32_t ping_ = 0;  // the number of the latest ping
   steady::time_point pinged_at_;
-  std::optional<steady::time_point> expected_until_;  // set: it has stopped on purpose
+  std::optional<steady::time_point> expected_until_;  // set while the peer is expected back after a planned shutdown
 
   mutable mutex mutex_;
   peer_status state_ GUARDED_BY(mutex_);
   steady::time_point changed_at_ GUARDED_BY(mutex_) = steady::now();
   message_queue queue_ GUARDED_BY(mutex_);
-  bool writes_ GUARDED_BY(mutex_) = false;  // write_next() will be called
+  bool writes_ GUARDED_BY(mutex_) = false;  // whether a call of write_next() is already scheduled
 
-  // Of an injected fault
+  // The state of an injected fault.
   struct delayed {
     steady::time_point due;
     std::uint32_t channel = 0;
@@ -308,7 +309,7 @@ class message_receiver : public connection_handler {
     if (auto message = messages_.add(f)) engine_.events.message(node_, f.number, std::move(*message));
   }
   void on_closed(const std::string& why) override {
-    telemetry::log(telemetry::level::info, "a node's connection has ended", {{"node", node_}, {"why", why}});
+    telemetry::log(telemetry::level::info, "an incoming connection from another node was closed", {{"node", node_}, {"why", why}});
   }
 
  private:
@@ -317,13 +318,14 @@ class message_receiver : public connection_handler {
   message_joiner messages_;
 };
 
-// The reason to refuse this peer; empty to accept it.
-std::string objection_to(const hello& h, const engine& e) {
+// Returns the reason to reject the peer that sent this hello, or an empty string to accept it.
+std::string rejection_reason(const hello& h, const engine& e) {
   const auto& owner = e.owner;
   if (h.cluster != owner.cluster) return "this is cluster " + owner.cluster + ", not " + h.cluster;
   if (h.system != owner.system) return "this is system " + owner.system + ", not " + h.system;
   if (!h.fixed_settings.empty() && !owner.fixed_settings.empty() && h.fixed_settings != owner.fixed_settings)
-    return "this node has " + owner.fixed_settings + ", not " + h.fixed_settings + "; all nodes need the same";
+    return "this node has the settings " + owner.fixed_settings + ", not " + h.fixed_settings +
+           "; these settings must be the same on all nodes";
   if (!h.to.empty() && h.to != owner.node) return "this is node " + owner.node + ", not " + h.to;
   if (!e.is_of_cluster(h.cluster_id)) return std::string(another_cluster);
   return {};
@@ -335,7 +337,8 @@ tcp::acceptor listen(engine& e) {
   if (!at)
     throw std::invalid_argument("cluster.listen is " + s.listen + ": it must be a numeric address and a port, such as 10.0.0.1:7000");
   if (at->address().is_unspecified() && s.advertise.empty())
-    throw std::invalid_argument("cluster.advertise is not set: cluster.listen is " + s.listen + ", where no other node can reach this one");
+    throw std::invalid_argument("cluster.advertise is not set: cluster.listen is " + s.listen +
+                                ", which other nodes cannot dial; set cluster.advertise to this node's address");
   try {
     return {e.io, *at};
   } catch (const boost::system::system_error& error) {
@@ -343,16 +346,16 @@ tcp::acceptor listen(engine& e) {
   }
 }
 
-// Accepts peer connections. A connection is a stranger until its handshake succeeds. Strangers have a short timeout, and a new one evicts
-// another if there are too many.
+// Accepts peer connections. A connection is unauthenticated until its handshake succeeds. Unauthenticated connections have a short timeout,
+// and if there are too many, a new connection evicts the oldest.
 class listener {
  public:
-  /// The incarnation that has a name, if any.
+  /// Returns the random id (incarnation) of the process that currently has this node name, if any.
   using name_holders = std::function<std::optional<std::uint64_t>(const std::string& node)>;
-  /// A node was welcomed.
+  /// Called when a node's handshake was accepted.
   using welcome_handler = std::function<void(const std::string& node, const net::ip::address& from)>;
 
-  /// Throws std::invalid_argument for an invalid address, std::runtime_error where it cannot listen.
+  /// Throws std::invalid_argument if the address is invalid, and std::runtime_error if it cannot listen on the address.
   listener(engine& e, name_holders holder_of, welcome_handler on_welcome)
       : engine_(e),
         holder_of_(std::move(holder_of)),
@@ -368,7 +371,7 @@ class listener {
         accept();
         return admit_connection(std::move(socket));
       }
-      // Out of descriptors, most likely: new connections wait in the queue.
+      // The process has most likely run out of file descriptors. Retry shortly; new connections wait in the listen backlog meanwhile.
       pause_.expires_after(100ms);
       pause_.async_wait([this](const error_code& ended) {
         if (!ended) accept();
@@ -376,37 +379,38 @@ class listener {
     });
   }
 
-  /// Admits no more connections, and tells the peers that this node stops. `done` is called once they have closed theirs, or are late.
-  void take_leave(const std::function<void()>& done) {
+  /// Stops accepting connections, and notifies the peers that this node is stopping. `done` is called once the peers have closed their
+  /// connections, or after `shutdown_wait_max`.
+  void shut_down(const std::function<void()>& done) {
     error_code ignored;
     acceptor_.close(ignored);
     for (const auto& accepted : accepted_)
-      if (const auto c = accepted.lock()) c->refuse(std::string(stops_on_purpose));
-    await_closing(steady::now() + farewell_max, done);
+      if (const auto c = accepted.lock()) c->reject(std::string(stops_on_purpose));
+    await_closing(steady::now() + shutdown_wait_max, done);
   }
 
   tcp::endpoint endpoint() const { return acceptor_.local_endpoint(); }
 
-  // Any thread.
-  refusals refused() const {
+  // Any thread may call this.
+  rejections rejected() const {
     const lock_guard lock(mutex_);
-    return {refusals_.count, refusals_.last, names_.duplicates(steady::now()), engine_.objection()};
+    return {rejections_.count, rejections_.last, names_.duplicates(steady::now()), engine_.stop_reason()};
   }
 
  private:
-  class stranger : public connection_handler {
+  class unauthenticated_peer : public connection_handler {
    public:
-    stranger(listener& l, net::ip::address from) : listener_(l), from_(std::move(from)) {}
+    unauthenticated_peer(listener& l, net::ip::address from) : listener_(l), from_(std::move(from)) {}
 
     void on_frame(connection& c, const frame& f) override {
       if (f.kind != frame_kind::hello) throw_bad_frame(f);
       const auto h = decode<hello>(f.payload);
       auto& e = listener_.engine_;
-      if (const auto objection = objection_to(h, e); !objection.empty()) return c.refuse(objection);
-      if (!c.authenticates_as(h.node)) return c.refuse("the certificate is not that of node " + h.node);
-      if (const auto objection = listener_.objection_to_name(h); !objection.empty()) return c.refuse(std::string(objection));
+      if (const auto reason = rejection_reason(h, e); !reason.empty()) return c.reject(reason);
+      if (!c.authenticates_as(h.node)) return c.reject("the certificate is not that of node " + h.node);
+      if (const auto reason = listener_.name_rejection_reason(h); !reason.empty()) return c.reject(std::string(reason));
       e.compare_settings(h.node, h.settings);
-      if (const auto objection = e.objection(); !objection.empty()) return c.refuse(objection);
+      if (const auto stop_reason = e.stop_reason(); !stop_reason.empty()) return c.reject(stop_reason);
       if (h.purpose == connection_purpose::messages) listener_.on_welcome_(h.node, from_);
       auto user = h.purpose == connection_purpose::messages ? std::make_shared<message_receiver>(e, h.node) : make_file_receiver(e, h.node);
       c.set_connection_handler(std::move(user),
@@ -429,23 +433,23 @@ class listener {
     pause_.async_wait([this, until, done](const error_code&) { await_closing(until, done); });
   }
 
-  std::string_view objection_to_name(const hello& h) {
+  std::string_view name_rejection_reason(const hello& h) {
     const auto holder = holder_of_(h.node);
     const lock_guard lock(mutex_);
-    return names_.objection_to(h.node, h.incarnation, holder, steady::now());
+    return names_.rejection_reason(h.node, h.incarnation, holder, steady::now());
   }
 
   void admit_connection(tcp::socket socket) {
-    std::erase_if(strangers_, [](const auto& s) { return s.expired(); });
-    if (strangers_.size() >= strangers_max)
-      if (const auto longest = strangers_.front().lock())
+    std::erase_if(unauthenticated_, [](const auto& s) { return s.expired(); });
+    if (unauthenticated_.size() >= unauthenticated_max)
+      if (const auto longest = unauthenticated_.front().lock())
         if (const auto c = longest->on.lock()) c->close("it has not completed the handshake, and other connections are waiting");
     error_code gone;
     const auto from = socket.remote_endpoint(gone);
-    const auto user = std::make_shared<stranger>(*this, from.address());
+    const auto user = std::make_shared<unauthenticated_peer>(*this, from.address());
     const auto c = std::make_shared<connection>(std::move(socket), engine_.certificates, engine_.settings.silence_max, user);
     user->on = c;
-    strangers_.push_back(user);
+    unauthenticated_.push_back(user);
     std::erase_if(accepted_, [](const auto& accepted) { return accepted.expired(); });
     accepted_.push_back(c);
     c->accept();
@@ -455,15 +459,17 @@ class listener {
     std::uint64_t count = 0;
     {
       const lock_guard lock(mutex_);
-      refusals_.last = from + ": " + why;
-      count = ++refusals_.count;
+      rejections_.last = from + ": " + why;
+      count = ++rejections_.count;
     }
-    // A node that starts dials each address of cluster.join, and hangs up once it knows the names of the nodes.
+    // A peer that simply closes the connection is not logged. That is normal: a starting node dials each address in cluster.join, and
+    // closes those connections once it knows the names of the nodes.
     if (why == closed_by_peer) return;
-    if (logged_at_ && steady::now() - *logged_at_ < 10s) return;  // anything that reaches the port could fill the log
+    // Limit the rate, because any program that reaches the port could fill the log.
+    if (logged_at_ && steady::now() - *logged_at_ < 10s) return;
     logged_at_ = steady::now();
-    telemetry::log(telemetry::level::warn, "a connection to the cluster's port was refused",
-                   {{"from", from}, {"why", why}, {"refused_so_far", std::to_string(count)}});
+    telemetry::log(telemetry::level::warn, "a connection to the cluster's port was rejected",
+                   {{"from", from}, {"why", why}, {"rejected_so_far", std::to_string(count)}});
   }
 
   engine& engine_;
@@ -471,12 +477,12 @@ class listener {
   const welcome_handler on_welcome_;
   tcp::acceptor acceptor_;
   net::steady_timer pause_;
-  std::vector<std::weak_ptr<stranger>> strangers_;   // the longest here first
-  std::vector<std::weak_ptr<connection>> accepted_;  // including those of strangers
+  std::vector<std::weak_ptr<unauthenticated_peer>> unauthenticated_;  // the oldest connection first
+  std::vector<std::weak_ptr<connection>> accepted_;                   // all incoming connections, including unauthenticated connections
   std::optional<steady::time_point> logged_at_;
 
   mutable mutex mutex_;
-  refusals refusals_ GUARDED_BY(mutex_);
+  rejections rejections_ GUARDED_BY(mutex_);
   name_guard names_ GUARDED_BY(mutex_);
 };
 
@@ -493,7 +499,7 @@ class tcp_transport final : public peer_transport {
     thread_ = std::thread([this] { run(); });
   }
   ~tcp_transport() override {
-    net::post(engine_.io, [this] { listener_.take_leave([this] { engine_.io.stop(); }); });
+    net::post(engine_.io, [this] { listener_.shut_down([this] { engine_.io.stop(); }); });
     thread_.join();
     engine_.disk.stop();
     engine_.disk.join();
@@ -504,7 +510,7 @@ class tcp_transport final : public peer_transport {
     return (std::ostringstream() << listener_.endpoint()).str();
   }
   void set_cluster(std::uint64_t id) override { engine_.cluster_id = id; }
-  refusals refused() const override { return listener_.refused(); }
+  rejections rejected() const override { return listener_.rejected(); }
 
   void set_peer(const std::string& node, const std::string& address) override {
     const lock_guard lock(mutex_);
@@ -530,7 +536,7 @@ class tcp_transport final : public peer_transport {
   void send_file(const std::string& node, const std::filesystem::path& file, const std::string& name,
                  std::function<void(const std::string& error)> done) override try {
     net::post(engine_.io, [this, sender = make_file_sender(engine_, file, name, done), p = find(node), node, done] {
-      if (!p) return done("there is no node " + node);
+      if (!p) return done("this node has no address for node " + node);
       if (p->injected().cut) return done(std::string(cut_on_purpose));
       engine_.dial(p->address(), node, connection_purpose::file, sender);
     });
@@ -549,14 +555,15 @@ class tcp_transport final : public peer_transport {
 
  private:
   void run() {
-    const process::watched_thread watched("peers");  // it finds the keys of forwarded commands
+    // A watchdog monitors this thread, because it can block while it looks up idempotency keys.
+    const process::watched_thread watched("peers");
     net::post(engine_.disk, [] { process::name_thread("peer files"); });
     const process::wake_batch round([this] { net::post(engine_.io, &process::wake_batch::flush); });
     while (true) {
       try {
         engine_.io.run();
         return;
-      } catch (const std::exception& e) {  // a bug in an event handler; its connection stops reading, and ends
+      } catch (const std::exception& e) {  // a bug in an event handler; the affected connection stops reading, and then ends
         telemetry::log(telemetry::level::error, "an event handler of a peer connection failed", {{"what", e.what()}});
       }
     }
@@ -581,11 +588,11 @@ class tcp_transport final : public peer_transport {
   engine engine_;
   listener listener_;
   mutable mutex mutex_;
-  std::map<std::string, std::shared_ptr<peer>> peers_ GUARDED_BY(mutex_);  // by node
+  std::map<std::string, std::shared_ptr<peer>> peers_ GUARDED_BY(mutex_);  // keyed by node name
   std::thread thread_;
 };
 
-// "state", "state-2": the file name identifies the shard.
+// Returns the name under which a shard's file is transferred. The name identifies the shard: "state" for shard 0, "state-2" for shard 2.
 std::string name_for(const std::string& name, shard_id shard) { return shard == 0 ? name : name + "-" + std::to_string(shard); }
 
 shard_id shard_in(const std::string& name) {
@@ -612,12 +619,12 @@ class shared_transport::port final : public peer_transport {
   }
 
   std::string address() const override { return peer_connections().address(); }
-  // The nodes know each other by the cluster of their first shard.
+  // The handshake carries only one cluster id, which is the id of shard 0.
   void set_cluster(std::uint64_t id) override {
     if (shard_ == 0) peer_connections().set_cluster(id);
   }
   void set_peer(const std::string& node, const std::string& address) override {
-    const lock_guard lock(all_->mutex_);  // until the peer is set: else another shard may still remove it
+    const lock_guard lock(all_->mutex_);  // held until the peer is set, so that no other shard removes the peer in between
     all_->peers_[node].insert(shard_);
     peer_connections().set_peer(node, address);
   }
@@ -639,14 +646,15 @@ class shared_transport::port final : public peer_transport {
   void reload_certificates() override {
     if (shard_ == 0) peer_connections().reload_certificates();
   }
-  // Whether another shard has a cluster is told by messages, and not here.
+  // The handshake's cluster id belongs to shard 0, so it is hidden from the other shards. They learn from bootstrap messages whether a peer
+  // has their cluster.
   std::vector<peer_status> state() const override {
     auto all = peer_connections().state();
     if (shard_ != 0)
       for (auto& l : all) l.cluster_id = 0;
     return all;
   }
-  refusals refused() const override { return peer_connections().refused(); }
+  rejections rejected() const override { return peer_connections().rejected(); }
 
  private:
   peer_transport& peer_connections() const noexcept { return *all_->peer_connections_; }
@@ -657,22 +665,22 @@ class shared_transport::port final : public peer_transport {
 };
 
 // Event handlers never block, so they run under the lock. That guarantees that a closed port gets no more events.
-template <class Tell>
-void shared_transport::tell(shard_id shard, Tell tell) {
+template <class Notify>
+void shared_transport::notify(shard_id shard, Notify notify) {
   const lock_guard lock(mutex_);
-  if (shard < events_.size() && events_[shard] != nullptr) tell(*events_[shard]);
+  if (shard < events_.size() && events_[shard] != nullptr) notify(*events_[shard]);
 }
 
 shared_transport::shared_transport(const transport_factory& connect, shard_id shards) : events_(shards) {
   transport_events events;
   events.message = [this](const std::string& node, std::uint32_t channel, std::string message) {
-    tell(channel / channels, [&](const transport_events& e) { e.message(node, channel % channels, std::move(message)); });
+    notify(channel / channels, [&](const transport_events& e) { e.message(node, channel % channels, std::move(message)); });
   };
   events.unreachable = [this, shards](const std::string& node) {
-    for (shard_id shard = 0; shard < shards; ++shard) tell(shard, [&](const transport_events& e) { e.unreachable(node); });
+    for (shard_id shard = 0; shard < shards; ++shard) notify(shard, [&](const transport_events& e) { e.unreachable(node); });
   };
   events.file = [this](const std::string& node, const std::filesystem::path& file) {
-    tell(shard_in(file.filename()), [&](const transport_events& e) { e.file(node, file); });
+    notify(shard_in(file.filename()), [&](const transport_events& e) { e.file(node, file); });
   };
   peer_connections_ = connect(std::move(events));
 }

@@ -1,10 +1,10 @@
 // The peer transport: carries Raft messages and snapshots between nodes over its own TCP connections, not CAF's. Start here.
 //
 //   send()       ──▶ a connection to each node: messages, in order within a channel, at most once
-//   send_file()  ──▶ a connection for each file, of bounded speed
+//   send_file()  ──▶ a connection for each file, with a rate limit
 //
-// Each node dials every other node, and sends only on the connections that it dialled. So each node sees its own direction, which is up
-// from the peer's welcome until the peer times out.
+// Each node dials every other node, and sends messages only on the connections that it has dialled. So a node knows only the state of its
+// outgoing direction. That direction is up from the peer's welcome until the connection closes or times out.
 //
 // All functions are thread-safe and non-blocking. Event handlers run on the transport thread and must not block.
 #pragma once
@@ -27,19 +27,19 @@ namespace crema::cluster {
 
 /// An injected fault of a peer connection, in one direction.
 struct connection_fault {
-  bool cut = false;                                      ///< nothing is sent, and the connection is down
-  double lost = 0;                                       ///< share of the messages that never arrive
-  std::chrono::milliseconds delay_min{0}, delay_max{0};  ///< of each message; none overtakes another
-  bool duplicate = false;                                ///< this node also dials as a second process of its name
+  bool cut = false;                                      ///< whether the connection is down, so that nothing is sent
+  double lost = 0;                                       ///< the fraction of the messages that are dropped
+  std::chrono::milliseconds delay_min{0}, delay_max{0};  ///< the range of each message's delay; messages stay in order
+  bool duplicate = false;                                ///< whether this node also dials as if it were a second process with its name
 };
 
 /// The identity that this node presents to its peers.
 struct local_peer {
-  std::string cluster, system;      ///< as on every other node: anybody else is refused
-  std::string node;                 ///< the name by which the others know it
+  std::string cluster, system;      ///< the cluster and system names; a peer with other names is rejected
+  std::string node;                 ///< the name by which the other nodes know this node
   std::filesystem::path directory;  ///< where files from other nodes arrive
-  /// The settings that give stored values their meaning. A node with others is refused, unless one of the two has none: that is a version
-  /// of the system from before it needed any.
+  /// The settings that determine the meaning of stored values. A peer with different values is rejected. If either node has none, nothing
+  /// is compared, because that node runs an older version of the system.
   std::string fixed_settings{};
 };
 
@@ -51,38 +51,41 @@ struct transport_events {
   std::function<void(const std::string& node, const std::filesystem::path& file)> file;
 };
 
-/// Ends the `last_error` of a peer with another cluster id.
+/// The text with which `last_error` ends if the peer has a different cluster id.
 inline constexpr std::string_view another_cluster = "it is in another cluster of the same name, which was bootstrapped separately";
 
 struct peer_status {
   std::string node, address;
   bool up = false;
-  std::chrono::milliseconds since{0};       ///< time since it came up or went down
-  std::chrono::microseconds round_trip{0};  ///< of the latest ping that was answered
+  std::chrono::milliseconds since{0};       ///< the time since the connection came up or went down
+  std::chrono::microseconds round_trip{0};  ///< the round-trip time of the latest ping that was answered
   std::uint64_t bytes_sent = 0, messages_dropped = 0;
   std::string last_error;
-  std::string reported_name;                  ///< the name by which it was last welcomed there
-  std::uint64_t cluster_id = 0;               ///< as it said then; 0: it had none
-  std::vector<std::string> differences = {};  ///< between its settings then and this node's, as sentences
+  std::string reported_name;     ///< the node name in the latest welcome from this address
+  std::uint64_t cluster_id = 0;  ///< the cluster id in that welcome; 0 if the peer had no cluster
+  /// One sentence for each setting in which the peer differed from this node at the latest handshake.
+  std::vector<std::string> differences = {};
 };
 
-/// Connections to this node that were refused, and why the node itself is.
-struct refusals {
+/// Information on the incoming connections that this node has rejected, and on whether this node itself must stop.
+struct rejections {
   std::uint64_t count = 0;
   std::string last;
   std::vector<std::string> duplicates = {};  ///< name_guard::duplicates()
-  std::string of_this_node = {};             ///< if set, it is more open than a peer, admits no more connections, and must stop
+  /// If not empty, the reason why this node must stop: its settings allow more access than a peer's. The node then accepts no more
+  /// connections.
+  std::string of_this_node = {};
 };
 
 /// All peer connections of a node (open_transport), or one shard's share of them (shared_transport).
 class peer_transport {
  public:
-  /// Drops unsent messages. No event follows.
+  /// Drops all unsent messages. No event handler is called after the destructor has returned.
   virtual ~peer_transport() = default;
 
-  /// Where other nodes reach this one.
+  /// The address at which other nodes reach this node.
   virtual std::string address() const = 0;
-  /// Sets the cluster id once it is known. Nodes with another id are then refused, even if the cluster name matches.
+  /// Sets the cluster id once it is known. Nodes with another id are then rejected, even if the cluster name matches.
   virtual void set_cluster(std::uint64_t id) = 0;
   /// Maintains a connection to the node at this address, such as "n2.example:7000". Call it again to change the address.
   virtual void set_peer(const std::string& node, const std::string& address) = 0;
@@ -94,16 +97,17 @@ class peer_transport {
   /// Returns false if the message was dropped: the connection is down, or its queue is full (frame.hpp).
   [[nodiscard]] virtual bool send(const std::string& node, std::uint32_t channel, std::string message) = 0;
 
-  /// Sends a file. Its contents must not change meanwhile, but it may be renamed, since this call opens it. `done` gets the error, if any;
-  /// a retry resumes the transfer. `name`: letters, digits, '-', '_' and '.'. Use the same name for a file that supersedes this one.
+  /// Sends a file. Its contents must not change during the transfer, but it may be renamed, because this call opens it. `done` receives the
+  /// error, or an empty string on success. A retry resumes an interrupted transfer. `name` may contain only letters, digits, '-', '_' and
+  /// '.'. To replace a file at the receiver, send the new file under the same name.
   virtual void send_file(const std::string& node, const std::filesystem::path& file, const std::string& name,
                          std::function<void(const std::string& error)> done) = 0;
 
-  /// Reloads the certificates for new connections. Throws std::invalid_argument, and then keeps the old ones.
+  /// Reloads the certificates for new connections. If they are invalid, throws std::invalid_argument and keeps the old certificates.
   virtual void reload_certificates() = 0;
 
   virtual std::vector<peer_status> state() const = 0;
-  virtual refusals refused() const = 0;
+  virtual rejections rejected() const = 0;
 };
 
 /// Starts listening. Throws std::invalid_argument for invalid settings, and std::runtime_error if it cannot listen.
@@ -116,23 +120,25 @@ class shared_transport : public std::enable_shared_from_this<shared_transport> {
  public:
   shared_transport(const transport_factory& connect, shard_id shards);
 
-  /// No event comes after the port has gone.
+  /// Returns the shard's view of the transport. No event handler of the shard is called after the returned object was destroyed.
   std::unique_ptr<peer_transport> open(shard_id shard, transport_events events);
 
  private:
   class port;
-  static constexpr std::uint32_t channels = 32;  // FROZEN: of each shard. Shard 0 has those that a cluster of one shard has
+  // FROZEN: the number of channels per shard. Shard 0 uses the same channel numbers as a cluster with only one shard.
+  static constexpr std::uint32_t channels = 32;
 
-  template <class Tell>
-  void tell(shard_id shard, Tell tell);
+  template <class Notify>
+  void notify(shard_id shard, Notify notify);
 
   mutex mutex_;
-  std::vector<const transport_events*> events_ GUARDED_BY(mutex_);      // by shard; nullptr: its port is closed
+  std::vector<const transport_events*> events_ GUARDED_BY(mutex_);      // indexed by shard; null if the shard's port is closed
   std::map<std::string, std::set<shard_id>> peers_ GUARDED_BY(mutex_);  // the shards that want a connection to a node
-  std::unique_ptr<peer_transport> peer_connections_;                    // last: it raises events until it is destroyed
+  // Declared last and destroyed first, because it raises events until it is destroyed.
+  std::unique_ptr<peer_transport> peer_connections_;
 };
 
-/// What an interrupted send_file() of this shard leaves in the receiver's directory.
+/// The name of the partial file that an interrupted send_file() of this shard leaves in the receiver's directory.
 std::string partial_file_name(const std::string& name, shard_id shard);
 
 }  // namespace crema::cluster

@@ -34,20 +34,20 @@ std::vector<std::string> differences(const std::vector<shared_setting>& own, std
     const auto* const other = counterpart_in(changed_there, s);
     compare(s, s.value, other != nullptr ? other->value : s.default_value);
   }
-  for (const auto& s : changed_there)  // such as a grant that only its permissions file has
+  for (const auto& s : changed_there)  // settings that only the other node knows, such as a grant from its permissions file
     if (s.access == openness::opened && counterpart_in(own, s) == nullptr) compare(s, s.default_value, s.value);
   return all;
 }
 
-std::optional<std::string> objection_to_opening(const transport_settings& own, const std::vector<shared_setting>& changed_there,
-                                                std::string_view there) {
+std::optional<std::string> check_openness(const transport_settings& own, const std::vector<shared_setting>& changed_there,
+                                          std::string_view there) {
   std::string reasons, names;
   std::string_view last_name;
   for (const auto& s : own.shared) {
     const auto* const other = counterpart_in(changed_there, s);
     if (s.access <= (other != nullptr ? other->access : openness::by_default) || std::ranges::count(own.allow_open, s.name) > 0) continue;
     const auto& value_there = other != nullptr ? other->value : s.default_value;
-    if (s.value == value_there) continue;  // then another setting makes it more open here, and that one is named
+    if (s.value == value_there) continue;  // the values are equal, so another setting causes the difference, and is reported instead
     reasons += (reasons.empty() ? "" : "; ") + describe_difference(s, s.value, "here", value_there, there);
     if (s.name != last_name) names += (names.empty() ? "" : ",") + s.name;
     last_name = s.name;

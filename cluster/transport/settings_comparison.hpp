@@ -1,6 +1,7 @@
-// Compares the settings that decide an answer between two nodes (docs/cluster.md, "Settings that must agree"). Pure.
+// Compares the settings that affect responses between two nodes (docs/cluster.md, "Settings that must agree"). The functions are pure.
 //
-// A node sends only what differs from the defaults, and judges only what it knows. So versions with other settings or grants can be mixed.
+// A node sends only the settings that differ from their defaults, and stops only because of settings that it knows itself. So program
+// versions with different sets of settings or grants can run in one cluster.
 #pragma once
 
 #include <cstdint>
@@ -16,21 +17,22 @@ namespace crema::cluster {
 
 void layout(auto& io, is<shared_setting> auto& s) { io(s.name, s.detail, s.value, s.default_value, s.access); }
 
-/// What a node says of its settings in a handshake. FROZEN: docs/formats/peer-protocol.md.
+/// The settings that a node sends in a handshake. FROZEN: docs/formats/peer-protocol.md.
 struct announced_settings {
-  std::uint64_t up_ms = 0;  ///< since the node's start
+  std::uint64_t up_ms = 0;  ///< the time since the node started
   std::vector<shared_setting> changed;
 };
 void layout(auto& io, is<announced_settings> auto& a) { io(a.up_ms, a.changed); }
 
 std::vector<shared_setting> without_defaults(std::vector<shared_setting> all);
 
-/// A sentence for each difference. `here` and `there` name the two sides: "on n1".
+/// Returns one sentence for each setting that differs. `here` and `there` name the two sides in these sentences, for example "on n1".
 std::vector<std::string> differences(const std::vector<shared_setting>& own, std::string_view here,
                                      const std::vector<shared_setting>& changed_there, std::string_view there);
 
-/// Why a node with these settings must stop, if it is more open than the other side, and cluster.allowOpen does not allow that.
-std::optional<std::string> objection_to_opening(const transport_settings& own, const std::vector<shared_setting>& changed_there,
-                                                std::string_view there);
+/// Checks whether this node's settings allow more access than the settings in `changed_there`, in a way that cluster.allowOpen does not
+/// permit. If so, returns the message with which the node must stop. Otherwise returns nullopt.
+std::optional<std::string> check_openness(const transport_settings& own, const std::vector<shared_setting>& changed_there,
+                                          std::string_view there);
 
 }  // namespace crema::cluster

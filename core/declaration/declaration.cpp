@@ -1,4 +1,4 @@
-// Lookups in a declaration.
+// Implements the lookup functions of a system's declaration.
 #include <crema/declaration.hpp>
 
 #include <algorithm>
@@ -17,7 +17,7 @@ namespace crema {
 
 namespace {
 
-// The first entry whose member is the key, or nullptr.
+// Returns the first entry whose `Member` equals `key`, or nullptr.
 template <auto Member, class Entry, class Key>
 const Entry* find_by(const std::vector<Entry>& all, const Key& key) noexcept {
   for (const auto& entry : all)
@@ -31,7 +31,8 @@ std::span<const std::size_t> inner_path(const finder_declaration& finder, std::s
   return i < finder.inner.size() ? std::span(finder.inner[i]) : std::span<const std::size_t>();
 }
 
-// An empty list has no values, and neither has a record or a list that is null.
+// Collects the values in a row that a finder (a declared query) searches, by following the path `inner` through nested records and lists.
+// An empty list, a null list and a null record contribute no values.
 void gather_values(const field_spec& f, const void* holder, std::span<const std::size_t> inner, std::vector<scalar>& found) {
   const auto s = f.get(holder);
   if (!f.has_parts()) return found.push_back(s);
@@ -51,8 +52,10 @@ std::string path_of(const finder_declaration& finder, const record_type& row, st
   return names;
 }
 
-// For views and finders, which can be built again: where two names have one id, the later name takes the next free one.
-void give_free_ids(const std::map<std::string_view, stored_id*>& by_name) {
+// Assigns each view or finder (declared query) its id on disk, which is a hash of its name. If two names hash to the same id, the later
+// name in sorted order gets the next free id. An id may therefore change between versions, which is acceptable because views and indexes
+// can be rebuilt.
+void assign_free_ids(const std::map<std::string_view, stored_id*>& by_name) {
   std::set<stored_id> taken;
   for (const auto& [name, id] : by_name)
     for (*id = stored_id_of(name); !taken.insert(*id).second;) *id = static_cast<stored_id>((to_number(*id) + 1) % stored_id_count);
@@ -61,7 +64,7 @@ void give_free_ids(const std::map<std::string_view, stored_id*>& by_name) {
 resource_declaration& identify_finders(resource_declaration& r) {
   std::map<std::string_view, stored_id*> ids;
   for (auto& f : r.finders) ids.emplace(f.name, &f.id);
-  give_free_ids(ids);
+  assign_free_ids(ids);
   return r;
 }
 
@@ -82,16 +85,16 @@ bool text_formats::same(const field_spec& f, const scalar& a, const scalar& b) c
 
 result<value> text_formats::canonical(value command) const {
   if (parsers.empty()) return command;
-  std::optional<rejection> refused;
+  std::optional<rejection> rejected;
   replace_values(command, [&](const field_place& at, const scalar& sent) -> std::optional<replacement> {
     const auto* const text = std::get_if<std::string_view>(&sent);
-    const bool is_of_money = at.outer != nullptr && at.outer->field.is_money;  // checked when it was read, or not sent
-    if (refused || text == nullptr || is_of_money || !parsers.contains(at.field.format)) return std::nullopt;
+    const bool is_of_money = at.outer != nullptr && at.outer->field.is_money;  // a currency was already checked when the money was parsed
+    if (rejected || text == nullptr || is_of_money || !parsers.contains(at.field.format)) return std::nullopt;
     auto parsed = parsers.at(at.field.format)(*text);
-    if (!parsed) refused = rejection::invalid(at.path(), "Field " + in_quotes(at.path()) + " must " + parsed.why().detail + ".");
+    if (!parsed) rejected = rejection::invalid(at.path(), "Field " + in_quotes(at.path()) + " must " + parsed.why().detail + ".");
     return parsed && *parsed != *text ? std::optional(replacement{std::move(*parsed)}) : std::nullopt;
   });
-  if (refused) return std::move(*refused);
+  if (rejected) return std::move(*rejected);
   return command;
 }
 
@@ -168,7 +171,7 @@ bool context_declaration::creates_child(const record_type& command) const noexce
   return parent && std::ranges::count(placed_commands, &command) > 0;
 }
 
-bool context_declaration::allocates_numbers() const noexcept {
+bool context_declaration::allocates_ids() const noexcept {
   return !key_of && (parent || (resource && std::ranges::count(resource->verbs, verb::create, &verb_declaration::on) > 0));
 }
 
@@ -189,7 +192,7 @@ bool context_declaration::is_import_only(const record_type& command) const noexc
   return std::ranges::find(import_only, &command) != import_only.end();
 }
 
-bool context_declaration::lets_import_choose_number(const record_type& command) const noexcept {
+bool context_declaration::lets_import_choose_id(const record_type& command) const noexcept {
   return is_import_only(command) && !key_of && !placement_hash;
 }
 
@@ -264,7 +267,7 @@ std::vector<const record_type*> system_declaration::all_types() const {
     for (const auto& h : c.events) types.push_back(h.type);
   }
   for (const auto& v : views) types.push_back(v.resource.row);
-  std::set<const record_type*> calls{&type_of<notification>()};  // several services may declare one
+  std::set<const record_type*> calls{&type_of<notification>()};  // several services may declare the same call
   for (const auto& c : contexts)
     for (std::size_t i = 0; c.service && i < c.service->calls.size(); ++i)
       if (const auto* call = c.service->calls[i].type; calls.insert(call).second) types.push_back(call);
@@ -294,7 +297,7 @@ void system_declaration::identify() {
     identify_finders(v.resource).id.view = true;
     of_views.emplace(v.name, &v.resource.id.id);
   }
-  give_free_ids(of_views);
+  assign_free_ids(of_views);
 }
 
 std::vector<const text_format*> system_declaration::used_formats() const {
@@ -306,18 +309,20 @@ std::vector<const text_format*> system_declaration::used_formats() const {
   return used;
 }
 
-// A receiver that a policy addresses by the sender's own number is in the sender's shard. An asker sends the verdict on its partner's step.
+// Whether the context may receive messages from another shard. Two kinds of messages do not count:
+// - A policy's command to the aggregate with the sender's own id, because equal ids are in the same shard.
+// - An ask, because the asking shard sends the commit decision for the participant's step.
 bool system_declaration::receives_cross_shard(const context_declaration& receiver) const noexcept {
   const auto is_keyed = receiver.key_of != nullptr;
   return receiver.microservice.count > 1 || !receiver.rejections.empty() ||
          std::ranges::any_of(policies, [&](const auto& p) { return p.receiver == receiver.index && (p.to != nullptr || is_keyed); }) ||
          std::ranges::any_of(schedules, [&](const auto& s) { return receiver.handler_of(*s.command) && (s.to != 0 || is_keyed); }) ||
-         find_by<&sweep_declaration::receiver>(sweeps, receiver.index) != nullptr;
+         find_by<&fan_out_declaration::receiver>(fan_outs, receiver.index) != nullptr;
 }
 
-const sweep_declaration* system_declaration::sweep_of(const context_declaration& receiver, const record_type& command) const noexcept {
-  const auto at = std::ranges::find_if(sweeps, [&](const auto& s) { return s.receiver == receiver.index && s.command == &command; });
-  return at == sweeps.end() ? nullptr : &*at;
+const fan_out_declaration* system_declaration::fan_out_of(const context_declaration& receiver, const record_type& command) const noexcept {
+  const auto at = std::ranges::find_if(fan_outs, [&](const auto& s) { return s.receiver == receiver.index && s.command == &command; });
+  return at == fan_outs.end() ? nullptr : &*at;
 }
 
 }  // namespace crema

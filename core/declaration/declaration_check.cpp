@@ -1,4 +1,4 @@
-// system_declaration::check(). It finds all mistakes in one pass, so no check may assume that another has passed.
+// Implements system_declaration::check(). It reports all mistakes in one pass, so no check may assume that another check has passed.
 #include <algorithm>
 #include <cctype>
 #include <map>
@@ -26,7 +26,7 @@ const field_spec* unerasable(const field_list& fields) {
   return nullptr;
 }
 
-// Two values that differ, of whatever kind the field is.
+// Returns a sample value for the field. `other` selects a second, different value.
 scalar sample_of(const field_spec& f, bool other) {
   switch (f.kind) {
     case field_kind::boolean: return other;
@@ -42,7 +42,7 @@ scalar sample_of(const field_spec& f, bool other) {
   return std::int64_t{other ? 2 : 1};
 }
 
-// A list gets one item, or as many as it must have. All money is in one currency.
+// Fills a field with a sample value. A list gets one item, or its minimum number of items. All money gets the same currency.
 void set_sample(const field_spec& f, void* object, bool other) {
   if (!f.has_parts()) return f.set(object, sample_of(f, other));
   void* const parts = f.reset(object);
@@ -52,7 +52,7 @@ void set_sample(const field_spec& f, void* object, bool other) {
     set_sample(f.parts.front(), f.append(parts), other);
 }
 
-// No list is empty, since an author's function may rely on its first item.
+// Creates an object in which no list is empty, because application code may rely on a list's first item.
 object_ptr with_samples_in_lists(const record_type& type) {
   auto object = type.make();
   for (const auto& f : type.fields)
@@ -60,7 +60,7 @@ object_ptr with_samples_in_lists(const record_type& type) {
   return object;
 }
 
-// Commands that differ only in this field.
+// Creates sample commands that differ only in the field `varied`.
 std::vector<value> samples_varying(const record_type& type, const field_spec& varied) {
   std::vector<value> all;
   for (const bool other : {false, true}) {
@@ -68,9 +68,10 @@ std::vector<value> samples_varying(const record_type& type, const field_spec& va
     for (const auto& f : type.fields) set_sample(f, object.get(), other && &f == &varied);
     all.emplace_back(type, std::move(object));
   }
-  if (varied.kind == field_kind::text && varied.format == nullptr)  // a key may ignore the case, or the end
+  // Add more text samples, because a key function may ignore case, or use only a prefix.
+  if (varied.kind == field_kind::text && varied.format == nullptr)
     for (const std::string_view text : {"A", "aaaaaaaaaaaaaaaa", "aaaaaaaaaaaaaaab"}) all.push_back(all.front().with(varied, text));
-  if (varied.kind == field_kind::integer)  // a key may name a range
+  if (varied.kind == field_kind::integer)  // add more numbers, because a key function may map a range of numbers to one key
     for (const std::int64_t n : {3, 100, 101}) all.push_back(all.front().with(varied, n));
   return all;
 }
@@ -87,7 +88,8 @@ bool is_standard_operation(std::string_view name) {
   return name == "read" || name == "create" || name == "replace" || name == "change" || name == "remove";
 }
 
-// The fields on the way to a finder's parameter, outermost first. Empty if a member is not in its field list.
+// The nested fields that lead to parameter `i` of a finder (a declared query), outermost first. Empty if the path has a member that is not
+// in its record's field list.
 std::vector<const field_spec*> fields_on_path(const finder_declaration& finder, const record_type& row, std::size_t i) {
   if (finder.fields[i] >= row.fields.size()) return {};
   std::vector<const field_spec*> path{&row.fields[finder.fields[i]]};
@@ -123,7 +125,7 @@ class declaration_check {
       if (c.resource) check_context(c);
     for (const auto& v : system_.views) check_view(v);
     check_policies();
-    check_books();
+    check_invariants();
     check_services();
     check_schedules();
     report_all(validate_stored_names(system_));
@@ -131,7 +133,7 @@ class declaration_check {
   }
 
  private:
-  // Many records may share a field, and so its mistake.
+  // Skips duplicates: many records may share a field, and each of them would report the field's mistake.
   void report(std::string text) {
     if (std::ranges::count(mistakes_, text) == 0) mistakes_.push_back(std::move(text));
   }
@@ -147,7 +149,7 @@ class declaration_check {
         report("two " + plural + " are called '" + name + "'");
   }
 
-  // `use` says who needs the type: "which a policy waits for".
+  // `use` ends the error message, and says why the type is needed, such as "which triggers a policy".
   const context_declaration* require_recorder(const record_type& event, const std::string& use) {
     const auto* const found = system_.recorder_of(event);
     if (found == nullptr) report("no context records '" + std::string(event.name) + "', " + use);
@@ -156,15 +158,16 @@ class declaration_check {
   const context_declaration* require_receiver(const record_type& command, const std::string& use) {
     const auto* const found = system_.receiver_of(command);
     if (found == nullptr) report("no context handles '" + std::string(command.name) + "', " + use);
-    if (found != nullptr) refuse_import_only(*found, command, use);
+    if (found != nullptr) reject_import_only(*found, command, use);
     return found;
   }
-  void refuse_import_only(const context_declaration& receiver, const record_type& command, const std::string& use) {
+  void reject_import_only(const context_declaration& receiver, const record_type& command, const std::string& use) {
     if (receiver.is_import_only(command))
       report("only an import can send '" + std::string(command.name) + "', " + use +
              "; remove it from for_import_only<…>, or use another command there");
   }
-  // For a command that has to find its aggregate. A timer, the result of a call and tell_all() already know theirs.
+  // Checks that a context handles the command. If that context finds its aggregates by key, also checks that the command has a key. Timers,
+  // the results of calls and tell_all() need no key, because their receiver is already known.
   const context_declaration* require_address(const record_type& command, const std::string& use) {
     const auto* const found = require_receiver(command, use);
     if (found != nullptr && found->key_of && std::ranges::count(found->keyed_commands, &command) == 0)
@@ -244,29 +247,29 @@ class declaration_check {
     if (!parent.resource || &parent == &c) return report(it + "which must be another context with aggregates");
     if (c.parent->field >= fields.size() || fields[c.parent->field].kind != field_kind::integer)
       report(it + "so child_of must name an integer field of its state");
-    if (c.key_of) report(it + "so it is found by its number; remove keyed_by");
-    const auto refuse = [&](const record_type& command, const std::string& sender) {
+    if (c.key_of) report(it + "so it is found by its id; remove keyed_by");
+    const auto reject = [&](const record_type& command, const std::string& sender) {
       report(it + "so only a policy on an event of its parent can send '" + std::string(command.name) + "'; give " + sender +
              " another command");
     };
     for (const auto& v : c.resource->verbs) {
-      if (c.creates_child(*v.command)) refuse(*v.command, "the request");
+      if (c.creates_child(*v.command)) reject(*v.command, "the request");
       if (v.action == parent.resource->singular) report(it + "so it has a link called '" + v.action + "'; rename that action");
     }
     for (const auto* const command : c.placed_commands) {
-      if (std::ranges::any_of(system_.contexts, [&](const auto& asker) { return asker.may_ask(*command); })) refuse(*command, "the ask");
-      if (std::ranges::count(system_.schedules, command, &schedule_declaration::command) > 0) refuse(*command, "the schedule");
-      if (std::ranges::count(system_.sweeps, command, &sweep_declaration::command) > 0) refuse(*command, "tell_all");
-      if (c.is_import_only(*command)) refuse(*command, "the import");
+      if (std::ranges::any_of(system_.contexts, [&](const auto& asker) { return asker.may_ask(*command); })) reject(*command, "the ask");
+      if (std::ranges::count(system_.schedules, command, &schedule_declaration::command) > 0) reject(*command, "the schedule");
+      if (std::ranges::count(system_.fan_outs, command, &fan_out_declaration::command) > 0) reject(*command, "tell_all");
+      if (c.is_import_only(*command)) reject(*command, "the import");
     }
     for (const auto& p : system_.policies) {
       const auto *const from = system_.recorder_of(*p.event), *const to = system_.receiver_of(*p.command);
-      const auto policy = "'" + std::string(p.command->name) + "', told whenever '" + std::string(p.event->name) + "'";
+      const auto policy = "'" + std::string(p.command->name) + "', which a policy sends on '" + std::string(p.event->name) + "'";
       if (c.creates_child(*p.command)) {
-        if (from != &parent) refuse(*p.command, "the policy on '" + std::string(p.event->name) + "'");
-        if (p.to) report(it + "so it gets a new number; remove .at() from " + policy);
+        if (from != &parent) reject(*p.command, "the policy on '" + std::string(p.event->name) + "'");
+        if (p.to) report(it + "so it gets a new id; remove .at() from " + policy);
       } else if (!p.to && ((from == &parent && to == &c) || (from == &c && to == &parent && !parent.key_of))) {
-        report(it + "so their numbers differ; add .at(…) to " + policy);
+        report(it + "so their ids differ; add .at(…) to " + policy);
       }
     }
   }
@@ -288,7 +291,7 @@ class declaration_check {
     else if (v.on == verb::create)
       require_address(*v.command, "which on_create sends");
     else
-      refuse_import_only(c, *v.command, "which '" + r.collection + "' offers");
+      reject_import_only(c, *v.command, "which '" + r.collection + "' offers");
     if (v.on == verb::action) return check_action(r, v);
     if (std::ranges::count_if(r.verbs, [&](const auto& other) { return other.on == v.on && other.status == v.status; }) > 1)
       report("'" + r.collection + "' has " + builder_method_of(v) + " twice; keep one");
@@ -296,7 +299,8 @@ class declaration_check {
       report("the status '" + v.status + "' of '" + r.collection + "' has the name of a permission; rename it");
   }
 
-  // A command without the placement would look for its aggregate in another shard than the others.
+  // Checks that the context's placement rule, which chooses an aggregate's shard, lists every command that finds or creates an aggregate.
+  // An unlisted command would look for its aggregate in the wrong shard.
   void check_addressing(const context_declaration& c) {
     const auto check_list = [&](const std::vector<const record_type*>& listed, const char* method) {
       for (const auto* const command : listed) {
@@ -306,34 +310,35 @@ class declaration_check {
       }
     };
     check_list(c.keyed_commands, "keyed_by");
-    check_list(c.placed_commands, "placed_by or lives_with");
-    if (!c.placement_hash || c.parent) return;  // an aggregate without a parent may live anywhere
+    check_list(c.placed_commands, "placed_by or colocated_with");
+    if (!c.placement_hash || c.parent) return;  // a child aggregate is always in its parent's shard, so it needs no check
     auto addressing = c.keyed_commands;
     for (const auto& v : c.resource->verbs)
       if (v.on == verb::create) addressing.push_back(v.command);
     for (const auto* const command : addressing)
       if (std::ranges::count(c.placed_commands, command) == 0)
-        report("'" + c.name + "' does not place '" + std::string(command->name) + "'; add it to placed_by<…> or lives_with<…>");
+        report("'" + c.name + "' does not place '" + std::string(command->name) + "'; add it to placed_by<…> or colocated_with<…>");
     if (c.key_of) check_key_decides_placement(c);
   }
 
-  // Functions cannot be compared, so this tries commands that differ in one field.
+  // Checks that commands with the same key are placed in the same shard. The key and placement functions cannot be inspected, so this calls
+  // them with sample commands that differ in one field.
   void check_key_decides_placement(const context_declaration& c) {
-    std::map<std::string, std::uint64_t> homes;  // by key
-    const auto has_other_home = [&](const value& command) {
+    std::map<std::string, std::uint64_t> homes;  // for each key, the hash that chooses its shard
+    const auto has_other_placement = [&](const value& command) {
       try {
         const auto key = c.key_of(command);
         const auto home = c.placement_hash(command);
         return !key.empty() && home && homes.try_emplace(key, *home).first->second != *home;
-      } catch (const std::exception&) { return false; }  // no client could send it
+      } catch (const std::exception&) { return false; }  // the sample is invalid, so no client could send it
     };
     for (const auto* const type : c.keyed_commands)
       for (const auto& varied : type->fields)
         for (const auto& command : samples_varying(*type, varied))
-          if (has_other_home(command))
+          if (has_other_placement(command))
             return report("'" + c.name + "' is placed by a value that does not follow from its key: two commands '" +
                           std::string(type->name) +
-                          "' with one key are placed apart, so that key would name an aggregate in each shard. Place it by a part of its "
+                          "' with the same key can go to different shards, where each would create an aggregate. Place it by a part of its "
                           "key, or remove the placement");
   }
 
@@ -341,7 +346,7 @@ class declaration_check {
     const auto it = "the view '" + v.name + "' ";
     check_resource(v.resource);
     for (const auto& p : v.projections) {
-      require_recorder(*p.event, "which " + it + "waits for");
+      require_recorder(*p.event, "which " + it + "projects");
       if (v.projection_of(*p.event) != &p) report(it + "projects '" + std::string(p.event->name) + "' twice; handle it in one function");
     }
     report_all(placement_mistakes(system_, v));
@@ -349,7 +354,7 @@ class declaration_check {
   }
 
   void check_resource(const resource_declaration& r) {
-    if (r.row->find("id") != nullptr) report("a member of '" + r.collection + "' is called 'id', which is reserved for the row's number");
+    if (r.row->find("id") != nullptr) report("a member of '" + r.collection + "' is called 'id', which is reserved for the row's id");
     require_unique(r.finders, &finder_declaration::name, "finders of '" + r.collection + "'");
     for (const auto& f : r.finders) {
       const auto it = (f.is_index ? "an index" : "finder '" + f.name + "'") + " of '" + r.collection + "' ";
@@ -364,11 +369,11 @@ class declaration_check {
   }
 
   void check_finder(const record_type& row, const finder_declaration& finder, const std::string& it) {
-    if (finder.fields.empty() && !finder.sum_of) report(it + "compares nothing; name a member");
+    if (finder.fields.empty() && !finder.sum_of) report(it + "has no field to search by; name a member");
     for (const auto literal : finder.among)
       if (literal >= std::ssize(row.fields[finder.fields.front()].literals)) report(it + "names a literal that its field does not have");
     if (finder.has_nested_path(row) && (finder.up_to || !finder.among.empty() || finder.sum_of))
-      return report(it + "looks into a record or a list; only finder() and plain_finder() can");
+      return report(it + "searches inside a record or a list, which only finder() and plain_finder() support");
     std::set<std::string> parameters;
     std::size_t in_lists = 0;
     for (std::size_t i = 0; i < finder.fields.size(); ++i) {
@@ -382,12 +387,12 @@ class declaration_check {
   }
 
   void check_index(const record_type& row, const finder_declaration& index, const std::string& it) {
-    constexpr std::size_t fields_max = 4;  // the number of long texts that fit in a key
+    constexpr std::size_t fields_max = 4;  // the number of long text values that fit into one storage key
     if (index.fields.size() > fields_max) report(it + "has more than " + std::to_string(fields_max) + " fields");
     for (const auto at : index.fields) {
       const auto& f = row.fields[at];
       if (f.has_parts() || f.hidden)
-        report(it + "names '" + std::string(f.name) + "'; only a visible field without parts can be filtered by");
+        report(it + "names '" + std::string(f.name) + "', which is hidden, a record or a list; such a field cannot be filtered by");
       if (std::ranges::count(index.fields, at) > 1) report(it + "names '" + std::string(f.name) + "' twice");
     }
   }
@@ -400,17 +405,18 @@ class declaration_check {
 
   void check_policies() {
     for (const auto& p : system_.policies) {
-      const auto told = "told whenever '" + std::string(p.event->name) + "'";
-      require_recorder(*p.event, "which a policy waits for");
+      const auto told = "which a policy sends on '" + std::string(p.event->name) + "'";
+      require_recorder(*p.event, "which triggers a policy");
       if (const auto* const receiver = require_address(*p.command, told); receiver != nullptr && receiver->key_of && p.to)
         report("'" + receiver->name + "' is found by a key; remove .at() from '" + std::string(p.command->name) + "', " + told);
     }
-    for (const auto& n : system_.notifications) require_recorder(*n.event, "which a notification waits for");
-    for (const auto& s : system_.sweeps)
-      if (s.command != s.event) check_sweep(s);
+    for (const auto& n : system_.notifications) require_recorder(*n.event, "which triggers a notification");
+    for (const auto& s : system_.fan_outs)
+      if (s.command != s.event) check_fan_out(s);
   }
 
-  // An action's name is the end of a path, the name of a link, and what a grant allows.
+  // An action's name is used as the last segment of a path, as the name of a link, and as the name of a permission. It must be valid and
+  // unique in all three.
   void check_action(const resource_declaration& r, const verb_declaration& v) {
     const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
     const auto is_allowed = [&](char c) { return is_letter(c) || (c >= '0' && c <= '9') || c == '-'; };
@@ -430,11 +436,12 @@ class declaration_check {
   void check_rejection_handler(const context_declaration& c, const rejection_handler& h) {
     const auto it = "'" + c.name + "' has on_rejected for '" + std::string(h.type->name) + "'";
     const auto tells_it = [&](const auto& reaction) { return reaction.command == h.type && c.evolver_of(*reaction.event) != nullptr; };
-    if (std::ranges::none_of(system_.policies, tells_it) && std::ranges::none_of(system_.sweeps, tells_it))
-      report(it + ", but no policy on its events tells that");
+    if (std::ranges::none_of(system_.policies, tells_it) && std::ranges::none_of(system_.fan_outs, tells_it))
+      report(it + ", but no policy on its events sends that command");
     if (c.rejection_handler_of(*h.type) != &h) report(it + " twice; keep one");
-    if (c.handler_of(*h.answer) == nullptr) report(it + ", but does not handle its answer '" + std::string(h.answer->name) + "'");
-    refuse_import_only(c, *h.answer, "which on_rejected answers");
+    if (c.handler_of(*h.answer) == nullptr)
+      report(it + ", but does not handle the command that on_rejected returns, '" + std::string(h.answer->name) + "'");
+    reject_import_only(c, *h.answer, "which on_rejected returns");
   }
 
   void check_services() {
@@ -459,9 +466,9 @@ class declaration_check {
     }
   }
 
-  void check_sweep(const sweep_declaration& s) {
+  void check_fan_out(const fan_out_declaration& s) {
     const auto it = "tell_all<" + std::string(s.command->name) + "> ";
-    require_recorder(*s.event, "which " + it + "waits for");
+    require_recorder(*s.event, "which triggers tell_all<" + std::string(s.command->name) + ">");
     const auto* const receiver = require_receiver(*s.command, "which tell_all sends");
     if (receiver == nullptr) return;
     const auto& r = *receiver->resource;
@@ -475,9 +482,10 @@ class declaration_check {
     for (std::size_t i = 0; i < s.arguments.size(); ++i)
       if (const auto& f = finder->parameter(*r.row, i); !fits(f, s.arguments[i](sample.get())))
         report(it + "has an argument that is not a value of '" + std::string(f.name) + "'");
-    // A sweep stores the bound that it has reached, where a restore could not erase it.
+    // A fan-out (tell_all) saves its progress as the last value of this field that it has reached. A restore could not erase personal data
+    // from the saved progress, so the field must not be personal.
     if (finder->up_to && finder->parameter(*r.row, finder->fields.size() - 1).personal)
-      report(it + "cannot go up to a personal field; use another finder");
+      report(it + "cannot use a finder whose upper bound is a personal field; use another finder");
   }
 
   void check_schedules() {
@@ -493,34 +501,37 @@ class declaration_check {
       if (receiver == nullptr) continue;
       if (receiver->key_of && s.to != 0) report("'" + receiver->name + "' is found by a key, so " + it + "cannot have .at()");
       if (!receiver->key_of && receiver->placement_hash && s.to == 0)
-        report(it + "cannot make a '" + receiver->name + "', which is placed with others; name its receiver with .at()");
+        report(it + "cannot make a '" + receiver->name +
+               "', because that context has a placement rule; name an existing receiver with .at()");
     }
   }
 
-  void check_books() {
-    require_unique(system_.books, &book_declaration::name, "books");
-    for (const auto& b : system_.books) {
-      std::set<std::pair<book_side, const record_type*>> counted;
+  void check_invariants() {
+    require_unique(system_.invariants, &invariant_declaration::name, "invariants");
+    for (const auto& b : system_.invariants) {
+      std::set<std::pair<invariant_side, const record_type*>> counted;
       std::set<const context_declaration*> on_the_left;
       bool has_right = false;
       for (const auto& e : b.entries) {
-        const auto* recorder = require_recorder(*e.event, "which the book '" + b.name + "' counts");
+        const auto* recorder = require_recorder(*e.event, "which the invariant '" + b.name + "' counts");
         if (!counted.emplace(e.side, e.event).second)
-          report("the book '" + b.name + "' counts '" + std::string(e.event->name) + "' twice on one side");
-        if (e.side == book_side::left) on_the_left.insert(recorder);
-        has_right = has_right || e.side == book_side::right;
+          report("the invariant '" + b.name + "' counts '" + std::string(e.event->name) + "' twice on one side");
+        if (e.side == invariant_side::left) on_the_left.insert(recorder);
+        has_right = has_right || e.side == invariant_side::right;
       }
-      if (on_the_left.empty() || !has_right) report("the book '" + b.name + "' needs events on its left and on its right side");
+      if (on_the_left.empty() || !has_right) report("the invariant '" + b.name + "' needs events on its left and on its right side");
       on_the_left.erase(nullptr);
-      if (on_the_left.size() > 1) report("the left side of the book '" + b.name + "' mixes the numbers of several contexts");
+      if (on_the_left.size() > 1)
+        report("the left side of the invariant '" + b.name +
+               "' has events of several contexts, whose ids cannot be matched; use the events of one context");
       const auto compares = [&](const schedule_declaration& s) { return s.name == b.compared_by && s.progress; };
       if (!b.compared_by.empty() && std::ranges::none_of(system_.schedules, compares))
-        report("the book '" + b.name + "' is compared_by '" + b.compared_by + "', which is no schedule with progress_from");
+        report("the invariant '" + b.name + "' is compared_by '" + b.compared_by + "', which is no schedule with progress_from");
     }
     for (const auto& s : system_.schedules)
       if (const auto* const to = system_.receiver_of(*s.command);
           s.progress && to && (!to->resource || to->resource->row != s.progress_state))
-        report("the schedule '" + s.name + "' takes its progress_from another state than that of '" + to->name + "'");
+        report("the schedule '" + s.name + "' has a progress_from function that does not take the state of '" + to->name + "'");
   }
 
   const system_declaration& system_;

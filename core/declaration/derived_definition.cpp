@@ -24,8 +24,8 @@ std::string definition_of(const view_declaration& view) {
   return text;
 }
 
-// The version of the row's type is part of it, as an upcaster may change any field of a stored row.
-// A literal is indexed by its id, so new literals and their order matter only to an upper bound.
+// The index stores a literal (an enum value) by its id, not by its position. So adding or reordering literals normally leaves the
+// definition unchanged. The exception is a finder with an upper bound, whose results depend on the order of the literals.
 std::string definition_of(const record_type& row, const finder_declaration& finder) {
   auto text = std::to_string(row.version) + (finder.up_to ? " up to" : "");
   for (std::size_t i = 0; i < finder.fields.size(); ++i) {

@@ -7,9 +7,11 @@
 
 namespace crema {
 
-/// Its version, its row's fields with their defaults, and the events that it takes.
+/// Returns a text that describes a view: its version, the fields of its rows with their defaults, its placement on shards, its key, and the
+/// events that it projects. The view is rebuilt when this text changes.
 std::string definition_of(const view_declaration& view);
-/// The searched fields, and the version of the row's type: an upcaster may change any field of a stored row.
+/// Returns a text that describes the index of a finder (a declared query): the searched fields, and the version of the row type. The index
+/// is rebuilt when this text changes. The version is included because an upcaster may change any field of a stored row.
 std::string definition_of(const record_type& row, const finder_declaration& finder);
 
 }  // namespace crema

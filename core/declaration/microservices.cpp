@@ -16,7 +16,7 @@ const context_declaration& context_in_group(const system_declaration& system, st
   std::string known;
   for (const auto& c : system.contexts) {
     if (c.service && c.name == name)
-      throw std::invalid_argument(in_quotes(name) + " is an external service, which each microservice calls by itself; leave it out");
+      throw std::invalid_argument(in_quotes(name) + " is an external service, which belongs to no microservice; remove it from the list");
     if (c.service) continue;
     if (c.name == name || c.stored_name == name) return c;
     known.append(known.empty() ? "" : ", ").append(c.name);
@@ -34,7 +34,8 @@ std::vector<context_list> parse_groups(const system_declaration& system, const s
     for (std::size_t begin = 0; begin <= group.size();) {
       const auto end = std::min(group.find('+', begin), group.size());
       const auto& context = context_in_group(system, group.substr(begin, end - begin));
-      if (is_named[context.index]) throw std::invalid_argument(in_quotes(context.name) + " is named twice; a context has one microservice");
+      if (is_named[context.index])
+        throw std::invalid_argument(in_quotes(context.name) + " is named twice; a context can belong to only one microservice");
       is_named[context.index] = true;
       own.push_back(context.index);
       begin = end + 1;
@@ -58,9 +59,9 @@ std::vector<context_list> parse_split(const system_declaration& system, const mi
 }  // namespace
 
 void split_into_microservices(system_declaration& system, const microservice_split& split) {
-  if (split.added.size() > split.spare) throw std::invalid_argument("more microservices are added than there are spare ones");
+  if (split.added.size() > split.reserved) throw std::invalid_argument("more microservices are added than there are reserved shard ranges");
   system.microservices = parse_split(system, split);
-  const auto count = static_cast<shard_id>(system.microservices.size() - split.added.size()) + split.spare;
+  const auto count = static_cast<shard_id>(system.microservices.size() - split.added.size()) + split.reserved;
   for (shard_id index = 0; index < system.microservices.size(); ++index)
     for (const auto context : system.microservices[index]) system.contexts[context].microservice = {index, count};
   const auto is_foreign = [&](const record_type* event, microservice_position own) {
@@ -72,9 +73,9 @@ void split_into_microservices(system_declaration& system, const microservice_spl
     if (!view.source && std::ranges::any_of(view.projections, [&](const auto& p) { return is_foreign(p.event, view.microservice); }))
       view.placement.reset();
   }
-  for (auto& book : system.books)
-    book.spans_microservices =
-        std::ranges::any_of(book.entries, [&](const auto& e) { return is_foreign(e.event, system.contexts[book.context].microservice); });
+  for (auto& invariant : system.invariants)
+    invariant.spans_microservices = std::ranges::any_of(
+        invariant.entries, [&](const auto& e) { return is_foreign(e.event, system.contexts[invariant.context].microservice); });
 }
 
 std::vector<std::string> declared_microservices(const system_declaration& system, std::vector<std::string> added) {
@@ -86,7 +87,9 @@ std::vector<std::string> declared_microservices(const system_declaration& system
   return added;
 }
 
-// Only added microservices can be out of the order of names. One that is in order has the same shards either way.
+// Tells the original microservices from those that were added later. The original ones are sorted by name, so the added ones begin at the
+// first name that is out of order. An added microservice whose name happens to be in order is taken for an original one, which gives it the
+// same shards.
 microservice_split split_with(const std::vector<std::string>& groups, shard_id untaken) {
   const auto added = std::ranges::is_sorted_until(groups, {}, first_context_of);
   return {{groups.begin(), added}, untaken + static_cast<shard_id>(groups.end() - added), {added, groups.end()}};
@@ -124,7 +127,7 @@ shard_id microservice_with(const system_declaration& system, const std::vector<s
   }
   const auto index = system.contexts[named.at(0)].microservice.index;
   if (std::ranges::is_permutation(named, system.microservices[index])) return index;
-  throw std::invalid_argument("no microservice has exactly these contexts; they are " + split_text(system) +
+  throw std::invalid_argument("no microservice has exactly these contexts; the microservices are " + split_text(system) +
                               ". Name one of them, or set cluster.microservices=" + group + " on all nodes");
 }
 
@@ -160,7 +163,7 @@ std::string describe_shard(const system_declaration& system, shard_position shar
   if (system.microservices.empty()) return "shard " + std::to_string(shard.shard);
   if (shard.shard == coordination_shard) return "the coordination shard";
   const auto owner = microservice_of(system, shard);
-  return owner ? "the microservice " + in_quotes(microservice_name(system, *owner)) : "a spare microservice";
+  return owner ? "the microservice " + in_quotes(microservice_name(system, *owner)) : "a reserved shard range";
 }
 
 std::string describe_single_shard(const system_declaration& system, shard_position shard) {

@@ -18,19 +18,21 @@ void for_each_resource(System& system, Visit visit) {
 }
 
 std::vector<grant_declaration> read_grants(const nlohmann::json& from, const resource_declaration& r) {
-  const auto wrong = [&](const std::string& why) { return std::invalid_argument("'" + r.collection + "': " + why); };
-  if (!from.is_array()) throw wrong("a list of grants is expected");
+  const auto grant_error = [&](const std::string& why) { return std::invalid_argument("'" + r.collection + "': " + why); };
+  if (!from.is_array()) throw grant_error("the permissions of a collection must be a JSON array of grants");
   std::vector<grant_declaration> grants;
   for (const auto& g : from) {
-    if (!g.is_object() || !g.contains("role") || !g["role"].is_string()) throw wrong("a grant has no role");
+    if (!g.is_object() || !g.contains("role") || !g["role"].is_string())
+      throw grant_error("a grant has no role; each grant must be an object with a string member 'role'");
     for (const auto& [name, ignored] : g.items())
-      if (name != "role" && name != "own" && name != "may") throw wrong("a grant has no '" + name + "'; it has role, own and may");
+      if (name != "role" && name != "own" && name != "may")
+        throw grant_error("a grant has the unknown member '" + name + "'; the members are role, own and may");
     grant_declaration grant{g["role"], {}, {}};
-    if (!g.contains("may") || !g["may"].is_array()) throw wrong("'may' of the role '" + grant.role + "' is not a list");
+    if (!g.contains("may") || !g["may"].is_array()) throw grant_error("'may' of the role '" + grant.role + "' is not a list");
     for (const auto& what : g["may"]) grant.allowed_operations.push_back(what.is_string() ? what.get<std::string>() : dump_json(what));
     if (const auto own = g.find("own"); own != g.end()) {
       const auto* const field = own->is_string() ? r.row->find(own->get<std::string>()) : nullptr;
-      if (field == nullptr) throw wrong("there is no field " + dump_json(*own));
+      if (field == nullptr) throw grant_error("there is no field " + dump_json(*own));
       grant.own = static_cast<std::size_t>(field - r.row->fields.data());
     }
     grants.push_back(std::move(grant));
@@ -41,7 +43,7 @@ std::vector<grant_declaration> read_grants(const nlohmann::json& from, const res
 }  // namespace
 
 std::vector<std::string> validate_grants(const system_declaration& system, const resource_declaration& r) {
-  const auto is_done_here = [&](std::string_view what) {
+  const auto is_known_operation = [&](std::string_view what) {
     return what == "read" || std::ranges::any_of(r.verbs, [&](const auto& v) { return name_of(v) == what; });
   };
   const auto may_on_every_row = [&](const std::string& role, const std::string& what) {
@@ -59,7 +61,7 @@ std::vector<std::string> validate_grants(const system_declaration& system, const
                          "', which is a record or a list; name a plain field");
     for (const auto& what : g.allowed_operations) {
       const auto may = "'" + g.role + "' may '" + what + "' in '" + r.collection + "'";
-      if (!is_done_here(what)) mistakes.push_back(may + ", but there is no such operation");
+      if (!is_known_operation(what)) mistakes.push_back(may + ", but there is no such operation");
       if (g.own && may_on_every_row(g.role, what)) mistakes.push_back(may + " both on its own rows and on every row; keep one");
       if (!g.own || *g.own >= r.row->fields.size() || creator == nullptr) continue;
       const std::string owner(r.row->fields[*g.own].name);
@@ -89,12 +91,12 @@ nlohmann::json permissions_of(const system_declaration& system) {
 
 void set_permissions(system_declaration& system, const std::string& text) {
   auto wanted = json_or_discarded(text);
-  if (!wanted.is_object()) throw std::invalid_argument("it is not a JSON object of collections");
+  if (!wanted.is_object()) throw std::invalid_argument("the permissions are not a JSON object with one member for each collection");
   for_each_resource(system, [&](resource_declaration& r) {
     const auto found = wanted.find(r.collection);
     if (found == wanted.end()) return;
     r.grants = read_grants(*found, r);
-    if (const auto wrong = validate_grants(system, r); !wrong.empty()) throw std::invalid_argument(wrong.front());
+    if (const auto mistakes = validate_grants(system, r); !mistakes.empty()) throw std::invalid_argument(mistakes.front());
     wanted.erase(found);
   });
   if (!wanted.empty()) throw std::invalid_argument("there is no collection '" + wanted.begin().key() + "' in " + system.name);

@@ -1,4 +1,4 @@
-// The grants of a system as operators read and write them.
+// Validates a system's grants (the permissions of roles), and converts them to and from the JSON that operators read and write.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -8,13 +8,13 @@
 
 namespace crema {
 
-/// One sentence for each grant that names an unknown field or operation, can never apply, or is bypassed by another.
+/// Returns an error message for each grant that names an unknown field or operation, can never apply, or is bypassed by another grant.
 std::vector<std::string> validate_grants(const system_declaration& system, const resource_declaration& r);
 
-/// Each collection with its grants: {"orders": [{"role": "customer", "own": "customerId", "may": ["read", "create"]}]}.
+/// Lists each collection with its grants, such as {"orders": [{"role": "customer", "own": "customerId", "may": ["read", "create"]}]}.
 nlohmann::json permissions_of(const system_declaration& system);
-/// Reads grants in the same format (docs/access.md). They replace the grants of the named collections only. Throws std::invalid_argument
-/// with the collection and the error.
+/// Parses grants in the format of permissions_of() (docs/access.md), and replaces the grants of the collections that the text names. Other
+/// collections keep their grants. Throws std::invalid_argument, whose message names the collection and the error.
 void set_permissions(system_declaration& system, const std::string& text);
 
 }  // namespace crema

@@ -15,15 +15,15 @@ namespace crema {
 
 namespace {
 
-using schema_json = nlohmann::json;  // its objects are sorted by key
+using schema_json = nlohmann::json;  // keeps keys sorted, so the text is deterministic
 
-// By field_kind. FROZEN, as are all names in a schema.
+// The stored name of each field_kind, in the order of the enumeration. Like all names in a schema, these are FROZEN.
 constexpr std::array<std::string_view, 9> stored_kinds{"integer", "decimal", "boolean", "text", "time",
                                                        "date",    "literal", "record",  "list"};
 
 std::string_view stored_kind(const field_spec& f) { return stored_kinds.at(static_cast<std::size_t>(f.kind)); }
 
-std::string said(std::string_view name) { return "'" + std::string(name) + "'"; }
+std::string quoted_name(std::string_view name) { return "'" + std::string(name) + "'"; }
 std::string in_source(std::string_view text) { return schema_json(text).dump(-1, ' ', false, schema_json::error_handler_t::replace); }
 
 template <class Range, class Show>
@@ -35,7 +35,8 @@ std::string listed(const Range& all, std::string_view between, Show show) {
 
 schema_json describe_fields(const field_list& fields, std::span<const std::string_view> removed);
 
-// Built-in formats only validate. That of a module may have several spellings, and searches find only the canonical one.
+// Whether the field's format rewrites values, which makes the format part of the schema. Built-in formats only validate. A module's format
+// may accept several spellings of a value, and searches find only the canonical spelling.
 bool is_canonicalized(const field_spec& f) { return f.format != nullptr && !f.format->module_name.empty(); }
 
 schema_json describe_kind(const field_spec& f) {
@@ -76,7 +77,7 @@ schema_json describe_fields(const field_list& fields, std::span<const std::strin
   return all;
 }
 
-// Events, commands, calls and notifications: what is stored under the name of its type.
+// The types that are stored under their type name: events, commands, calls and notifications.
 std::map<std::string_view, const record_type*> named_types(const system_declaration& system) {
   std::map<std::string_view, const record_type*> all{{notification::type_name, &type_of<notification>()}};
   for (const auto& c : system.contexts) {
@@ -117,10 +118,10 @@ std::string source_value(const field_spec& f, const schema_json& v) {
   return in_source(f.literals[static_cast<std::size_t>(literal_with(f, stored_id_of(v.get<std::string>())))]);
 }
 
-// Where a stored key is in a field list.
+// The declared field that a stored key belongs to.
 struct found_field {
   const field_spec* present = nullptr;
-  const former_type* former = nullptr;  // set: the key is of this former type of the field
+  const former_type* former = nullptr;  // set if the key belongs to a former type of the field
 
   const field_spec& as_stored() const { return former != nullptr ? former->field : *present; }
 };
@@ -134,9 +135,9 @@ found_field find_stored(const field_list& fields, std::string_view key) {
 
 void set_described(const field_spec& f, void* object, const schema_json& v);
 
-// Sets the field as decoding does.
+// Sets a field to a value from the stored schema, and upcasts the value as decoding would.
 void set_stored(const found_field& to, void* object, const schema_json& v) {
-  if (to.present == nullptr) return;  // it was removed
+  if (to.present == nullptr) return;  // the field was removed
   if (to.former == nullptr) return set_described(*to.present, object, v);
   const auto old = to.former->make();
   set_described(to.former->field, old.get(), v);
@@ -169,55 +170,56 @@ class schema_comparison {
   explicit schema_comparison(const system_declaration& system) : system_(system) {}
 
   std::vector<std::string> with(const schema_json& stored) && {
-    note_keys(stored);
+    collect_keys(stored);
     for (const auto& [name, context] : stored.at("contexts").items()) compare_context(name, context, stored.at("contexts"));
     compare_types(stored.at("types"));
     return std::move(reasons_);
   }
 
  private:
-  void refuse(std::string reason) { reasons_.push_back(std::move(reason)); }
+  void reject(std::string reason) { reasons_.push_back(std::move(reason)); }
 
-  void note_keys(const schema_json& part) {
+  void collect_keys(const schema_json& part) {
     if (!part.is_object()) return;
     for (const auto& [key, inner] : part.items()) {
       if (inner.contains("kind")) stored_keys_.insert(key);
-      note_keys(inner);
+      collect_keys(inner);
     }
   }
 
-  // was_default() is meant for fields that were stored before. A part that they share may join other records, and keeps its default.
+  // Rejects a new enum field whose default for old records comes only from was_default(). was_default() marks an enumeration's former
+  // default, for fields that were already stored. A new field that uses the same enumeration would get that former default by accident.
   void check_new_field(const std::string& record, const field_spec& f) {
     if (f.kind != field_kind::literal || !f.has_former_default || f.has_declared_default || stored_keys_.contains(f.stored_key())) return;
-    refuse("Field " + said(record + "." + std::string(f.name)) + " is new, and was_default() would give it to old records as " +
-           said(f.literals[static_cast<std::size_t>(std::get<std::int64_t>(f.stored_default))]) +
-           ". Say what they have: .formerly_defaulted_to(" + in_source(f.literals.front()) + ")");
+    reject("Field " + quoted_name(record + "." + std::string(f.name)) + " is new, and was_default() would give it to old records as " +
+           quoted_name(f.literals[static_cast<std::size_t>(std::get<std::int64_t>(f.stored_default))]) +
+           ". Declare the value for old records: .formerly_defaulted_to(" + in_source(f.literals.front()) + ")");
   }
 
-  void refuse_reuse(const std::string& what, const std::string& line) {
-    refuse(what + " was removed, and its stored name cannot be used again. Declare it as removed; for a new one, add " + line);
+  void reject_reuse(const std::string& what, const std::string& line) {
+    reject(what + " was removed, and its stored name cannot be used again. Declare it as removed; for a new one, add " + line);
   }
 
   void compare_context(const std::string& name, const schema_json& stored, const schema_json& all_stored) {
     const auto c = std::ranges::find(system_.contexts, name, &context_declaration::stored_name);
-    const auto what = "Context " + said(name);
+    const auto what = "Context " + quoted_name(name);
     if (c == system_.contexts.end()) {
       std::string renamed;
       if (std::ranges::any_of(system_.contexts, [&](const auto& other) { return !all_stored.contains(other.stored_name); }))
         renamed =
             "\n    If it was renamed, add to it: " +
             (stored.contains("state") ? ".stored_as(" + in_source(name) + ")" : "s.context(/* its name */, " + in_source(name) + ");");
-      return refuse(what + " is not declared. If it was removed, add: s.removed_context(" + in_source(name) + ");" + renamed);
+      return reject(what + " is not declared. If it was removed, add: s.removed_context(" + in_source(name) + ");" + renamed);
     }
-    if (stored.is_null() && !c->is_removed) return refuse_reuse(what, ".stored_as(" + in_source(name + "2") + ")");
+    if (stored.is_null() && !c->is_removed) return reject_reuse(what, ".stored_as(" + in_source(name + "2") + ")");
     if (c->is_removed || !stored.contains("state")) return;
     const auto as_new =
         " To begin a new context, add .stored_as(" + in_source(name + "2") + ") and s.removed_context(" + in_source(name) + ");";
-    if (c->state == nullptr) return refuse(what + " has aggregates, and is declared without a state." + as_new);
-    if (stored.at("keyed") != static_cast<bool>(c->key_of)) refuse(what + " cannot gain or lose keyed_by." + as_new);
-    if (stored.at("archives") == true && !c->archived) refuse(what + " may have archived aggregates. Keep the function archived().");
+    if (c->state == nullptr) return reject(what + " has aggregates, and is declared without a state." + as_new);
+    if (stored.at("keyed") != static_cast<bool>(c->key_of)) reject(what + " cannot gain or lose keyed_by." + as_new);
+    if (stored.at("archives") == true && !c->archived) reject(what + " may have archived aggregates. Keep the function archived().");
     if (stored.at("stateName") != c->state->stored_name)
-      refuse("The state of context " + said(name) +
+      reject("The state of context " + quoted_name(name) +
              " was renamed. Add to its struct: static constexpr std::string_view stored_as = " + stored.at("stateName").dump() + ";");
     compare_record(*c->state, stored.at("state"));
   }
@@ -235,14 +237,14 @@ class schema_comparison {
       if (t.is_removed) continue;
       const auto new_name = "static constexpr std::string_view stored_as = " + in_source(name + "2") + ";";
       if (type.is_null()) {
-        refuse_reuse("Type " + said(name), new_name);
+        reject_reuse("Type " + quoted_name(name), new_name);
         continue;
       }
       compare_record(t, type);
       const auto* const recorder = system_.recorder_of(t);
       if (type.contains("recordedBy") && (recorder == nullptr || type.at("recordedBy") != recorder->stored_name) &&
           std::ranges::count(system_.contexts, type.at("recordedBy").get<std::string>(), &context_declaration::stored_name) > 0)
-        refuse("Event " + said(name) + " was recorded by context " + said(type.at("recordedBy").get<std::string>()) +
+        reject("Event " + quoted_name(name) + " was recorded by context " + quoted_name(type.at("recordedBy").get<std::string>()) +
                ", and cannot move. To make it a new event, add " + new_name + " and s.removed_types({" + in_source(name) + "});");
     }
     if (missing.empty()) return;
@@ -251,22 +253,22 @@ class schema_comparison {
       renamed = "\n    If one was renamed, add to its struct: " + listed(missing, " or ", [](const std::string& name) {
                   return "static constexpr std::string_view stored_as = " + in_source(name) + ";";
                 });
-    refuse("These events or commands are not declared: " + listed(missing, ", ", said) +
+    reject("These events or commands are not declared: " + listed(missing, ", ", quoted_name) +
            ". If they were removed, and no state depends on them, add: s.removed_types({" + listed(missing, ", ", in_source) + "});" +
            renamed);
   }
 
   void compare_record(const record_type& t, const schema_json& stored) {
     if (t.version < stored.at("version"))
-      refuse(said(t.name) + " was stored with version " + stored.at("version").dump() +
+      reject(quoted_name(t.name) + " was stored with version " + stored.at("version").dump() +
              ". Add: static constexpr std::uint16_t version = " + stored.at("version").dump() + ";");
     compare_fields(std::string(t.name), t.fields, t.removed_keys, stored.at("fields"), t.make().get());
   }
 
-  // `scratch` is an object that has the fields.
+  // `scratch` is an object of the type that has `fields`. It is used to try out defaults, and may be overwritten.
   void compare_fields(const std::string& record, const field_list& fields, std::span<const std::string_view> removed,
                       const schema_json& stored, void* scratch) {
-    std::map<std::string, std::vector<std::string>> missing;  // keys, by stored name
+    std::map<std::string, std::vector<std::string>> missing;  // the undeclared keys, by stored field name
     for (const auto& [key, old] : stored.items()) {
       if (std::ranges::find(removed, key) != removed.end()) continue;
       const auto found = find_stored(fields, key);
@@ -274,41 +276,43 @@ class schema_comparison {
       if (found.present == nullptr)
         missing[name].push_back(key);
       else if (old.is_null())
-        refuse_reuse("Field " + said(record + "." + name), ".stored_as(" + in_source(name + "2") + ")");
+        reject_reuse("Field " + quoted_name(record + "." + name), ".stored_as(" + in_source(name + "2") + ")");
       else
         compare_field(record + "." + std::string(found.present->name), found, old, scratch);
     }
     for (const auto& f : fields) check_new_field(record, f);
-    for (const auto& [name, keys] : missing) refuse_missing(record, name, keys, fields, stored);
+    for (const auto& [name, keys] : missing) reject_missing(record, name, keys, fields, stored);
   }
 
-  void refuse_missing(const std::string& record, const std::string& name, const std::vector<std::string>& keys, const field_list& fields,
+  void reject_missing(const std::string& record, const std::string& name, const std::vector<std::string>& keys, const field_list& fields,
                       const schema_json& stored) {
-    const auto what = "Field " + said(record + "." + name);
+    const auto what = "Field " + quoted_name(record + "." + name);
     if (std::ranges::count(fields, name, &field_spec::stored_name) > 0)
-      return refuse(what + " was stored with a later type. Declare it with that type and each upcast_from that it had.");
+      return reject(
+          what +
+          " was stored with a newer type than this program declares. Declare it with that type, and with each upcast_from that it had.");
     std::vector<std::string_view> added;
     for (const auto& f : fields)
       if (!stored.contains(f.stored_key(0))) added.push_back(f.name);
-    refuse(what + " is not declared. If it was removed, put in its place: removed_fields<" + listed(keys, ", ", in_source) + ">" +
+    reject(what + " is not declared. If it was removed, put in its place: removed_fields<" + listed(keys, ", ", in_source) + ">" +
            (added.empty()
                 ? ""
-                : "\n    If it is now " + listed(added, " or ", said) + ", add to that field: .stored_as(" + in_source(name) + ")"));
+                : "\n    If it is now " + listed(added, " or ", quoted_name) + ", add to that field: .stored_as(" + in_source(name) + ")"));
   }
 
   void compare_field(const std::string& path, const found_field& found, const schema_json& stored, void* scratch) {
     const auto reasons_before = reasons_.size();
     const auto old = found.former != nullptr ? found.former->make() : nullptr;
-    if (!reads(path, found.as_stored(), stored, old ? old.get() : scratch))
-      refuse("Field " + said(path) + " was stored with another type. " + (old ? "Correct its upcaster" : "Add to it") + ": .upcast_from<" +
-             source_type(stored) + ">([](const auto& old) { return /* the new value */; })");
+    if (!can_read(path, found.as_stored(), stored, old ? old.get() : scratch))
+      reject("Field " + quoted_name(path) + " was stored with another type. " + (old ? "Correct its upcaster" : "Add to it") +
+             ": .upcast_from<" + source_type(stored) + ">([](const auto& old) { return /* the new value */; })");
     if (reasons_.size() > reasons_before || !stored.contains("default")) return;
 
     const auto& f = *found.present;
     try {
       set_stored(found, scratch, stored.at("default"));
     } catch (const std::exception& e) {
-      return refuse("The upcaster of field " + said(path) + " must accept the old default " + stored.at("default").dump() + ": " +
+      return reject("The upcaster of field " + quoted_name(path) + " must accept the old default " + stored.at("default").dump() + ": " +
                     e.what());
     }
     if (f.get(scratch) == f.stored_default) return;
@@ -317,17 +321,18 @@ class schema_comparison {
         f.kind == field_kind::literal && f.stored_default == scalar(std::int64_t{0})
             ? "\n    If another value has become the first of the enumeration, write in one_of: literal(" + former + ").was_default()"
             : "";
-    refuse("Field " + said(path) + " has another default, which would change stored records. Add to it: .formerly_defaulted_to(" + former +
-           ")" + for_enum);
+    reject("Field " + quoted_name(path) + " has another default, which would change stored records. Add to it: .formerly_defaulted_to(" +
+           former + ")" + for_enum);
   }
 
-  // Returns false if `f` has another type. Other incompatibilities are added to the list.
-  bool reads(const std::string& path, const field_spec& f, const schema_json& stored, void* scratch) {
+  // Checks whether `f` can read values that were stored with the given description. Returns false if the types differ. Other
+  // incompatibilities are added to `reasons_`.
+  bool can_read(const std::string& path, const field_spec& f, const schema_json& stored, void* scratch) {
     if (stored.at("kind") != stored_kind(f) || (stored.at("nullable") == true && !f.nullable)) return false;
     switch (f.kind) {
       case field_kind::integer: return stored.at("range").at(0) >= f.member_min && stored.at("range").at(1) <= f.member_max;
       case field_kind::text: return !is_canonicalized(f) || stored.value("format", "") == f.format->name;
-      case field_kind::list: return reads(path + "[]", f.parts.front(), stored.at("item"), f.append(f.reset(scratch)));
+      case field_kind::list: return can_read(path + "[]", f.parts.front(), stored.at("item"), f.append(f.reset(scratch)));
       case field_kind::record: compare_fields(path, f.parts, f.removed_parts, stored.at("fields"), f.reset(scratch)); break;
       case field_kind::literal: compare_literals(path, f, stored.at("values")); break;
       default: break;
@@ -335,23 +340,24 @@ class schema_comparison {
     return true;
   }
 
-  // `stored` maps each name to the value that it was read as.
+  // Checks that every stored enum value is still read as before. `stored` maps the name of each stored value to the value that it was read
+  // as.
   void compare_literals(const std::string& path, const field_spec& f, const schema_json& stored) {
     const auto find = [&](std::string_view name) { return std::ranges::find(f.stored_literals, name, &stored_literal::name); };
     for (const auto& [name, read_as] : stored.items()) {
       const auto own = find(name), replacement = find(read_as.get_ref<const std::string&>());
-      const auto what = "Value " + said(name) + " of field " + said(path);
+      const auto what = "Value " + quoted_name(name) + " of field " + quoted_name(path);
       if (read_as != name && replacement != f.stored_literals.end() && (own == f.stored_literals.end() || own->value != replacement->value))
-        refuse(what + " was removed. Keep in one_of: literal(" + in_source(f.literals[static_cast<std::size_t>(replacement->value)]) +
+        reject(what + " was removed. Keep in one_of: literal(" + in_source(f.literals[static_cast<std::size_t>(replacement->value)]) +
                ").replaces(" + in_source(name) + ")");
       else if (own == f.stored_literals.end())
-        refuse(what + " is not declared. If it was renamed, write in one_of: literal(/* its text */).stored_as(" + in_source(name) +
+        reject(what + " is not declared. If it was renamed, write in one_of: literal(/* its text */).stored_as(" + in_source(name) +
                ")\n    If it was removed: literal(/* what it reads as */).replaces(" + in_source(name) + ")");
     }
   }
 
   const system_declaration& system_;
-  std::set<std::string> stored_keys_;  // of the fields of all records
+  std::set<std::string> stored_keys_;  // the keys of all fields of all records in the stored schema
   std::vector<std::string> reasons_;
 };
 
@@ -366,7 +372,7 @@ void add_conversions(const std::string& record, const field_list& fields, std::s
   }
 }
 
-// A set of names whose ids must be distinct.
+// A set of names whose stored ids must be distinct. Reports each collision as a mistake.
 class id_scope {
  public:
   id_scope(std::string what, std::vector<std::string>& mistakes) : what_(std::move(what)), mistakes_(mistakes) {}
@@ -374,7 +380,7 @@ class id_scope {
   void add(const std::string& name) {
     const auto [other, is_free] = names_.emplace(stored_id_of(name), name);
     if (is_free) return;
-    mistakes_.push_back(what_ + " " + said(other->second) + " and " + said(name) +
+    mistakes_.push_back(what_ + " " + quoted_name(other->second) + " and " + quoted_name(name) +
                         " would be stored under one id; add to the newer one: .stored_as(" + in_source(name + "2") + ")");
   }
 
@@ -388,7 +394,7 @@ void check_field_ids(const std::string& record, const field_list& fields, std::s
                      std::vector<std::string>& mistakes);
 
 void check_ids_inside(const std::string& path, const field_spec& f, std::vector<std::string>& mistakes) {
-  id_scope values("in " + said(path) + ", the values", mistakes);
+  id_scope values("in " + quoted_name(path) + ", the values", mistakes);
   for (const auto& l : f.stored_literals) values.add(std::string(l.name));
   if (f.kind == field_kind::list) check_ids_inside(path, f.parts.front(), mistakes);
   if (f.kind == field_kind::record) check_field_ids(path, f.parts, f.removed_parts, mistakes);
@@ -397,7 +403,7 @@ void check_ids_inside(const std::string& path, const field_spec& f, std::vector<
 
 void check_field_ids(const std::string& record, const field_list& fields, std::span<const std::string_view> removed,
                      std::vector<std::string>& mistakes) {
-  id_scope keys("in " + said(record) + ", the fields", mistakes);
+  id_scope keys("in " + quoted_name(record) + ", the fields", mistakes);
   for (const auto key : removed) keys.add(std::string(key));
   for (const auto& f : fields) {
     for (std::size_t i = 0; i <= f.former_types.size(); ++i) keys.add(f.stored_key(i));
@@ -453,7 +459,7 @@ std::vector<std::string> validate_stored_names(const system_declaration& system)
   for (const auto& t : system.removed_types) types.push_back(t.get());
   std::map<std::string_view, const record_type*> by_name;
   for (const auto* const t : types) {
-    if (by_name.emplace(t->stored_name, t).first->second != t) mistakes.push_back("two types are stored as " + said(t->stored_name));
+    if (by_name.emplace(t->stored_name, t).first->second != t) mistakes.push_back("two types are stored as " + quoted_name(t->stored_name));
     check_field_ids(std::string(t->name), t->fields, t->removed_keys, mistakes);
   }
   return mistakes;

@@ -1,7 +1,8 @@
-// Describes a declaration's stored types independently of their order, and checks whether another declaration is compatible with them. See
-// docs/schema-evolution.md for the rules and docs/formats/record.md for the format. Pure and thread-safe.
+// A schema describes the types that a system stores, independently of the order in which they are declared. The schema is stored with the
+// data, so that a later version of the program can check whether it would read the data correctly. See docs/schema-evolution.md for the
+// rules and docs/formats/record.md for the format. All functions are pure and thread-safe.
 //
-// Views and finders are not part of a schema. They are derived, and built again when they change.
+// Views and finders are not part of a schema. They are derived data, and are rebuilt when they change.
 #pragma once
 
 #include <string>
@@ -12,24 +13,27 @@
 
 namespace crema {
 
-/// JSON. Renaming with stored_as and reordering leave it as it is.
+/// The system's schema as JSON. Reordering declarations, or renaming them with stored_as, does not change the result.
 std::string schema_of(const system_declaration& system);
 
-/// Why `system` would misread data that were written under `stored_schema`: one sentence for each reason, with the line that fixes it.
-/// Empty if compatible. Throws decode_error if the text is not a schema.
+/// The reasons why `system` would misread data that was written under `stored_schema`. Each reason is a message that includes the line of
+/// code that fixes it. Empty if the system is compatible. Throws decode_error if the text is not a schema.
 std::vector<std::string> incompatibilities(std::string_view stored_schema, const system_declaration& system);
 
-/// The contexts that have gained or lost placed_by or lives_with. In several shards, their aggregates would be looked for elsewhere.
+/// The contexts that have gained or lost a placement rule (placed_by or colocated_with, which choose an aggregate's shard) since the schema
+/// was stored. In a system with several shards, their existing aggregates would be looked up in the wrong shard.
 std::vector<std::string> contexts_with_changed_placement(std::string_view stored_schema, const system_declaration& system);
 
-/// The declared changes by which stored records of the type read differently than before: its version, upcasters, removed fields and
-/// replaced literals. What was derived from such records has to be derived again. A new or renamed field is not among them.
+/// Describes the declared conversions that change how stored records of this type are read: the version, upcasters, removed fields and
+/// replaced literals. If the description changes, data that was derived from such records must be rebuilt. New and renamed fields are not
+/// included.
 std::string conversions_of(const record_type& type);
 
-/// Describes each pair of names with the same stored id, and the line that fixes it.
+/// Returns an error message for each pair of names that have the same stored id. The message includes the line of code that fixes it.
 std::vector<std::string> validate_stored_names(const system_declaration& system);
 
-/// A field's stored key and type, with its parts. Equal for two fields that store and read values alike.
+/// A field's stored key and type, including its nested fields. Two fields have the same result if they store and read values in the same
+/// way.
 std::string schema_of(const field_spec& f);
 
 }  // namespace crema

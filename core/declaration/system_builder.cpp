@@ -1,4 +1,4 @@
-// The parts of the builders that are not templates.
+// Implements the non-template parts of the builders with which a system is declared.
 #include <crema/system_builder.hpp>
 
 #include <algorithm>
@@ -47,7 +47,8 @@ void detail::add_finder_up_to(resource_declaration& r, std::string_view name, st
   r.finders.push_back({std::string(name), {field}, true, false});
 }
 
-// With a leading equality field, keys start with its value, like a finder's. A customer's entries in all indexes then share a page.
+// Declares an index. If its first field is compared for equality, its keys start with that field's value, like the keys of a finder (a
+// declared query). So the entries for one value, such as one customer, are on the same storage page for all indexes.
 void detail::add_index(resource_declaration& r, positions fields) {
   std::string names;
   bool ends_with_literal = false;
@@ -67,7 +68,8 @@ void detail::add_sum(resource_declaration& r, std::string_view name, std::string
     sum.fields = at->fields;
     sum.among = at->among;
   } else if (!finder.empty()) {
-    log.report("'" + sum.name + "' adds up '" + std::string(finder) + "'; declare such a finder before it");
+    log.report("'" + sum.name + "' adds up '" + std::string(finder) +
+               "'; declare a finder with that name, and without an upper bound, before the sum");
   }
   r.finders.push_back(std::move(sum));
 }
@@ -76,7 +78,7 @@ void detail::add_finder_among(resource_declaration& r, std::string_view name, st
                               std::initializer_list<std::string_view> literals, std::optional<std::size_t> up_to, builder_log& log) {
   auto& finder = r.finders.emplace_back(finder_declaration{std::string(name), {field}, up_to.has_value()});
   if (up_to) finder.fields.push_back(*up_to);
-  if (literals.size() == 0) log.report("finder '" + finder.name + "' is among no values; list them, or use finder()");
+  if (literals.size() == 0) log.report("finder '" + finder.name + "' has an empty list of values; list them, or use finder()");
   if (field >= r.row->fields.size()) return;  // check() reports a missing field, and an unknown literal
   const auto& all = r.row->fields[field].literals;
   for (const auto literal : literals) finder.among.push_back(std::ranges::find(all, literal) - all.begin());
@@ -102,9 +104,9 @@ void detail::add_types(std::vector<const record_type*>& list, std::initializer_l
   list.insert(list.end(), types);
 }
 
-void detail::add_entry(book_declaration& b, const record_type& event, book_side side, decltype(book_entry::amount)&& amount,
-                       decltype(book_entry::number)&& number) {
-  b.entries.push_back({&event, side, std::move(amount), std::move(number)});
+void detail::add_entry(invariant_declaration& b, const record_type& event, invariant_side side, decltype(invariant_entry::amount)&& amount,
+                       decltype(invariant_entry::id)&& id) {
+  b.entries.push_back({&event, side, std::move(amount), std::move(id)});
 }
 
 void detail::add_projection(view_declaration& v, const record_type& event, decltype(projection_declaration::apply)&& apply) {
@@ -130,9 +132,9 @@ std::size_t reaction_base::add_policy(const record_type& command, decltype(polic
   return system_->policies.size() - 1;
 }
 
-void reaction_base::add_sweep(const record_type& command, decltype(sweep_declaration::make)&& make, std::string_view finder,
-                              decltype(sweep_declaration::arguments)&& arguments) const {
-  system_->sweeps.push_back({event_, &command, with_condition(std::move(make)), std::string(finder), std::move(arguments)});
+void reaction_base::add_fan_out(const record_type& command, decltype(fan_out_declaration::make)&& make, std::string_view finder,
+                                decltype(fan_out_declaration::arguments)&& arguments) const {
+  system_->fan_outs.push_back({event_, &command, with_condition(std::move(make)), std::string(finder), std::move(arguments)});
 }
 
 void reaction_base::add_notification(std::string_view context, decltype(notification_declaration::make)&& make) const {
@@ -141,7 +143,7 @@ void reaction_base::add_notification(std::string_view context, decltype(notifica
 
 void reaction_base::set_receiver(std::size_t policy, decltype(policy_declaration::to)&& to) const {
   if (std::exchange(system_->policies.at(policy).to, std::move(to)))
-    system_->log.report("a policy of '" + std::string(event_->name) + "' has at twice; keep one");
+    system_->log.report("a policy of '" + std::string(event_->name) + "' has .at() twice; keep one");
 }
 
 void reaction_base::add_condition(callback<bool(const void* event)>&& test) {
@@ -151,8 +153,8 @@ void reaction_base::add_condition(callback<bool(const void* event)>&& test) {
   } else {
     applies_ = std::move(test);
   }
-  unused_condition_ = system_->log.report("a condition on '" + std::string(event_->name) +
-                                          "' restricts nothing; continue its expression with tell or notify");
+  unused_condition_ =
+      system_->log.report("a condition on '" + std::string(event_->name) + "' has no effect; continue its expression with tell or notify");
 }
 
 std::vector<policy_command> reaction_base::as_commands(value&& command) {
@@ -197,12 +199,12 @@ service_builder& service_builder::checks_secrets(std::function<std::string(const
   return *this;
 }
 
-service_builder& service_builder::webhook(std::string path, std::function<webhook_verdict(const webhook_context&)> read) {
+service_builder& service_builder::webhook(std::string path, std::function<webhook_result(const webhook_context&)> read) {
   self().webhooks.push_back({"POST", std::move(path), std::move(read)});
   return *this;
 }
 
-service_builder& service_builder::return_url(std::string path, std::function<webhook_verdict(const webhook_context&)> read) {
+service_builder& service_builder::return_url(std::string path, std::function<webhook_result(const webhook_context&)> read) {
   self().webhooks.push_back({"GET", std::move(path), std::move(read)});
   return *this;
 }
@@ -242,9 +244,9 @@ service_builder system_builder::external(std::string name, std::string url) {
   return {system_, c.index};
 }
 
-book_builder<detail::unit_amount> system_builder::book(std::string_view name, std::string_view invariant_text) {
-  system_.books.push_back({std::string(name), std::string(invariant_text)});
-  return {system_, system_.books.size() - 1, {}};
+invariant_builder<detail::unit_amount> system_builder::invariant(std::string_view name, std::string_view statement) {
+  system_.invariants.push_back({std::string(name), std::string(statement)});
+  return {system_, system_.invariants.size() - 1, {}};
 }
 
 void system_builder::staff_roles(const std::vector<std::string>& roles) {
@@ -258,8 +260,8 @@ void system_builder::setting(setting_declaration s) { system_.settings.push_back
 schedule_builder system_builder::add_schedule(schedule_declaration schedule, std::string cron, std::string time_zone) {
   if (schedule.has_calendar) {
     const auto it = "the schedule '" + schedule.name + "'";
-    setting({schedule.cron_setting(), std::move(cron), "When " + it + " fires: a cron expression. Empty: never.", 0, 200});
-    setting({schedule.time_zone_setting(), std::move(time_zone), "The time zone of " + it + ". Empty: node.timeZone.", 0, 64});
+    setting({schedule.cron_setting(), std::move(cron), "When " + it + " fires, as a cron expression. If empty, it never fires.", 0, 200});
+    setting({schedule.time_zone_setting(), std::move(time_zone), "The time zone of " + it + ". If empty, node.timeZone is used.", 0, 64});
   }
   system_.schedules.push_back(std::move(schedule));
   return {system_, system_.schedules.size() - 1};
@@ -282,14 +284,14 @@ system_declaration system_builder::build() && {
   system_.identify();
   system_.check();
   for (auto& p : system_.policies) p.receiver = system_.receiver_of(*p.command)->index;
-  for (auto& s : system_.sweeps) s.receiver = system_.receiver_of(*s.command)->index;
+  for (auto& s : system_.fan_outs) s.receiver = system_.receiver_of(*s.command)->index;
   for (const auto& c : system_.contexts)
     if (const auto* const event = c.service ? c.service->resumes_on : nullptr)
-      system_.sweeps.push_back(
+      system_.fan_outs.push_back(
           {event, event, [event](const void* e, const event_meta&) { return value(*event, event->copy(e)); }, {}, {}, c.index});
-  for (auto& b : system_.books)
+  for (auto& b : system_.invariants)
     for (const auto& e : b.entries)
-      if (e.side == book_side::left) b.context = system_.recorder_of(*e.event)->index;
+      if (e.side == invariant_side::left) b.context = system_.recorder_of(*e.event)->index;
   for (auto& v : system_.views) enforce_placement(v);
   return std::move(system_);
 }

@@ -15,7 +15,7 @@ std::vector<used_type>& registered_types() {
   return all;
 }
 
-// "bank" of "bank::changed<bank::price>".
+// The namespace of a type, such as "bank" for "bank::changed<bank::price>".
 std::string namespace_of(const std::type_info& type) {
   const auto name = cpp_name(type);
   std::size_t end = 0;
@@ -56,7 +56,7 @@ void check_used_types(std::span<const system_declaration> systems) {
   std::string mistakes;
   for (const auto& used : used_types()) {
     if (!namespaces.contains(namespace_of(*used.cpp_type))) continue;
-    const auto* const type = &used.type();  // also checks the fields of a reply, which no declaration lists
+    const auto* const type = &used.type();  // building the type also validates its fields; a reply type is validated only here
     const auto report = [&](const std::string& list) {
       mistakes += (mistakes.empty() ? "a rule " : "\na rule ") + list + " '" + cpp_name(*used.cpp_type) +
                   "', which no context lists; add it to " + list + "<…> of the rule's context";

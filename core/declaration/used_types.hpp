@@ -1,4 +1,5 @@
-// The types that the program's rules record, ask and answer with. Each registers itself before main() (decider.hpp).
+// A registry of the types that the program's rules use as events, asks and replies. Each use registers its type before main() begins
+// (decider.hpp). At startup, the registry is compared with the declarations, so that a missing declaration is found before any rule runs.
 #pragma once
 
 #include <span>
@@ -14,11 +15,12 @@ struct used_type {
   const std::type_info* cpp_type;
 };
 
-/// Does not change once main() has begun.
+/// All registered uses. The list does not change after main() has begun.
 std::span<const used_type> used_types();
 
-/// Throws std::logic_error if a rule records an event, or asks a command, that no context lists. `systems` are all of the program.
-/// A program may link rules that it does not serve, such as a module's. So only the namespaces of the contexts' own types are checked.
+/// Throws std::logic_error if a rule records an event, or asks a command, that no context lists. `systems` must contain all systems of the
+/// program. A program may link rules that it does not serve, such as the rules of a module. Therefore, a type is checked only if it is in
+/// the same C++ namespace as a declared type.
 void check_used_types(std::span<const system_declaration> systems);
 
 }  // namespace crema

@@ -13,13 +13,13 @@ namespace crema {
 
 namespace {
 
-void require_row_number(const view_declaration& view, std::uint64_t id) {
-  if (const auto number = static_cast<std::int64_t>(id); number < 1)
-    throw std::logic_error("the view " + in_quotes(view.name) + " writes row " + std::to_string(number) +
-                           ", but numbers begin at 1; add an offset");
+void require_row_id(const view_declaration& view, std::uint64_t id) {
+  if (const auto signed_id = static_cast<std::int64_t>(id); signed_id < 1)
+    throw std::logic_error("the view " + in_quotes(view.name) + " writes row " + std::to_string(signed_id) +
+                           ", but ids begin at 1; add an offset");
 }
 
-// What a projection gets in place of the stored rows.
+// Wraps the stored rows that a projection works on, and checks the ids and keys of the rows that it writes.
 class checked_rows : public row_store {
  public:
   checked_rows(row_store& all, const view_declaration& view) : all_(all), view_(view) {}
@@ -33,11 +33,11 @@ class checked_rows : public row_store {
 
  protected:
   void write(std::uint64_t id, value row) {
-    if (view_.chooses_numbers()) require_row_number(view_, id);
+    if (view_.chooses_ids()) require_row_id(view_, id);
     if (view_.key_finder && row)
       if (const auto other = all_.last(key_finder().name, {unique_field().get(row.data())}).id; other != 0 && other != id)
-        throw std::logic_error("the view " + in_quotes(view_.name) + " writes a second row with one " + in_quotes(unique_field().name) +
-                               "; use upsert() with the key");
+        throw std::logic_error("the view " + in_quotes(view_.name) + " writes a second row with the same " +
+                               in_quotes(unique_field().name) + "; use upsert() with the key");
     all_.put(id, std::move(row));
   }
 
@@ -49,7 +49,7 @@ class checked_rows : public row_store {
   const field_spec& unique_field() const { return key_finder().parameter(*view_.resource.row, 0); }
 };
 
-// Of a view without a placement: an event may use them all.
+// The rows of a view that has no placement rule, and is therefore stored in a single shard. An event may use any row.
 class global_rows final : public checked_rows {
  public:
   using checked_rows::checked_rows;
@@ -60,32 +60,33 @@ class global_rows final : public checked_rows {
   reference_row last(std::string_view name, const std::vector<scalar>& arguments) override { return all_.last(name, arguments); }
 };
 
-// The rows that one event may use. No rule depends on what other shards have stored.
+// Lets the projection of one event use only the rows that the view's placement rule puts in the event's shard. No check depends on what
+// other shards have stored.
 class placed_rows final : public checked_rows {
  public:
   placed_rows(row_store& all, const view_declaration& view, std::uint64_t aggregate, scalar key)
       : checked_rows(all, view), placement_(*view.placement), aggregate_(aggregate), key_(key) {
-    if (is_of_one_aggregate() && aggregate != placement_.aggregate) refuse("is projected");
+    if (is_of_one_aggregate() && aggregate != placement_.aggregate) reject("is projected");
   }
 
   value get(std::uint64_t id) override {
-    check_number(id);
+    check_id(id);
     return all_.get(id);
   }
 
   void put(std::uint64_t id, value row) override {
-    check_number(id);
-    if (is_keyed() && !has_key(row)) refuse("writes a row with another " + in_quotes(key_field().name));
+    check_id(id);
+    if (is_keyed() && !has_key(row)) reject("writes a row with another " + in_quotes(key_field().name));
     write(id, std::move(row));
   }
 
   void erase(std::uint64_t id) override {
-    check_number(id);
+    check_id(id);
     all_.erase(id);
   }
 
   std::uint64_t next_id() override {
-    if (placement_.kind == placement_kind::per_aggregate || view_.adds_up()) refuse("appends a row");
+    if (placement_.kind == placement_kind::per_aggregate || view_.adds_up()) reject("appends a row");
     last_new_ = all_.next_id();
     if (first_new_ == 0) first_new_ = last_new_;
     return last_new_;
@@ -93,13 +94,14 @@ class placed_rows final : public checked_rows {
 
   reference_row last(std::string_view name, const std::vector<scalar>& arguments) override {
     const auto& finders = view_.resource.finders;
-    const auto finder = std::ranges::find(finders, name, &finder_declaration::name);  // the store reports an unknown one
+    const auto finder = std::ranges::find(finders, name, &finder_declaration::name);  // the store reports an unknown finder
     if (!is_of_one_aggregate() && finder != finders.end() && !searches_by_key(*finder, arguments))
-      refuse("searches other rows with " + in_quotes(name));
+      reject("searches other rows with " + in_quotes(name));
     return all_.last(name, arguments);
   }
 
-  // The projection never sees a total, so what it adds cannot depend on the other events of its shard.
+  // In a view that is declared with adds_up(), the projection starts from an empty row, and its result is added to the stored total. The
+  // projection never sees the total, so its result cannot depend on which other events are in the same shard.
   void upsert(std::uint64_t id, const std::function<value(const value&)>& change) override {
     if (!view_.adds_up()) return row_store::upsert(id, change);
     const auto before = all_.get(id), part = change({});
@@ -110,7 +112,7 @@ class placed_rows final : public checked_rows {
 
  private:
   bool is_of_one_aggregate() const { return placement_.kind == placement_kind::of_one_aggregate; }
-  bool is_keyed() const { return placement_.kind == placement_kind::lives_with || placement_.kind == placement_kind::placed_by; }
+  bool is_keyed() const { return placement_.kind == placement_kind::colocated_with || placement_.kind == placement_kind::placed_by; }
   const field_spec& key_field() const { return view_.resource.row->fields[placement_.fields.front()]; }
   bool has_key(const value& row) const { return row && key_field().get(row.data()) == key_; }
 
@@ -120,12 +122,12 @@ class placed_rows final : public checked_rows {
     return false;
   }
 
-  void check_number(std::uint64_t id) const {
+  void check_id(std::uint64_t id) const {
     if (placement_.kind == placement_kind::per_aggregate && id == aggregate_) return;
     if (is_of_one_aggregate()) return;
     if (first_new_ != 0 && id >= first_new_ && id <= last_new_) return;
     if (is_keyed() && has_key(all_.get(id))) return;
-    refuse("uses row " + std::to_string(id));
+    reject("uses row " + std::to_string(id));
   }
 
   std::string rule() const {
@@ -136,7 +138,7 @@ class placed_rows final : public checked_rows {
     return "per_aggregate() allows row " + std::to_string(aggregate_) + " only";
   }
 
-  [[noreturn]] void refuse(const std::string& what) const {
+  [[noreturn]] void reject(const std::string& what) const {
     throw std::logic_error("in the view " + in_quotes(view_.name) + ", an event of aggregate " + std::to_string(aggregate_) + " " + what +
                            ", but " + rule() + "; change the projection or the view's placement (docs/views.md)");
   }
@@ -144,20 +146,21 @@ class placed_rows final : public checked_rows {
   const placement_declaration& placement_;
   const std::uint64_t aggregate_;
   const scalar key_;
-  std::uint64_t first_new_ = 0, last_new_ = 0;  // allocated for this event
+  std::uint64_t first_new_ = 0, last_new_ = 0;  // the range of row ids that were allocated for this event
 };
 
-// The home of an aggregate with a sample value in this field. Nothing: the context is not placed by the field.
-std::optional<std::uint64_t> home_of_sample(const context_declaration& context, const field_spec& key) {
-  constexpr std::int64_t number = 101;
+// Computes the hash that chooses an aggregate's shard, for a sample value in the field `key`. Returns nullopt if the context does not
+// choose shards by that field.
+std::optional<std::uint64_t> placement_hash_of_sample(const context_declaration& context, const field_spec& key) {
+  constexpr std::int64_t sample_id = 101;
   constexpr std::string_view text = "sample";
   const auto* const own = context.state->find(key.name);
   if (own == nullptr || own->kind != key.kind || !context.placement_hash) return std::nullopt;
   if (context.parent && std::ranges::count(context.resource->verbs, verb::create, &verb_declaration::on) > 0) return std::nullopt;
   const bool is_text = key.kind == field_kind::text;
-  const auto home = context.placement_hash(value::defaults_of(*context.state).with(*own, is_text ? scalar(text) : scalar(number)));
-  // NOLINTNEXTLINE(misc-redundant-expression): the hash differs from the number
-  const bool follows = is_text ? home == placement_hash(text) : home == placement_hash(number) || home == std::uint64_t{number};
+  const auto home = context.placement_hash(value::defaults_of(*context.state).with(*own, is_text ? scalar(text) : scalar(sample_id)));
+  // NOLINTNEXTLINE(misc-redundant-expression): the hash differs from the id
+  const bool follows = is_text ? home == placement_hash(text) : home == placement_hash(sample_id) || home == std::uint64_t{sample_id};
   return follows ? home : std::nullopt;
 }
 
@@ -170,13 +173,13 @@ void check_placed_by(const system_declaration& system, const view_declaration& v
       found.insert(it + "but the event " + in_quotes(p.event->name) + " has no such field; add it there");
     const auto* const recorder = system.recorder_of(*p.event);
     if (recorder == nullptr) continue;
-    if (const auto home = home_of_sample(*recorder, key))
+    if (const auto home = placement_hash_of_sample(*recorder, key))
       homes.insert(*home);
     else
       found.insert(it + "but the context " + in_quotes(recorder->name) +
-                   " is not; add .placed_by<COMMAND>(MEMBER) there, or remove the view's placement");
+                   " is not placed by that field; add .placed_by<COMMAND>(MEMBER) there, or remove the view's placement");
   }
-  if (homes.size() > 1) found.insert(it + "for which one context has placed_by() and another lives_with(); use the same in both");
+  if (homes.size() > 1) found.insert(it + "for which one context has placed_by() and another colocated_with(); use the same in both");
 }
 
 void check_total(const resource_declaration& resource, std::size_t at, std::set<std::string>& found) {
@@ -189,7 +192,7 @@ void check_total(const resource_declaration& resource, std::size_t at, std::set<
     found.insert(it + "whose default would be added with each event; make it 0");
   for (const auto& finder : resource.finders)
     if (std::ranges::count(finder.fields, at) > 0)
-      found.insert(it + "of which no shard has the total; remove " + in_quotes(finder.name) + ", and filter or sort without it");
+      found.insert(it + "so no single shard can index its total; remove " + in_quotes(finder.name) + ", and filter or sort without it");
 }
 
 }  // namespace
@@ -218,7 +221,7 @@ std::vector<std::string> placement_mistakes(const system_declaration& system, co
     else if (kind == placement_kind::placed_by)
       check_placed_by(system, view, fields[at], found);
     else if (fields[at].kind != field_kind::integer)
-      found.insert("lives with " + in_quotes(fields[at].name) + ", which must be an integer: the number of an aggregate");
+      found.insert("has colocated_with for " + in_quotes(fields[at].name) + ", which must be an integer: the id of an aggregate");
   }
   std::vector<std::string> all;
   all.reserve(found.size());
@@ -227,7 +230,7 @@ std::vector<std::string> placement_mistakes(const system_declaration& system, co
 }
 
 void enforce_placement(view_declaration& view) {
-  const auto declared = std::make_shared<const view_declaration>(view);  // `view` may be moved
+  const auto declared = std::make_shared<const view_declaration>(view);  // the wrappers need a copy, because `view` may be moved later
   if (!view.placement) {
     for (auto& p : view.projections)
       p.apply = [declared, apply = std::move(p.apply)](row_store& all, const void* event, const event_meta& m) {
@@ -240,7 +243,7 @@ void enforce_placement(view_declaration& view) {
   for (auto& p : view.projections) {
     const auto* const key = is_placed_by ? p.event->find(view.resource.row->fields[view.placement->fields.front()].name) : nullptr;
     p.apply = [declared, key, apply = std::move(p.apply)](row_store& all, const void* event, const event_meta& m) {
-      placed_rows allowed(all, *declared, m.id, key != nullptr ? key->get(event) : scalar(m.number()));
+      placed_rows allowed(all, *declared, static_cast<std::uint64_t>(m.id), key != nullptr ? key->get(event) : scalar(m.id));
       apply(allowed, event, m);
     };
   }
@@ -256,7 +259,7 @@ result<value> add_rows(const view_declaration& view, const value& a, const value
     };
     if (view.adds_up(at) && !add_to_total(f, sum.get(), b.data())) return failure("The sum is too large, or has several currencies.");
     if (!view.adds_up(at) && f.get(a.data()) != f.get(b.data()))
-      return failure("Name it in adds_up(), or give it the same value with each event of a row.");
+      return failure("Events give this field different values. Name it in adds_up(), or give it the same value with each event of a row.");
   }
   return value(type, std::move(sum));
 }

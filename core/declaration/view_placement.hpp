@@ -1,6 +1,6 @@
-// Keeps a placed view's answers the same for any number of shards (docs/adr/0094). Each shard projects only its own events into it, so it
-// declares which rows an event may use. The declaration is checked when the system is built, and again with each event, also with one
-// shard. Pure.
+// Makes sure that a view with a placement returns the same results for any number of shards (docs/adr/0094). Each shard projects only its
+// own events into such a view, so the placement declares which rows an event may use. The placement is checked when the system is built,
+// and again for each event. The checks also run with a single shard, so that a mistake appears during development. All functions are pure.
 #pragma once
 
 #include <string>
@@ -10,13 +10,16 @@
 
 namespace crema {
 
-/// What is wrong with the view's placement, each with its fix.
+/// Returns an error message for each mistake in the view's placement, which is the rule that distributes its rows over shards. Each message
+/// says how to fix the mistake.
 std::vector<std::string> placement_mistakes(const system_declaration& system, const view_declaration& view);
 
-/// Makes the projections throw std::logic_error when they use a row that the placement does not allow. The view has no mistakes.
+/// Wraps the view's projections, so that they throw std::logic_error when they use a row that the view's placement rule may put in another
+/// shard. Call it only if placement_mistakes() is empty.
 void enforce_placement(view_declaration& view);
 
-/// Adds two parts of one row of a view that adds up. Fails if a sum overflows or mixes currencies, or if another field differs.
+/// For a view that is declared with adds_up(), adds two subtotals of the same row. Fails if a sum overflows or mixes currencies, or if a
+/// field that is not summed differs.
 result<value> add_rows(const view_declaration& view, const value& a, const value& b);
 
 }  // namespace crema

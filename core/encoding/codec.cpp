@@ -15,7 +15,7 @@ namespace crema {
 
 namespace {
 
-// How a reader skips a field that was removed. FROZEN.
+// The kind of an encoded value. It tells a reader how to skip a field that it does not declare. The numbers are FROZEN.
 enum wire_kind : unsigned { wire_varint = 0, wire_literal = 1, wire_bytes = 2, wire_null = 3 };
 
 std::uint64_t little_endian(std::uint64_t v) noexcept { return std::endian::native == std::endian::little ? v : __builtin_bswap64(v); }
@@ -37,7 +37,7 @@ unsigned read_fixed16(wire::reader& in) {
   return static_cast<std::uint8_t>(bytes[0]) | unsigned{static_cast<std::uint8_t>(bytes[1])} << 8U;
 }
 
-// An item of a list has no id.
+// A field is written with its id. An item of a list is written without an id.
 enum class written_as : std::uint8_t { field, item };
 
 [[gnu::noinline]] void put_items(wire::writer& out, const nested& list);
@@ -50,7 +50,8 @@ bool is_default(const field_spec& f, const T& v) {
 }
 
 void put_field(wire::writer& out, const field_spec& f, const scalar& s, written_as at) {
-  // Writes the head, and what write(char*) adds to it. Returns false if the field is left out.
+  // Writes the field's header, followed by the bytes that write(char*) produces. Returns false if the field has its default value, and is
+  // therefore omitted.
   const auto put = [&](const auto& v, wire_kind kind, std::size_t text_bytes, auto write) {
     if (at == written_as::field && is_default(f, v)) return false;
     out.write(2 + wire::varint_bytes_max + text_bytes, [&](char* to) {
@@ -112,12 +113,12 @@ payload read_payload(wire::reader& in, unsigned kind) {
     case wire_literal: return {kind, read_fixed16(in)};
     case wire_bytes: return {kind, 0, in.bytes()};
     case wire_null: return {};
-    default: throw decode_error("an item of a list is of an unknown kind");
+    default: throw decode_error("a list item has an unknown encoding");
   }
 }
 
 // Converts the payload to the field's type. Throws decode_error, since the bytes may have been written for another type.
-scalar fit(const field_spec& f, const payload& p) {
+scalar to_scalar(const field_spec& f, const payload& p) {
   if (p.kind == wire_varint) {
     if (f.kind == field_kind::integer && p.number >= f.member_min && p.number <= f.member_max) return p.number;
     if (f.kind == field_kind::time || f.kind == field_kind::date) return p.number;
@@ -135,19 +136,21 @@ scalar fit(const field_spec& f, const payload& p) {
   } else if (f.nullable) {
     return {};
   }
-  throw decode_error("field '" + std::string(f.name) + "' has another type on disk");
+  throw decode_error("field '" + std::string(f.name) + "' was stored with a different type than this version declares");
 }
 
 void decode_nested(const field_spec& f, void* object, std::string_view bytes, newer_data newer);
 
-void decode_field(const field_spec& f, void* object, const payload& p, newer_data newer = newer_data::refuse) {
+void decode_field(const field_spec& f, void* object, const payload& p, newer_data newer = newer_data::reject) {
   if (p.kind == wire_bytes && f.has_parts())
     decode_nested(f, object, p.bytes, newer);
   else
-    f.set(object, fit(f, p));
+    f.set(object, to_scalar(f, p));
 }
 
-// A field with a newer type is never skipped: its default would pass for its value.
+// Decodes a field whose id is not in the field list. A field that was stored with a former type is upcast, and a removed field is skipped.
+// A field of a newer version is skipped if `newer` allows it. The exception is a declared field whose type a newer version has changed:
+// skipping it would silently yield its default, so decoding fails.
 [[gnu::noinline]] void decode_former_field(std::string_view record, const field_list& fields, std::span<const std::string_view> removed,
                                            void* object, stored_id id, const payload& p, newer_data newer) {
   for (const auto& f : fields)
@@ -161,11 +164,12 @@ void decode_field(const field_spec& f, void* object, const payload& p, newer_dat
     }
   if (std::ranges::any_of(removed, [id](std::string_view key) { return stored_id_of(key) == id; })) return;
   const auto is_retyped = [id](const field_spec& f) { return stored_id_of(f.stored_key(f.former_types.size() + 1)) == id; };
-  if (newer == newer_data::refuse || std::ranges::any_of(fields, is_retyped))
+  if (newer == newer_data::reject || std::ranges::any_of(fields, is_retyped))
     throw decode_error("'" + std::string(record) + "' has a field that this version does not declare");
 }
 
-// Fields usually arrive in declaration order, so each search starts after the previous match.
+// Decodes the fields of a record. They usually arrive in declaration order, so the search for each field's id starts after the previous
+// match.
 void decode_record(std::string_view record, const field_list& fields, std::span<const std::string_view> removed, void* object,
                    std::string_view bytes, newer_data newer) {
   auto next = fields.begin();
@@ -191,7 +195,8 @@ void decode_record(std::string_view record, const field_list& fields, std::span<
   return std::nullopt;
 }
 
-// The declaration bounds the depth, and the bytes bound the number of items. max_items is not checked: it may have been lowered since.
+// Decodes a record or a list. The declaration bounds the depth, and the input size bounds the number of items. max_items is not checked,
+// because it may have been lowered since the list was stored.
 void decode_nested(const field_spec& f, void* object, std::string_view bytes, newer_data newer) {
   void* const value = f.reset(object);
   if (f.kind == field_kind::list) {
@@ -250,7 +255,8 @@ void writer::bytes(std::string_view piece) {
   begin_ = std::move(larger);
 }
 
-// One byte was reserved for the length, which is usually enough.
+// Inserts a length prefix before the bytes from `first` to the end of the buffer. One byte was reserved for the prefix; if the prefix is
+// longer, the bytes are moved to make room.
 void writer::put_length_before(std::size_t first) {
   const auto length = size() - first;
   if (length >= 0x80) {
@@ -275,7 +281,7 @@ std::uint64_t reader::long_varint() {
     rest_.remove_prefix(n);
     return v;
   }
-  throw decode_error("a number is longer than 64 bits");
+  throw decode_error("the encoded data is invalid: a number is longer than 64 bits");
 }
 
 std::uint64_t reader::fixed64() {
@@ -286,7 +292,7 @@ std::uint64_t reader::fixed64() {
   return little_endian(v);
 }
 
-void reader::too_long() { throw decode_error("a text is longer than its record"); }
+void reader::too_long() { throw decode_error("a string's length exceeds the rest of its record"); }
 
 }  // namespace wire
 
@@ -303,7 +309,7 @@ void require_encodable(const value& v) {
     if (f.has_literal) require_texts(f, v.data());
 }
 
-// Here, because the encoder compares each nested value with its default.
+// This operator is defined in the encoder's file, because the encoder calls it to compare each nested value with its default.
 [[gnu::noinline]] bool operator==(const nested& a, const nested& b) {
   if (a.field->is_money && b.field->is_money) return *static_cast<const money*>(a.object) == *static_cast<const money*>(b.object);
   const auto size = a.size();
@@ -315,7 +321,7 @@ void require_encodable(const value& v) {
 
 stored_id stored_id_of(const field_spec& f, std::int64_t position) {
   if (position < 0 || position >= std::ssize(f.literals))
-    throw std::logic_error("field '" + std::string(f.name) + "' has a value for which texts() has no text");
+    throw std::logic_error("field '" + std::string(f.name) + "' has an enumeration value for which texts() has no text");
   return f.stored_literals[static_cast<std::size_t>(position)].id;
 }
 
@@ -370,7 +376,7 @@ void encode_value(const value& v, std::string& out) {
 value decode_value(wire::reader& in, const type_catalog& types, newer_data newer) {
   const auto name = in.bytes();
   const auto version = in.varint();
-  if (version > 0xFFFF) throw decode_error("a version is out of range");
+  if (version > 0xFFFF) throw decode_error("the encoded data is invalid: a type's version is out of range");
   const auto fields = in.bytes();
   const auto known = types.by_stored_name.find(name);
   if (known != types.by_stored_name.end()) return decode_fields(*known->second, static_cast<std::uint16_t>(version), fields, newer);

@@ -7,7 +7,7 @@ namespace crema {
 
 namespace {
 
-// The record that has the last field of the path, or nullptr if a record on the way is null.
+// Returns the record that contains the last field of the path, or nullptr if a record on the path is null.
 const void* holder_of(const flat_table::field_path& path, const void* object) {
   for (std::size_t i = 0; i + 1 < path.size(); ++i) {
     const auto part = path[i]->get(object);
@@ -30,7 +30,7 @@ std::string in_major_units(const money& m) {
 
 std::string dotted(const std::string& outer, std::string_view inner) { return outer + (outer.empty() ? "" : ".") + std::string(inner); }
 
-// `name` is empty for an item that is a record.
+// Adds the table's columns for the field `f`. `name` is the column name or its prefix, and is empty for a list item that is a record.
 void add_columns(flat_table& table, const field_spec& f, const std::string& name, flat_table::field_path path) {
   if (f.hidden) return;
   path.push_back(&f);
@@ -89,7 +89,7 @@ std::optional<std::string> flat_table::line::text(const column& c) const {
     return c.is == role::amount ? in_major_units(m) : m.currency;
   }
   auto plain = to_text(*c.path.back(), holder_of(c.path, levels[c.depth].object));
-  if (plain.empty() && c.holds(field_kind::date)) return std::nullopt;  // not known yet
+  if (plain.empty() && c.holds(field_kind::date)) return std::nullopt;  // a date that is not set
   return plain;
 }
 

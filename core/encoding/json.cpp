@@ -1,4 +1,5 @@
-// Records to JSON text, and times to and from text. Kept free of nlohmann: every response uses this code. Pure functions: any thread.
+// Writes records as JSON text, and converts times to and from text. This file does not use nlohmann/json, because every response runs this
+// code. Any thread may call these pure functions.
 #include "core/encoding/json.hpp"
 
 #include <cctz/time_zone.h>
@@ -142,7 +143,7 @@ void put_parts(text_appender& out, const nested& value, time_format times, bool 
   out.push_back(is_list ? ']' : '}');
 }
 
-// The text that `put` appends.
+// Calls `put` with a text_appender, and returns the text that it has appended.
 template <class Put>
 std::string text_by(Put put) {
   std::string text;
@@ -152,7 +153,8 @@ std::string text_by(Put put) {
   return text;
 }
 
-// cctz alone would also accept surrounding spaces, short fields, an offset without minutes, a leap second, and anything after a NUL.
+// Checks the layout of a time strictly. cctz alone would also accept surrounding spaces, short fields, an offset without minutes, a leap
+// second, and anything after a NUL.
 bool has_iso_layout(std::string_view text) {
   const auto matches = [](std::string_view part, std::string_view layout) {
     return std::ranges::equal(part, layout, [](char c, char max) { return c == max || (c >= '0' && c < max && max <= '9'); });
@@ -231,7 +233,7 @@ void append_json_text(std::string& out, std::string_view text) {
     if (f.sparse && std::holds_alternative<std::monostate>(s)) continue;
     is_first ? out.append("\"") : out.append(",\"");
     is_first = false;
-    out.append(f.name).append("\":");  // a declaration's names need no escapes
+    out.append(f.name).append("\":");  // declared field names contain no characters that need escaping
     put_scalar(out, f, s, times);
   }
 }

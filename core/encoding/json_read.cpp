@@ -1,5 +1,6 @@
-// Parses JSON and text into records, and generates JSON Schemas. Input is untrusted: every error is a rejection that names the field and
-// the fix, never an exception. Pure and thread-safe. Names longer than nearest_length_max get no suggestion.
+// Parses JSON and text into records, and generates JSON Schemas. The input is untrusted, so every error becomes a rejection that names the
+// field and says how to fix it, and never an exception. An unknown name that is longer than nearest_length_max gets no suggestion. Pure and
+// thread-safe.
 #include <algorithm>
 #include <chrono>
 #include <limits>
@@ -35,12 +36,12 @@ std::string listed(const std::vector<std::string_view>& names) {
 }
 
 // Describes a valid value, for error messages.
-std::string wanted(const field_spec& f) {
+std::string expected_text(const field_spec& f) {
   switch (f.kind) {
     case field_kind::integer: return "an integer, such as 2";
     case field_kind::decimal: return "a number, such as 1000.0";
     case field_kind::boolean: return "true or false";
-    case field_kind::text: return "a text";
+    case field_kind::text: return "a string";
     case field_kind::time: return "a time, such as \"2021-02-25T04:28:24.716Z\"";
     case field_kind::date: return "a date, such as \"2021-05-05\"";
     case field_kind::literal: return "one of " + listed(f.literals);
@@ -52,8 +53,8 @@ std::string wanted(const field_spec& f) {
 }
 
 std::string must(const field_spec& f, const std::string& rule) { return "Field " + in_quotes(f.name) + " must " + rule; }
-rejection misread(const field_spec& f) { return malformed(must(f, "be " + wanted(f) + "."), std::string(f.name)); }
-rejection unacceptable(const field_spec& f, const std::string& rule) {
+rejection wrong_type(const field_spec& f) { return malformed(must(f, "be " + expected_text(f) + "."), std::string(f.name)); }
+rejection invalid_field(const field_spec& f, const std::string& rule) {
   return rejection::invalid(std::string(f.name), must(f, rule + "."));
 }
 
@@ -68,24 +69,24 @@ std::string limit_text(const field_spec& f, std::int64_t limit) {
 
 rejection out_of_range(const field_spec& f) {
   const auto at_least = limit_text(f, f.min), at_most = limit_text(f, f.max);
-  if (f.min != lowest && f.max == highest) return unacceptable(f, "be at least " + at_least);
-  if (f.min == lowest && f.max != highest) return unacceptable(f, "be at most " + at_most);
-  return unacceptable(f, "be between " + at_least + " and " + at_most);
+  if (f.min != lowest && f.max == highest) return invalid_field(f, "be at least " + at_least);
+  if (f.min == lowest && f.max != highest) return invalid_field(f, "be at most " + at_most);
+  return invalid_field(f, "be between " + at_least + " and " + at_most);
 }
 
 rejection wrong_length(const field_spec& f, std::size_t length) {
   const auto is = "; it has " + std::to_string(length);
-  if (f.min_length == 0) return unacceptable(f, "have at most " + std::to_string(f.max_length) + " characters" + is);
-  return unacceptable(f, "have between " + std::to_string(f.min_length) + " and " + std::to_string(f.max_length) + " characters" + is);
+  if (f.min_length == 0) return invalid_field(f, "have at most " + std::to_string(f.max_length) + " characters" + is);
+  return invalid_field(f, "have between " + std::to_string(f.min_length) + " and " + std::to_string(f.max_length) + " characters" + is);
 }
 
 rejection unknown_literal(const field_spec& f, std::string_view text) {
   const auto near = nearest(text, f.literals);
-  if (near.empty()) return unacceptable(f, "be " + wanted(f));
-  return rejection::invalid(std::string(f.name), must(f, "be " + wanted(f) + "; did you mean " + in_quotes(near) + "?"));
+  if (near.empty()) return invalid_field(f, "be " + expected_text(f));
+  return rejection::invalid(std::string(f.name), must(f, "be " + expected_text(f) + "; did you mean " + in_quotes(near) + "?"));
 }
 
-// `outer`: the path of the record, with a dot.
+// The rejection for an unknown field. `outer` is the path of the enclosing record followed by a dot, or empty at the top level.
 rejection unknown_field(const field_list& fields, const std::string& outer, std::string_view name) {
   std::vector<std::string_view> known, shown;
   for (const auto& f : fields) {
@@ -109,27 +110,27 @@ bool is_control(char c) { return static_cast<unsigned char>(c) < 0x20 && c != '\
 result<scalar> read_integer(const field_spec& f, std::string_view text) {
   if (const auto plain = number_from<std::int64_t>(text)) return scalar(*plain);  // the fast path
   std::int64_t v = 0;
-  const auto found = parse_whole(text, v);
-  if (found == numeral::ok) return scalar(v);
-  return found == numeral::out_of_range ? out_of_range(f) : misread(f);
+  const auto found = parse_integer(text, v);
+  if (found == parse_status::ok) return scalar(v);
+  return found == parse_status::out_of_range ? out_of_range(f) : wrong_type(f);
 }
 
 result<scalar> read_decimal(const field_spec& f, std::string_view text) {
   decimal d;
   switch (parse_decimal(text, d)) {
-    case numeral::ok: return scalar(d);
-    case numeral::out_of_range: return out_of_range(f);
-    case numeral::too_fine: return unacceptable(f, "have at most six decimal places");
-    case numeral::malformed: break;
+    case parse_status::ok: return scalar(d);
+    case parse_status::out_of_range: return out_of_range(f);
+    case parse_status::too_precise: return invalid_field(f, "have at most six decimal places");
+    case parse_status::malformed: break;
   }
-  return misread(f);
+  return wrong_type(f);
 }
 
 result<scalar> read_time(const field_spec& f, std::string_view text) {
   timestamp at;
   if (parse_iso_text(text, at)) return scalar(at.ms);
   const auto ms = number_from<std::int64_t>(text);
-  if (!ms || *ms < first_timestamp_ms || *ms > last_timestamp_ms) return misread(f);
+  if (!ms || *ms < first_timestamp_ms || *ms > last_timestamp_ms) return wrong_type(f);
   return scalar(*ms);
 }
 
@@ -137,11 +138,11 @@ result<scalar> read_time(const field_spec& f, std::string_view text) {
 result<scalar> read_date(const field_spec& f, std::string_view text) {
   std::string digits(text.substr(0, 11));
   if (digits.size() == 10 && digits[4] == '-' && digits[7] == '-') digits.erase(7, 1).erase(4, 1);
-  if (digits.size() != 8 || !std::all_of(digits.begin(), digits.end(), [](char c) { return c >= '0' && c <= '9'; })) return misread(f);
+  if (digits.size() != 8 || !std::all_of(digits.begin(), digits.end(), [](char c) { return c >= '0' && c <= '9'; })) return wrong_type(f);
   const auto v = std::stoi(digits);
   const std::chrono::year_month_day day{std::chrono::year(v / 10000), std::chrono::month(static_cast<unsigned>(v / 100 % 100)),
                                         std::chrono::day(static_cast<unsigned>(v % 100))};
-  if (!day.ok() || v < 10000) return unacceptable(f, "be a valid date, such as \"2021-05-05\"");
+  if (!day.ok() || v < 10000) return invalid_field(f, "be a valid date, such as \"2021-05-05\"");
   return scalar(std::int64_t{v});
 }
 
@@ -152,35 +153,36 @@ result<scalar> read_literal(const field_spec& f, std::string_view text) {
 }
 
 result<scalar> read_text(const field_spec& f, std::string_view text) {
-  const auto is_plain_ascii = [](char c) { return c >= 0x20 && c < 0x7F; };  // most text is, and needs no decoding
+  const auto is_plain_ascii = [](char c) { return c >= 0x20 && c < 0x7F; };  // most text is printable ASCII, which needs no UTF-8 decoding
   if (text.size() <= f.max_length && std::ranges::all_of(text, is_plain_ascii)) return scalar(text);
   if (!is_utf8(text)) return malformed(must(f, "be UTF-8."), std::string(f.name));
   if (const auto length = character_count(text); length > f.max_length) return wrong_length(f, length);
-  if (std::ranges::any_of(text, is_control)) return unacceptable(f, "not contain control characters other than tab and newline");
+  if (std::ranges::any_of(text, is_control)) return invalid_field(f, "not contain control characters other than tab and newline");
   return scalar(text);
 }
 
 result<scalar> read_boolean(const field_spec& f, std::string_view text) {
-  if (text != "true" && text != "false") return misread(f);
+  if (text != "true" && text != "false") return wrong_type(f);
   return scalar(text == "true");
 }
 
-// Converts a JSON value to the field's type. `scratch` holds the text of a number where the result views it.
-result<scalar> form_of(const field_spec& f, const json_node& j, std::string& scratch) {
+// Converts a JSON value to the field's type. If a number is converted to text, the result points into `scratch`.
+result<scalar> scalar_of(const field_spec& f, const json_node& j, std::string& scratch) {
   if (j.is(json_kind::string)) return from_text(f, j.text);
   if (j.is(json_kind::boolean) && f.kind == field_kind::boolean) return from_text(f, j.text);
   if (j.is(json_kind::integer) && f.kind != field_kind::boolean && f.kind != field_kind::literal) return from_text(f, j.text);
-  if (!j.is(json_kind::number)) return misread(f);
+  if (!j.is(json_kind::number)) return wrong_type(f);
   if (f.kind == field_kind::decimal || f.kind == field_kind::integer) return from_text(f, j.text);
   std::int64_t whole = 0;
-  if (f.kind != field_kind::text || parse_whole(j.text, whole) != numeral::ok) return misread(f);
+  if (f.kind != field_kind::text || parse_integer(j.text, whole) != parse_status::ok) return wrong_type(f);
   scratch = std::to_string(whole);  // 480.0 gives the same text as 480
   return from_text(f, scratch);
 }
 
-std::optional<rejection> beyond_limits(const field_spec& f, const scalar& s) {
+std::optional<rejection> check_limits(const field_spec& f, const scalar& s) {
   if (const auto* t = std::get_if<std::string_view>(&s)) {
-    if (t->size() <= f.max_length && (t->size() + 3) / 4 >= f.min_length) return std::nullopt;  // a character has one to four bytes
+    // The byte count is enough to decide, because a UTF-8 character has one to four bytes.
+    if (t->size() <= f.max_length && (t->size() + 3) / 4 >= f.min_length) return std::nullopt;
     if (const auto length = character_count(*t); length < f.min_length || length > f.max_length) return wrong_length(f, length);
   } else if (const auto* d = std::get_if<decimal>(&s)) {
     if (*d < decimal{f.min} || *d > decimal{f.max}) return out_of_range(f);
@@ -190,13 +192,14 @@ std::optional<rejection> beyond_limits(const field_spec& f, const scalar& s) {
   return std::nullopt;
 }
 
-// Where a document comes from.
+// The source of a JSON document, which decides how strictly the document is validated.
 enum class origin : std::uint8_t {
   request,
-  sent_back,  // only compared with the current value, so request limits do not apply
-  stored,     // to_stored_json
-  answer,     // append_json_fields
-  service,    // an external one, which may add members at any time
+  // A read-only field that a client sent back. It is only compared with the current value, so the limits for requests do not apply.
+  sent_back,
+  stored,   // written by to_stored_json()
+  answer,   // a response, written by append_json_fields()
+  service,  // an external service, which may add members at any time
 };
 
 bool is_validated(origin from) noexcept { return from == origin::request || from == origin::service; }
@@ -209,20 +212,21 @@ std::optional<rejection> set_scalar(const field_spec& f, void* object, const jso
     return std::nullopt;
   }
   std::string scratch;
-  auto form = form_of(f, sent, scratch);
+  auto form = scalar_of(f, sent, scratch);
   if (!form) return form.why();
   std::optional<std::string> kept;
-  if (f.keep != nullptr) {
-    kept = f.keep(std::get<std::string_view>(*form));
-    if (!kept) return unacceptable(f, std::string(f.sanitize_rule));
+  if (f.sanitize != nullptr) {
+    kept = f.sanitize(std::get<std::string_view>(*form));
+    if (!kept) return invalid_field(f, std::string(f.sanitize_rule));
     *form = scalar(std::string_view(*kept));
   }
-  if (auto why = is_validated(from) ? beyond_limits(f, *form) : std::nullopt) return why;
+  if (auto why = is_validated(from) ? check_limits(f, *form) : std::nullopt) return why;
   f.set(object, *form);
   return std::nullopt;
 }
 
-// Rejections take their field's name from its description. This one has the path as its name.
+// A copy of a nested field's description, renamed to the field's full path, such as "lines[2].qty". A rejection that is built from this
+// copy shows the full path.
 class named_by_path {
  public:
   explicit named_by_path(const field_place& at) : path_(at.path()), field_(at.field) { field_.name = path_; }
@@ -235,19 +239,20 @@ class named_by_path {
 };
 
 rejection missing(const field_spec& f) {
-  return rejection::invalid(std::string(f.name), "Field " + in_quotes(f.name) + " is required; send " + wanted(f) + ".");
+  return rejection::invalid(std::string(f.name), "Field " + in_quotes(f.name) + " is required; send " + expected_text(f) + ".");
 }
-rejection sent_twice(const field_spec& f) { return unacceptable(f, "be sent once, under one of its names"); }
-rejection null_refused(const field_spec& f) { return unacceptable(f, "not be null here; leave it out to keep the current value"); }
+rejection sent_twice(const field_spec& f) { return invalid_field(f, "be sent once, under one of its names"); }
+rejection null_rejected(const field_spec& f) { return invalid_field(f, "not be null here; leave it out to keep the current value"); }
 
 rejection wrong_count(const field_spec& f, std::size_t count) {
   const auto range = f.min_items == 0 ? "at most " : "between " + std::to_string(f.min_items) + " and ";
-  return unacceptable(f, "have " + range + std::to_string(f.max_items) + " items; it has " + std::to_string(count));
+  return invalid_field(f, "have " + range + std::to_string(f.max_items) + " items; it has " + std::to_string(count));
 }
 
 std::optional<rejection> set_value(const field_place& at, void* object, const json_node& sent, origin from);
 
-// An unknown date is shown as null, even if the member is not a std::optional. Returns false if the field cannot be null.
+// Sets a field to null, and returns false if the field cannot be null. Crema writes an unset date as null even if the field is not
+// optional. So null is also accepted for any date, unless the JSON is a client's request.
 bool set_null(const field_spec& f, void* object, origin from) {
   const bool is_unknown_day = from != origin::request && f.kind == field_kind::date;
   if (f.nullable || is_unknown_day) f.set(object, f.nullable ? scalar() : scalar(std::int64_t{0}));
@@ -266,7 +271,7 @@ std::optional<rejection> set_items(const field_place& at, void* list, const json
   return std::nullopt;
 }
 
-// `outer`: the place of the record, or nullptr for a row.
+// `outer` is the position of the record within its row, or nullptr for the row itself.
 std::optional<rejection> set_members(const field_list& fields, const field_place* outer, void* record, const json_node& sent, origin from) {
   std::vector<bool> is_set(fields.size());
   for (const auto& j : sent.items) {
@@ -277,7 +282,7 @@ std::optional<rejection> set_members(const field_list& fields, const field_place
     }
     const field_place part{*f, outer, static_cast<std::size_t>(f - fields.data())};
     if (j.is(json_kind::null)) {
-      if (f->omittable && from == origin::request) return null_refused(*named_by_path(part));
+      if (f->omittable && from == origin::request) return null_rejected(*named_by_path(part));
       set_null(*f, record, from);
       continue;
     }
@@ -301,7 +306,8 @@ std::optional<rejection> set_value(const field_place& at, void* object, const js
   if (f.kind == field_kind::list && sent.is(json_kind::array)) return set_items(at, f.reset(object), sent, from);
   if (f.kind == field_kind::record && sent.is(json_kind::object)) return set_members(f.parts, &at, f.reset(object), sent, from);
   if (!set_scalar(f, object, sent, from)) return std::nullopt;
-  return set_scalar(*named_by_path(at), object, sent, from);  // repeated, so that the path is built only on error
+  // The call failed; repeat it with the field's full path, which is too costly to build for every value.
+  return set_scalar(*named_by_path(at), object, sent, from);
 }
 
 // Sets the field of `object` from `sent`, or returns a rejection. `parts_from` is the origin of a record's or list's parts.
@@ -315,17 +321,17 @@ void set_or_throw(const field_spec& f, void* object, std::string_view text, orig
   if (why) throw std::invalid_argument(why->detail);
 }
 
-// As set_scalar, of a value that has its type already.
+// Validates a value that already has the field's type, with the same rules as set_scalar().
 std::optional<rejection> check_scalar(const field_spec& f, const scalar& s) {
   if (const auto* const text = std::get_if<std::string_view>(&s))
     if (auto form = read_text(f, *text); !form) return form.why();
   if (const auto* const n = std::get_if<std::int64_t>(&s)) {
-    if (f.kind == field_kind::literal && (*n < 0 || *n >= std::ssize(f.literals))) return unacceptable(f, "be " + wanted(f));
-    if (f.kind == field_kind::time && (*n < first_timestamp_ms || *n > last_timestamp_ms)) return misread(f);
+    if (f.kind == field_kind::literal && (*n < 0 || *n >= std::ssize(f.literals))) return invalid_field(f, "be " + expected_text(f));
+    if (f.kind == field_kind::time && (*n < first_timestamp_ms || *n > last_timestamp_ms)) return wrong_type(f);
     if (f.kind == field_kind::date)
       if (auto form = read_date(f, std::to_string(*n)); !form) return form.why();
   }
-  return beyond_limits(f, s);
+  return check_limits(f, s);
 }
 
 std::optional<rejection> check_value(const field_place& at, const void* holder) {
@@ -347,7 +353,7 @@ class sent_back {
  public:
   explicit sent_back(const record_type* shown) : shown_(shown) {}
 
-  /// The field that the sender reads under this name. nullptr: none.
+  /// The field with this name in the row that clients read, or nullptr if that row has no such visible field.
   const field_spec* shown(std::string_view name) const {
     const auto* f = shown_ == nullptr ? nullptr : shown_->find(name);
     return f == nullptr || f->hidden ? nullptr : f;
@@ -357,14 +363,14 @@ class sent_back {
     if (sent.is(json_kind::null))
       f.set(row_.get(), scalar{});
     else if (f.kind == field_kind::text && sent.is(json_kind::string) &&
-             sent.text.empty())  // a row may lack a text that a request must have
+             sent.text.empty())  // an empty text is valid in a stored row, even if a request must not send one
       f.set(row_.get(), std::string_view());
     else if (auto why = set_field(f, row_.get(), sent, origin::sent_back))
       return why;
     fields_.push_back(static_cast<std::size_t>(&f - shown_->fields.data()));
     return std::nullopt;
   }
-  as_read take() && {
+  echoed_fields take() && {
     if (!row_) return {};
     return {value(*shown_, std::move(row_)), std::move(fields_)};
   }
@@ -395,9 +401,9 @@ result<value> read_fields(const record_type& type, sent_back& back, const json_n
       sent[at] = true;
     } else if (f->omittable) {
       const auto* read = back.shown(name);
-      if (read == nullptr || !read->nullable) return null_refused(*f);
+      if (read == nullptr || !read->nullable) return null_rejected(*f);
       (void)back.add(*read, j);
-    } else if (f->nullable) {  // for any other field, null is the same as not sent
+    } else if (f->nullable) {  // for a field that is not nullable, null is treated as if the field was not sent
       f->set(made.get(), scalar{});
     }
   }
@@ -426,17 +432,18 @@ std::string dump_json(const json& document, int indent) { return document.dump(i
 std::string dump_ascii_json(const json& document) { return document.dump(-1, ' ', true, json::error_handler_t::replace); }
 
 result<value> validated(value command) {
-  std::optional<rejection> refused;
+  std::optional<rejection> rejected;
   replace_values(command, [&](const field_place& at, const scalar& s) -> std::optional<replacement> {
-    if (at.field.keep == nullptr || !std::holds_alternative<std::string_view>(s) || (!at.field.required && s == at.field.stored_default))
+    if (at.field.sanitize == nullptr || !std::holds_alternative<std::string_view>(s) ||
+        (!at.field.required && s == at.field.stored_default))
       return std::nullopt;
-    auto kept = at.field.keep(std::get<std::string_view>(s));
-    if (!kept && !refused) refused = unacceptable(*named_by_path(at), std::string(at.field.sanitize_rule));
+    auto kept = at.field.sanitize(std::get<std::string_view>(s));
+    if (!kept && !rejected) rejected = invalid_field(*named_by_path(at), std::string(at.field.sanitize_rule));
     return replacement{std::move(kept).value_or("")};
   });
   for (const auto& f : command.type().fields)
-    if (!refused) refused = check_value({f}, command.data());
-  if (refused) return std::move(*refused);
+    if (!rejected) rejected = check_value({f}, command.data());
+  if (rejected) return std::move(*rejected);
   return command;
 }
 
@@ -452,7 +459,7 @@ result<scalar> from_text(const field_spec& f, std::string_view text) {
     case field_kind::record:
     case field_kind::list: break;
   }
-  return misread(f);
+  return wrong_type(f);
 }
 
 result<value> read_record(const record_type& type, const json& object) {
@@ -462,15 +469,15 @@ result<value> read_record(const record_type& type, const json& object) {
   return read_fields(type, none, document->root, {});
 }
 
-result<std::pair<value, as_read>> read_record(const record_type& type, const record_type& shown, const json_node& object,
-                                              std::span<const std::string_view> ignored) {
+result<std::pair<value, echoed_fields>> read_record(const record_type& type, const record_type& shown, const json_node& object,
+                                                    std::span<const std::string_view> ignored) {
   sent_back back(&shown);
   auto made = read_fields(type, back, object, ignored);
   if (!made) return made.why();
   return std::pair(std::move(*made), std::move(back).take());
 }
 
-result<value> read_answered_row(const record_type& type, const json_node& object) {
+result<value> read_response_row(const record_type& type, const json_node& object) {
   if (!object.is(json_kind::object)) return malformed("A row must be a JSON object.");
   auto made = type.make();
   if (auto why = set_members(type.fields, nullptr, made.get(), object, origin::answer)) return std::move(*why);
@@ -501,7 +508,7 @@ json json_schema(const field_spec& f) {
   if (f.format != nullptr) schema["x-format"] = f.format->name;
   if (f.is_money) schema["x-money"] = {{"digits0", currencies_with_0_digits}, {"digits3", currencies_with_3_digits}};
   if (f.min_items > 0) schema["minItems"] = f.min_items;
-  if (f.nullable && !f.omittable) {  // a partial update rejects null; an absent member means "not sent"
+  if (f.nullable && !f.omittable) {  // an omittable field (in a partial update) may be absent, but must not be null
     schema["type"] = json::array({schema["type"], "null"});
     if (f.kind == field_kind::literal) schema["enum"].push_back(nullptr);
   }

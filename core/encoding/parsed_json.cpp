@@ -12,10 +12,10 @@ namespace crema {
 
 namespace {
 
-// The callbacks of nlohmann/json's SAX interface. One that returns false has set `fault_`, and stops the parser.
+// Implements the callbacks of nlohmann/json's SAX interface. A callback stops the parser by setting `fault_` and returning false.
 class document_builder {
  public:
-  // No text is longer than it is in the input.
+  // The strings are copied into one buffer of the input's size, which is enough because unescaping never makes a string longer.
   document_builder(std::size_t input_bytes, std::size_t depth_max)
       : made_{{}, std::make_unique_for_overwrite<char[]>(input_bytes)},
         free_(made_.texts.get()),
@@ -28,7 +28,7 @@ class document_builder {
   bool number_unsigned(std::uint64_t v) { return add_integer(v); }
   bool number_float(double, const std::string& text) { return add(json_kind::number, keep(text)); }
   bool string(const std::string& text) { return add(json_kind::string, keep(text)); }
-  static bool binary(const nlohmann::json::binary_t&) { return false; }  // JSON has none
+  static bool binary(const nlohmann::json::binary_t&) { return false; }  // never called for JSON
 
   bool start_array(std::size_t) { return open(json_kind::array); }
   bool start_object(std::size_t) { return open(json_kind::object); }
@@ -61,7 +61,8 @@ class document_builder {
     const char* const first = std::exchange(free_, std::to_chars(free_, end_, v).ptr);
     return add(json_kind::integer, {first, free_});
   }
-  // The reference is stable: a container grows only while none of its items is open.
+  // Adds a node to the innermost open container. Pointers to open nodes stay valid, because a container grows only while none of its items
+  // is open.
   json_node& place(json_kind kind, std::string_view text) {
     auto& node = open_.empty() ? made_.root : open_.back()->items.emplace_back();
     node.kind = kind;
@@ -87,7 +88,7 @@ class document_builder {
   char *free_, *const end_;
   const std::size_t depth_max_;
   std::vector<json_node*> open_;
-  std::string_view name_;  // of the next value
+  std::string_view name_;  // the member name of the next value
   rejection fault_;
 };
 
@@ -100,10 +101,11 @@ const json_node* json_node::find(std::string_view member) const noexcept {
 
 result<parsed_json> parse_json(std::string_view text, std::size_t depth_max) {
   document_builder builder(text.size(), depth_max);
-  // With its own iterator type, this file has its own lexer. Otherwise the linker could keep a less optimized one.
+  // The unusual iterator type gives this file its own instantiation of the lexer. Otherwise the linker could choose a less optimized copy
+  // from another file.
   const auto* const first = reinterpret_cast<const unsigned char*>(text.data());
   if (!nlohmann::json::sax_parse(first, first + text.size(), &builder)) return std::move(builder.fault());
-  if (const auto zero = text.find('\0'); zero != std::string_view::npos)  // nlohmann/json takes it for the end of the input
+  if (const auto zero = text.find('\0'); zero != std::string_view::npos)  // nlohmann/json treats a NUL as the end of the input
     return rejection{rejection_kind::malformed, "The body is not JSON in UTF-8: error at byte " + std::to_string(zero + 1) + ".", {}};
   return std::move(builder.document());
 }

@@ -1,4 +1,5 @@
-// A JSON text, parsed for reading only: what records are read from. Pure and thread-safe.
+// A read-only JSON document, from which records are read. Unlike nlohmann::json, it keeps the exact digits of numbers. Pure and
+// thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -15,18 +16,20 @@ enum class json_kind : std::uint8_t {
   null,
   boolean,
   integer,  ///< has no fraction or exponent, and fits in 64 bits
-  number,   ///< any other
+  number,   ///< any other number
   string,
   array,
   object,
 };
 
-/// A value in a parsed_json, which owns its texts.
+/// One value in a parsed_json. The parsed_json owns the strings that the value points to.
 struct json_node {
   json_kind kind = json_kind::null;
-  std::string_view name = {};         ///< of a member of an object
-  std::string_view text = {};         ///< a string without escapes; a number's characters, which a double would round; "true" or "false"
-  std::vector<json_node> items = {};  ///< of an array; the members of an object, sorted by name
+  std::string_view name = {};  ///< the value's name, if it is a member of an object
+  /// A string with its escapes resolved, "true" or "false", or the characters of a number. Numbers are kept as text because a double would
+  /// round them.
+  std::string_view text = {};
+  std::vector<json_node> items = {};  ///< the items of an array, or the members of an object, sorted by name
 
   bool is(json_kind k) const noexcept { return kind == k; }
   /// The member with this name, or null.
@@ -38,10 +41,11 @@ struct parsed_json {
   std::unique_ptr<char[]> texts = {};
 };
 
-/// The depth for documents that a program wrote. No record is nested as deeply.
+/// The depth limit for documents that a program wrote. No record is nested this deeply.
 inline constexpr std::size_t generated_json_depth_max = 256;
 
-/// Parses untrusted JSON strictly. Invalid JSON or UTF-8, deeper nesting and duplicate member names are rejected as malformed.
+/// Parses untrusted JSON strictly. Invalid JSON or UTF-8, nesting deeper than `depth_max`, and duplicate member names are rejected as
+/// malformed.
 result<parsed_json> parse_json(std::string_view text, std::size_t depth_max = generated_json_depth_max);
 
 }  // namespace crema

@@ -1,4 +1,5 @@
-// A principal as bytes, for the journal and for other nodes (FROZEN: docs/formats/journal.md), and as JSON.
+// Encodes a principal (who caused a change) as bytes and as JSON. The journal and other nodes use the binary format, which is FROZEN
+// (docs/formats/journal.md).
 #pragma once
 
 #include <string>
@@ -13,7 +14,7 @@ void put_principal(std::string& out, const principal& p);
 /// Throws decode_error.
 principal read_principal(wire::reader& in);
 
-/// `{"kind":"device","id":"3","name":"Front till"}`. Empty texts are left out.
+/// Appends an object such as `{"kind":"device","id":"3","name":"Front till"}`. An empty id or name is omitted.
 void append_principal_json(std::string& out, const principal& p);
 
 }  // namespace crema

@@ -38,7 +38,8 @@ void put_reply(wire::writer& out, const value& answer, const type_catalog& types
   encode_value(answer, out);
 }
 
-// The name in C++ only chooses among the types of several systems that have one stored name.
+// Finds the reply's type by its stored name. If several systems in the program have a type with that stored name, the C++ type name
+// decides.
 value read_reply(wire::reader& in, const type_catalog& types) {
   const auto kind = static_cast<reply_kind>(in.byte());
   if (kind == reply_kind::none) return {};
@@ -53,7 +54,8 @@ value read_reply(wire::reader& in, const type_catalog& types) {
   return decode_value(in, only, newer_data::skip_fields);
 }
 
-// answering() registers each type, so no declaration is needed.
+// The type catalog is empty, because answering() registers each type that a rule returns to a client, and decoding looks the type up in
+// that registry.
 std::string encode_answer(const value& answer) {
   if (!answer) return {};
   wire::writer out;

@@ -1,4 +1,5 @@
-// Answers and rejections as bytes, for a caller on another node, or for its retry. FROZEN: docs/formats/peer-protocol.md.
+// Encodes the replies and rejections of commands as bytes, to send them to a caller on another node, or to store them for a retry. The
+// format is FROZEN (docs/formats/peer-protocol.md).
 #pragma once
 
 #include <string>
@@ -14,14 +15,15 @@ void put_rejection(std::string& out, const rejection& why);
 /// Throws decode_error.
 rejection read_rejection(wire::reader& in);
 
-/// The answer to an ask. It may be empty, and its type need not be in the declaration.
+/// Encodes a participant's reply to an ask. The reply may be empty, and its type need not be listed in the declaration.
 void put_reply(wire::writer& out, const value& answer, const type_catalog& types);
-/// Throws decode_error, also if this program has no such type.
+/// Throws decode_error if the bytes are invalid, or if this program does not have the reply's type.
 value read_reply(wire::reader& in, const type_catalog& types);
 
-/// The answer to a request, for another node or for the journal. No answer has no bytes.
+/// Encodes the value that a rule returns to a client, for another node or for the journal. An empty value is encoded as an empty string.
 std::string encode_answer(const value& answer);
-/// Skips fields that the type does not have. Throws decode_error, also if no rule of this program answers with that type.
+/// Decodes the output of encode_answer(), skipping fields that the type does not declare. Throws decode_error if the bytes are invalid, or
+/// if no rule of this program returns that type.
 value decode_answer(std::string_view bytes);
 
 }  // namespace crema

@@ -1,4 +1,5 @@
-// Encoding primitives: integers and byte strings. codec.cpp defines them, so that the encoder of records can inline them.
+// The primitives of the binary encodings: integers and byte strings. They are defined in codec.cpp, so that the record encoder can inline
+// them.
 #pragma once
 
 #include <concepts>
@@ -27,9 +28,9 @@ constexpr std::int64_t unzigzag(std::uint64_t v) noexcept {
 
 /// The longest varint has 64 bits in groups of seven.
 inline constexpr std::size_t varint_bytes_max = 10;
-/// Returns the end of the written bytes.
+/// Writes a varint, and returns the address after its last byte.
 [[gnu::always_inline]] inline char* write_varint(char* to, std::uint64_t v) noexcept {
-  // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): it does not see that writer::reserve() makes room
+  // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): the analyzer does not see that writer::reserve() allocates
   for (; v >= 0x80; v >>= 7U) *to++ = static_cast<char>(v | 0x80U);
   *to = static_cast<char>(v);
   return to + 1;
@@ -69,7 +70,7 @@ class writer {
     at_ = first + count;
     return first;
   }
-  /// Appends what write_at(char*) writes, which is at most `bytes_max` bytes. It returns their end.
+  /// Calls write_at(char*), which writes at most `bytes_max` bytes and returns the address after its last byte.
   template <class Write>
   [[gnu::always_inline]] void write(std::size_t bytes_max, Write write_at) {
     at_ = write_at(reserve(bytes_max));
@@ -92,7 +93,7 @@ class writer {
   bool empty() const noexcept { return size() == 0; }
   /// Truncates to `kept` bytes.
   void clear(std::size_t kept = 0) noexcept { at_ = begin_.get() + kept; }
-  /// Invalidated by the next write.
+  /// The pointer becomes invalid at the next write.
   char* data() noexcept { return begin_.get(); }
   std::string_view view() const noexcept { return {begin_.get(), size()}; }
   std::string str() const { return std::string(view()); }
@@ -105,7 +106,7 @@ class writer {
   char *at_ = nullptr, *end_ = nullptr;
 };
 
-/// Reads from a view and advances it. Each throws decode_error at the end of the input.
+/// Reads values from the front of a byte string. Each function throws decode_error if the input ends too early.
 class reader {
  public:
   explicit reader(std::string_view bytes) : rest_(bytes) {}

@@ -20,11 +20,12 @@ rejection rejection_of(group_error why) {
     case group_error::non_empty_group: return rejection::conflict("This group has members; stop them first.");
     default:
       return rejection::stopped(
-          "Groups cannot be served now: the node is starting, the leader is changing, or the disk is full. Try again.");
+          "Consumer groups are unavailable now, because the node is starting, the leader is changing, or the disk is full. Try again.");
   }
 }
 
-// A write that ends with not_coordinator was appended, so the next leader may have it.
+// Converts the group coordinator's result into a rejection for the caller. The error not_coordinator means that this node lost its
+// leadership after it appended the write. The next leader may have the write, so the outcome is unknown.
 coordinator::outcome report_to(const completion& done) {
   return [done](group_error why) {
     if (why == group_error::none) return done(std::nullopt);
@@ -75,8 +76,8 @@ result<batch> claim_batch(event_feed& f, const batch_request& wanted) {
   f.count_sent(taken);
   const auto number = process::random_number();
   g.partition_claims[{t.key, *partition}] = {number, f.now_ms() + f.settings().acknowledge_ms, wanted.reader};
-  made.history = f.history_of(t, *partition);
-  made.receipt_text = to_text({made.history, &t, *partition, first, read.next, number});
+  made.timeline = f.timeline_of(t, *partition);
+  made.receipt_text = to_text({made.timeline, &t, *partition, first, read.next, number});
   return made;
 }
 
@@ -128,7 +129,7 @@ json report_all(event_feed& f, std::size_t system) {
 }  // namespace
 
 std::string to_text(const receipt& r) {
-  auto text = r.history + ":" + r.of->name;
+  auto text = r.timeline + ":" + r.of->name;
   for (const auto n : {std::uint64_t{r.partition}, r.first, r.next, r.claim_number}) text.append(":").append(std::to_string(n));
   return text;
 }
@@ -142,7 +143,7 @@ std::optional<receipt> parse_receipt(std::string_view text, const topic_list& to
   };
   const auto read = [&](auto& number) {
     const auto part = next_part();
-    std::from_chars(part.data(), part.data() + part.size(), number);  // what is no number does not come back from to_text
+    std::from_chars(part.data(), part.data() + part.size(), number);  // an invalid number fails the comparison with to_text() below
   };
   receipt r{std::string(next_part()), topics.find(next_part())};
   read(r.partition);
@@ -164,8 +165,8 @@ void take_batch(event_feed& from, const batch_request& wanted, const std::functi
 
 void read_batch(event_feed& from, const receipt& r, const std::function<void(result<std::vector<partition_event>>)>& done) {
   const auto read_all = [&from, r, done](bool) {
-    const auto lacks_events = rejection::stopped("This node does not have the events yet.");
-    if (from.is_beyond(*r.of, r.partition, r.next) || r.history != from.history_of(*r.of, r.partition)) return done(lacks_events);
+    const auto lacks_events = rejection::stopped("This node does not have the events of this batch yet. Try again.");
+    if (from.is_beyond(*r.of, r.partition, r.next) || r.timeline != from.timeline_of(*r.of, r.partition)) return done(lacks_events);
     std::vector<partition_event> all;
     partition_read read{r.of->select(r.partition), r.first, [&](const partition_event& e) {
                           all.push_back(e);
@@ -174,7 +175,7 @@ void read_batch(event_feed& from, const receipt& r, const std::function<void(res
     while (read.next < r.next) {
       const auto before = read.next;
       from.index_of(*r.of, r.partition).read({&read, 1});
-      if (read.next == before) return done(lacks_events);  // the shard has just been recovered
+      if (read.next == before) return done(lacks_events);  // no progress: a recovery of the shard has just reset the index
     }
     done(std::move(all));
   };
@@ -190,11 +191,13 @@ void acknowledge(event_feed& at, const std::string& group_name, const receipt& r
     const auto committed = g.next_of(*r.of, r.partition);
     if (r.first > committed || at.is_beyond(*r.of, r.partition, r.next))
       return done(rejection::conflict("This receipt does not match the group's next events; fetch a new batch."));
-    // A late receipt counts, too. A reader that has the partition by now keeps it.
+    // A receipt is accepted even after its claim has expired. If another reader has claimed the partition since then, that reader keeps its
+    // claim.
     if (const auto l = g.partition_claims.find({r.of->key, r.partition});
         l != g.partition_claims.end() && l->second.number == r.claim_number)
       g.partition_claims.erase(l);
-    // A first receipt is stored even without events. An unused group is forgotten, and would begin with the same partition again.
+    // The first receipt for a partition is committed even if it has no events. Otherwise the group would be removed as unused, and the next
+    // batch would come from the same partition again.
     if (r.next <= committed && g.committed(*r.of, r.partition) != nullptr) return at.groups().confirm(report_to(done));
     at.groups().commit(group_name, {{r.of, r.partition, committed_offset{r.next, {}}}}, report_to(done));
   };

@@ -1,7 +1,8 @@
-// Consumer groups over HTTP, and for subscriptions (app/client/). A consumer takes a batch from one partition, and so claims that
-// partition. Acknowledging the batch commits its end offset. If the claim expires first, the batch is redelivered.
+// Implements consumer groups for HTTP clients and for subscriptions (app/client/). A consumer takes a batch of events from one partition,
+// and thereby claims that partition. Acknowledging the batch commits its end offset. If the claim expires first, the batch is delivered
+// again.
 //
-// Called on the feed's thread. Each `done` is called once, on any thread, unless the feed fails or stops.
+// Call these functions on the feed's thread. Each `done` callback is called once, on any thread, unless the feed fails or stops.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -10,9 +11,11 @@
 
 namespace crema::feed {
 
-/// Describes its batch completely, so it stays valid after a coordinator change. A receipt without events only releases the claim.
+/// Identifies a batch of events. The consumer sends the receipt back to acknowledge the batch. The receipt describes the batch completely,
+/// so it stays valid when another node becomes the group coordinator. Acknowledging a receipt with no events only releases the consumer's
+/// claim on the partition.
 struct receipt {
-  std::string history;
+  std::string timeline;
   const topic* of = nullptr;
   std::uint32_t partition = 0;
   std::uint64_t first = 0, next = 0, claim_number = 0;
@@ -30,21 +33,22 @@ struct batch_request {
 };
 struct batch {
   std::string body;
-  std::string receipt_text;  ///< empty: there are no events
-  std::string history;       ///< of their shard
+  std::string receipt_text;  ///< empty if there are no events
+  std::string timeline;      ///< the id of the journal history of the events' shard; it changes with each restore or recovery
 };
+/// Claims a partition that has unread events, and returns its next batch. Waits up to `wait_ms` for events.
 void take_batch(event_feed& from, const batch_request& wanted, const std::function<void(result<batch>)>& done);
 
-/// The events of a batch that any node has handed out.
+/// Reads the events of the batch that a receipt describes. Any node may have issued the receipt.
 void read_batch(event_feed& from, const receipt& r, const std::function<void(result<std::vector<partition_event>>)>& done);
 
 using completion = std::function<void(std::optional<rejection>)>;
 /// Calls `done` once the acknowledgement is durable. Idempotent.
 void acknowledge(event_feed& at, const std::string& group_name, const receipt& r, const completion& done);
 
-/// The groups that read a system, with their members and their lag.
+/// Reports the consumer groups that read a system's events, with their members and their lag.
 void report_groups(event_feed& of, std::size_t system, const std::function<void(result<nlohmann::json>)>& done);
-/// Forgets the group's offsets in this system.
+/// Deletes the group's committed offsets for this system.
 void remove_group(event_feed& of, std::size_t system, const std::string& group_name, const completion& done);
 
 }  // namespace crema::feed

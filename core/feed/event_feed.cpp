@@ -12,7 +12,7 @@ namespace crema::feed {
 namespace {
 
 constexpr std::int64_t tick_every_ms = 100, measure_every_ms = 1000, log_every_ms = 10'000;
-constexpr std::int64_t counting_wait_ms = 5000;  // shorter than clients wait for an answer
+constexpr std::int64_t counting_wait_ms = 5000;  // shorter than the clients' request timeouts
 
 std::vector<topic_list::of_system> declarations_of(const std::vector<system_source>& systems) {
   std::vector<topic_list::of_system> all;
@@ -90,7 +90,7 @@ void event_feed::set_listener_address(std::string address) {
 
 void event_feed::end_waits() {
   const lock_guard lock(mailbox_->mutex);
-  mailbox_->ends_waits = true;  // seen with the next tick
+  mailbox_->ends_waits = true;  // the feed's thread notices this at its next tick
 }
 
 void event_feed::stop() {
@@ -119,10 +119,11 @@ bool event_feed::is_down(const topic& t, std::uint32_t partition) const {
   return false;
 }
 
-// Without a history, this node has no copy yet. Reading another node's shard that has no leader would block all consumers.
+// Whether the feed can read a shard now. It cannot if this node has no data of the shard yet (the timeline id is empty), or if the shard's
+// microservice is down. A remote shard also needs a leader, because waiting for one would block all consumers.
 bool event_feed::is_readable(std::size_t system, std::size_t shard) const {
   const auto& facade = systems_[system].facade->shard(shard);
-  return !facade.history().empty() && !is_down(system, shard) && (!facade.queries_wait({}) || facade.others()->has_leader());
+  return !facade.timeline().empty() && !is_down(system, shard) && (!facade.queries_wait({}) || facade.others()->has_leader());
 }
 
 bool event_feed::is_readable(const merged_partition& merged) const {
@@ -132,12 +133,12 @@ bool event_feed::is_readable(const merged_partition& merged) const {
   return true;
 }
 
-// FROZEN: that of a merged partition is part of the keys of its checkpoints.
-std::string event_feed::history_of(const topic& t, std::uint32_t partition) const {
+// The result is part of the keys of stored checkpoints, so its computation is FROZEN (must never change).
+std::string event_feed::timeline_of(const topic& t, std::uint32_t partition) const {
   const auto shards = t.shards_of(partition);
   std::string all;
   for (auto shard = shards.first; shard < shards.end(); ++shard) {
-    const auto own = history_of_shard(t, shard);
+    const auto own = timeline_of_shard(t, shard);
     if (own.empty()) return {};
     all += own;
   }
@@ -163,9 +164,10 @@ bool event_feed::run_due() {
 }
 
 void event_feed::run(turn next) {
-  // As of before the tasks: a heartbeat that waits behind them must not be late because of them.
+  // Session timeouts are checked against the time before the tasks ran. Otherwise slow tasks could expire the session of a consumer whose
+  // heartbeat is queued behind them.
   const auto began_ms = now_ms();
-  if (follow_histories() || next.counts) guarded([this] { count(); });
+  if (follow_timelines() || next.counts) guarded([this] { count(); });
   for (auto& work : next.tasks) guarded(std::exchange(work, nullptr));
   if (began_ms >= tick_at_ms_) guarded([&] { tick(began_ms); });
   wake_waiters(next.ends_waits);
@@ -185,17 +187,17 @@ std::optional<event_feed::turn> event_feed::next_turn() {
   return std::nullopt;
 }
 
-// Returns true if a shard was recovered, and must be counted again.
-bool event_feed::follow_histories() {
+// Returns true if a shard has been restored or recovered (its timeline has changed), so that its events must be indexed again.
+bool event_feed::follow_timelines() {
   bool has_changed = false;
   for (std::size_t s = 0; s < systems_.size(); ++s)
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
-      has_changed = indexes_[s][shard].follow(systems_[s].facade->shard(shard).history()) || has_changed;
+      has_changed = indexes_[s][shard].follow(systems_[s].facade->shard(shard).timeline()) || has_changed;
   for (auto& [key, merged] : merged_) {
-    const auto history = history_of(merged.of, 0);
-    if (history.empty()) continue;
-    merged.source.follow(history);
-    if (merged.index.follow(history)) {
+    const auto timeline = timeline_of(merged.of, 0);
+    if (timeline.empty()) continue;
+    merged.source.follow(timeline);
+    if (merged.index.follow(timeline)) {
       merged.is_loaded = false;
       has_changed = true;
     }
@@ -204,7 +206,8 @@ bool event_feed::follow_histories() {
   return has_changed;
 }
 
-// Readers see an event once it is counted. The pause makes their batches larger under load; an event after a quiet time does not wait.
+// Indexes (counts) new events, which makes them visible to consumers. The pause between two calls makes batches larger under load. The
+// first event after a quiet period is indexed immediately.
 void event_feed::count() {
   counted_ms_ = now_ms();
   count_at_ms_ = counted_ms_ + pace_.pause_ms(false);
@@ -213,7 +216,7 @@ void event_feed::count() {
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard) {
       const auto& facade = systems_[s].facade->shard(shard);
       auto& index = indexes_[s][shard];
-      // Ask another node only for events that its leader has announced.
+      // Read a remote shard only if its leader has announced new events.
       if (!is_readable(s, shard) || (facade.queries_wait({}) && facade.next_offset() <= index.counted())) continue;
       guarded([&] { is_whole = index.count() && is_whole; });
     }
@@ -223,7 +226,7 @@ void event_feed::count() {
   mailbox_->notify_of_events();
 }
 
-// As far as the indexes of its shards have counted.
+// The total number of events that the indexes of the partition's shards have counted.
 std::uint64_t event_feed::events_to_merge(const merged_partition& merged) const {
   const auto shards = merged.of.shards_of(0);
   std::uint64_t events = 0;
@@ -231,8 +234,8 @@ std::uint64_t event_feed::events_to_merge(const merged_partition& merged) const 
   return events;
 }
 
-// An event gets its offset only when no shard can record an earlier one. For that, idle shards are asked to raise their watermarks.
-// Returns false if more can be counted at once.
+// Indexes the events of a partition that merges several shards. An event gets its offset only when no shard can still record an earlier
+// event, so idle shards are asked to confirm that (to advance their watermarks). Returns false if more events can be indexed immediately.
 bool event_feed::count_merged(merged_partition& merged) {
   const auto is_behind = [&] { return merged.index.events_from({}, 0) < events_to_merge(merged); };
   if (!is_readable(merged) || (merged.is_loaded && !is_behind())) return true;
@@ -248,16 +251,16 @@ bool event_feed::count_merged(merged_partition& merged) {
   if (!is_whole || !is_behind() || merged.raises_watermarks->exchange(true)) return is_whole;
   query_scope stream{.is_stream = true};
   if (context) stream.collection = collection_ref{false, *context};
-  facade.await_linearizable_of(stream, [to = mailbox_, raises = merged.raises_watermarks](const std::optional<rejection>& refused) {
+  facade.await_linearizable_of(stream, [to = mailbox_, raises = merged.raises_watermarks](const std::optional<rejection>& rejected) {
     *raises = false;
-    if (!refused) to->notify_of_events();  // otherwise the next leader, or the next reader, asks for a count
+    if (!rejected) to->notify_of_events();  // on failure, do nothing: a new leader or the next reader restarts the indexing
   });
   return true;
 }
 
 void event_feed::tick(std::int64_t at_ms) {
   tick_at_ms_ = at_ms + tick_every_ms;
-  pace_.note(at_ms, std::clock() / (CLOCKS_PER_SEC / 1000));
+  pace_.record_cpu_time(at_ms, std::clock() / (CLOCKS_PER_SEC / 1000));
   groups_.tick(at_ms);
   if (at_ms < measure_at_ms_) return;
   measure_at_ms_ = at_ms + measure_every_ms;
@@ -293,7 +296,7 @@ void event_feed::wake_waiters(bool all) {
   }
 }
 
-// A cluster serves one system.
+// Only the first system needs to be checked for lag, because a cluster serves only one system.
 void event_feed::await_linearizable(std::function<void(bool)> done) {
   auto& facade = *systems_.front().facade;
   if (!facade.may_lag()) return await_counted(std::move(done));
@@ -311,7 +314,8 @@ void event_feed::await_counted(std::function<void(bool)> done) {
   for (std::size_t s = 0; s < systems_.size(); ++s)
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
       if (!is_down(s, shard)) goals.emplace_back(&indexes_[s][shard], systems_[s].facade->shard(shard).next_offset());
-  // The goal of a merged partition is a number of events, which is known once its shards are counted.
+  // A partition that merges several shards is up to date when it has as many events as those shards together. That total is known only
+  // after the shards' own indexes are up to date.
   const auto is_merged = [this, events = std::make_shared<std::map<merged_key, std::uint64_t>>()](const auto& entry) {
     const auto& merged = entry.second;
     if (is_down(merged.of, 0)) return true;
@@ -325,7 +329,7 @@ void event_feed::await_counted(std::function<void(bool)> done) {
   };
   if (!is_reached()) {
     count_at_ms_ = std::min(count_at_ms_, counted_ms_ + pace_.pause_ms(true));
-    mailbox_->notify_of_events();  // also after a count that failed
+    mailbox_->notify_of_events();  // restarts the indexing, even if the previous attempt failed
   }
   await(counting_wait_ms, is_reached, std::move(done));
 }
@@ -336,7 +340,7 @@ void event_feed::guarded(const task& work) {
   } catch (const std::exception& e) {
     if (now_ms() < log_at_ms_) return;
     log_at_ms_ = now_ms() + log_every_ms;
-    telemetry::log(telemetry::level::error, "the event feed failed; its readers try again", {{"reason", e.what()}});
+    telemetry::log(telemetry::level::error, "a task of the event feed failed; consumers will retry", {{"reason", e.what()}});
   }
 }
 

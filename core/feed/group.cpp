@@ -12,14 +12,14 @@ namespace {
 
 std::size_t bytes_of(const assignment& a) noexcept { return a.bytes.size() + a.partitions.size() * sizeof a.partitions[0]; }
 
-// The names of its topics are copies from its metadata.
+// Estimates a member's memory use. The protocol metadata is counted twice, because the member also keeps a copy of the topic names in it.
 std::size_t bytes_of(const member& m) noexcept {
   auto bytes = sizeof m + m.client.size() + m.instance.size() + m.topics.size() * sizeof(std::string) + bytes_of(m.assigned);
   for (const auto& [name, metadata] : m.protocols) bytes += name.size() + 2 * metadata.size();
   return bytes;
 }
 
-// FROZEN: docs/formats/tables.md.
+// The key prefix under which a group's members are stored. It is FROZEN (must never change); see docs/formats/tables.md.
 constexpr const char* members_prefix = "members/";
 
 std::size_t text_bytes_of(const offset_map& offsets) noexcept {
@@ -34,7 +34,8 @@ bool has_topic(const std::map<partition_key, Value>& by_partition, const topic& 
   return first != by_partition.end() && first->first.first == t.key;
 }
 
-// Commits in several stores. Reports when the last of them has ended.
+// A write to several stores. Each part holds a shared pointer to this object, whose destructor reports the result when the last part has
+// finished.
 struct joint_write {
   explicit joint_write(coordinator::outcome to) : done(std::move(to)) {}
   ~joint_write() { done(why); }
@@ -83,7 +84,7 @@ std::vector<const member*> group::members() const {
 }
 
 std::size_t group::bytes() const noexcept {
-  auto sum = promised_.size() * sizeof(member);
+  auto sum = pending_ids_.size() * sizeof(member);
   for (const auto& m : members_) sum += bytes_of(m.is);
   return sum;
 }
@@ -94,55 +95,58 @@ group::session* group::find(std::string member::*by, const std::string& wanted) 
   return nullptr;
 }
 
-group_error group::identify(const member_identity& who) {
-  if (const auto* const m = find(&member::instance, who.instance); m != nullptr && m->is.id != who.id)
+group_error group::identify(const member_identity& requester) {
+  if (const auto* const m = find(&member::instance, requester.instance); m != nullptr && m->is.id != requester.id)
     return group_error::fenced_instance_id;
-  return find(&member::id, who.id) == nullptr ? group_error::unknown_member_id : group_error::none;
+  return find(&member::id, requester.id) == nullptr ? group_error::unknown_member_id : group_error::none;
 }
 
-group_error group::hear(const member_identity& who, std::int64_t now_ms) {
-  if (const auto why = identify(who); why != group_error::none) return why;
-  if (who.generation != generation_) return group_error::illegal_generation;
-  find(&member::id, who.id)->heard_ms = now_ms;
+group_error group::record_heartbeat(const member_identity& requester, std::int64_t now_ms) {
+  if (const auto why = identify(requester); why != group_error::none) return why;
+  if (requester.generation != generation_) return group_error::illegal_generation;
+  find(&member::id, requester.id)->last_heartbeat_ms = now_ms;
   return group_error::none;
 }
 
-// So the members always have a protocol in common.
-group_error group::check(const member& who) const {
-  if (who.session_ms < settings_.session_ms_min || who.session_ms > settings_.session_ms_max) return group_error::invalid_session_timeout;
-  auto bytes = who.client.size() + who.instance.size();
-  for (const auto& [name, metadata] : who.protocols) bytes += name.size() + metadata.size();
-  if (bytes > settings_.member_bytes_max || who.protocols.size() > settings_.assignors_max) return group_error::policy_violation;
-  for (const auto& p : who.protocols) {
+// Checks a joining member's limits, and that it supports a protocol that all other members support. So the members always have a protocol
+// in common.
+group_error group::check(const member& requester) const {
+  if (requester.session_ms < settings_.session_ms_min || requester.session_ms > settings_.session_ms_max)
+    return group_error::invalid_session_timeout;
+  auto bytes = requester.client.size() + requester.instance.size();
+  for (const auto& [name, metadata] : requester.protocols) bytes += name.size() + metadata.size();
+  if (bytes > settings_.member_bytes_max || requester.protocols.size() > settings_.assignors_max) return group_error::policy_violation;
+  for (const auto& p : requester.protocols) {
     const auto agrees = [&](const session& m) {
-      return m.is.id == who.id || (!who.instance.empty() && m.is.instance == who.instance) || m.is.metadata(p.first) != nullptr;
+      return m.is.id == requester.id || (!requester.instance.empty() && m.is.instance == requester.instance) ||
+             m.is.metadata(p.first) != nullptr;
     };
     if (std::all_of(members_.begin(), members_.end(), agrees)) return group_error::none;
   }
   return group_error::inconsistent_group_protocol;
 }
 
-void group::join(member who, const std::string& new_id, bool confirms_id, std::int64_t now_ms, join_reply reply) {
-  if (const auto why = check(who); why != group_error::none) return reply({why, who.id});
-  auto* at = who.id.empty() ? find(&member::instance, who.instance) : find(&member::id, who.id);
-  if (!who.id.empty()) {
-    const auto why = identify({who.id, who.instance});
-    const bool was_promised = why == group_error::unknown_member_id && promised_.erase(who.id) > 0;
-    if (why != group_error::none && !was_promised) return reply({why, who.id});
-  } else if (at == nullptr && members_.size() + promised_.size() >= settings_.members_max) {
+void group::join(member requester, const std::string& new_id, bool confirms_id, std::int64_t now_ms, join_reply reply) {
+  if (const auto why = check(requester); why != group_error::none) return reply({why, requester.id});
+  auto* at = requester.id.empty() ? find(&member::instance, requester.instance) : find(&member::id, requester.id);
+  if (!requester.id.empty()) {
+    const auto why = identify({requester.id, requester.instance});
+    const bool was_pending = why == group_error::unknown_member_id && pending_ids_.erase(requester.id) > 0;
+    if (why != group_error::none && !was_pending) return reply({why, requester.id});
+  } else if (at == nullptr && members_.size() + pending_ids_.size() >= settings_.members_max) {
     return reply({group_error::group_max_size_reached, {}});
-  } else if (confirms_id && who.instance.empty()) {
+  } else if (confirms_id && requester.instance.empty()) {
     if (!memory_.replace(0, sizeof(member))) return reply({group_error::policy_violation, {}});
-    promised_[new_id] = now_ms + who.session_ms;
+    pending_ids_[new_id] = now_ms + requester.session_ms;
     return reply({group_error::member_id_required, new_id});
   } else {
-    who.id = new_id;
+    requester.id = new_id;
   }
-  if (at != nullptr) who.assigned = at->is.assigned;  // keeps the room for its next one
-  if (!memory_.replace(at != nullptr ? bytes_of(at->is) : 0, bytes_of(who))) return reply({group_error::policy_violation, {}});
+  if (at != nullptr) requester.assigned = at->is.assigned;  // keeps memory reserved for the member's next assignment
+  if (!memory_.replace(at != nullptr ? bytes_of(at->is) : 0, bytes_of(requester))) return reply({group_error::policy_violation, {}});
   if (at == nullptr) at = &members_.emplace_back();
-  at->reject_waiting(at->is.id == who.id ? group_error::rebalance_in_progress : group_error::fenced_instance_id);
-  *at = {std::move(who), now_ms, std::move(reply)};
+  at->reject_waiting(at->is.id == requester.id ? group_error::rebalance_in_progress : group_error::fenced_instance_id);
+  *at = {std::move(requester), now_ms, std::move(reply)};
   begin_rebalance(now_ms);
   complete_join(now_ms);
 }
@@ -160,12 +164,12 @@ void group::begin_rebalance(std::int64_t now_ms) {
   enter(group_state::preparing_rebalance, now_ms);
   for (auto& m : members_)
     if (m.syncing) {
-      m.heard_ms = now_ms;
+      m.last_heartbeat_ms = now_ms;
       m.reject_waiting(group_error::rebalance_in_progress);
     }
 }
 
-// Each member votes for its first protocol that all know.
+// Each member votes for its most preferred protocol among the protocols that all members support.
 std::string group::elect_protocol() const {
   std::map<std::string, std::size_t> votes;
   std::string best;
@@ -188,22 +192,22 @@ void group::complete_join(std::int64_t now_ms) {
     join_response answer{group_error::none, m.is.id, generation_, protocol_, members_.front().is.id};
     if (m.is.id == answer.leader)
       for (const auto& each : members_) answer.members.push_back(each.is);
-    m.heard_ms = now_ms;
+    m.last_heartbeat_ms = now_ms;
     std::exchange(m.joining, nullptr)(answer);
   }
 }
 
-void group::sync(const member_identity& who, std::map<std::string, assignment> shares, std::int64_t now_ms, sync_reply reply) {
-  if (const auto why = heartbeat(who, now_ms); why != group_error::none) return reply(why, {});
-  auto& own = *find(&member::id, who.id);
+void group::sync(const member_identity& requester, std::map<std::string, assignment> assignments, std::int64_t now_ms, sync_reply reply) {
+  if (const auto why = heartbeat(requester, now_ms); why != group_error::none) return reply(why, {});
+  auto& own = *find(&member::id, requester.id);
   if (state_ == group_state::stable) return reply(group_error::none, own.is.assigned.bytes);
-  for (const auto& [id, share] : shares)
+  for (const auto& [id, share] : assignments)
     if (share.bytes.size() > settings_.member_bytes_max) return reply(group_error::policy_violation, {});
   const bool leads = &own == &members_.front();
   std::size_t old_bytes = 0, new_bytes = 0;
   for (const auto& m : members_) {
     old_bytes += bytes_of(m.is.assigned);
-    new_bytes += bytes_of(shares[m.is.id]);
+    new_bytes += bytes_of(assignments[m.is.id]);
   }
   if (leads && !memory_.replace(old_bytes, new_bytes)) return reply(group_error::policy_violation, {});
   own.reject_waiting(group_error::rebalance_in_progress);
@@ -211,53 +215,55 @@ void group::sync(const member_identity& who, std::map<std::string, assignment> s
   if (!leads) return;
   state_ = group_state::stable;
   for (auto& m : members_) {
-    m.is.assigned = std::move(shares[m.is.id]);
+    m.is.assigned = std::move(assignments[m.is.id]);
     if (!m.syncing) continue;
-    m.heard_ms = now_ms;
+    m.last_heartbeat_ms = now_ms;
     std::exchange(m.syncing, nullptr)(group_error::none, m.is.assigned.bytes);
   }
 }
 
-group_error group::heartbeat(const member_identity& who, std::int64_t now_ms) {
-  const auto why = hear(who, now_ms);
+group_error group::heartbeat(const member_identity& requester, std::int64_t now_ms) {
+  const auto why = record_heartbeat(requester, now_ms);
   return why == group_error::none && state_ == group_state::preparing_rebalance ? group_error::rebalance_in_progress : why;
 }
 
-// While a rebalance is prepared, members still have their partitions, and commit what they have read before they give them up.
-group_error group::admit_commit(const member_identity& who, std::int64_t now_ms) {
-  if (who.generation < 0 && members_.empty()) return group_error::none;
-  const auto why = hear(who, now_ms);
+// Commits are allowed while a rebalance is being prepared: members still own their partitions, and commit what they have read before they
+// give the partitions up.
+group_error group::admit_commit(const member_identity& requester, std::int64_t now_ms) {
+  if (requester.generation < 0 && members_.empty()) return group_error::none;
+  const auto why = record_heartbeat(requester, now_ms);
   return why == group_error::none && state_ == group_state::completing_rebalance ? group_error::rebalance_in_progress : why;
 }
 
-group_error group::leave(const member_identity& who, std::int64_t now_ms) {
-  if (promised_.erase(who.id) > 0) return group_error::none;
-  const auto* const named = who.id.empty() ? find(&member::instance, who.instance) : nullptr;
-  const auto id = named != nullptr ? named->is.id : who.id;
-  const auto why = identify({id, who.instance});
+group_error group::leave(const member_identity& requester, std::int64_t now_ms) {
+  if (pending_ids_.erase(requester.id) > 0) return group_error::none;
+  const auto* const named = requester.id.empty() ? find(&member::instance, requester.instance) : nullptr;
+  const auto id = named != nullptr ? named->is.id : requester.id;
+  const auto why = identify({id, requester.instance});
   if (why == group_error::none) remove_if([&](const session& m) { return m.is.id == id; }, now_ms);
   return why;
 }
 
-void group::remove_if(const std::function<bool(const session&)>& goes, std::int64_t now_ms) {
+void group::remove_if(const std::function<bool(const session&)>& is_removed, std::int64_t now_ms) {
   for (auto& m : members_)
-    if (goes(m)) m.reject_waiting(group_error::unknown_member_id);
-  if (std::erase_if(members_, goes) > 0) begin_rebalance(now_ms);
+    if (is_removed(m)) m.reject_waiting(group_error::unknown_member_id);
+  if (std::erase_if(members_, is_removed) > 0) begin_rebalance(now_ms);
   complete_join(now_ms);
 }
 
-// A member that waits for an answer cannot send heartbeats.
+// A member that is waiting for a join or sync response does not time out, because it cannot send heartbeats meanwhile.
 void group::tick(std::int64_t now_ms) {
-  std::erase_if(promised_, [&](const auto& p) { return now_ms >= p.second; });
+  std::erase_if(pending_ids_, [&](const auto& p) { return now_ms >= p.second; });
   const bool is_over = state_ != group_state::stable && now_ms >= deadline_ms_;
-  remove_if([&](const session& m) { return !m.joining && !m.syncing && (is_over || now_ms >= m.heard_ms + m.is.session_ms); }, now_ms);
+  remove_if([&](const session& m) { return !m.joining && !m.syncing && (is_over || now_ms >= m.last_heartbeat_ms + m.is.session_ms); },
+            now_ms);
 }
 
 void group::resign() {
   for (auto& m : members_) m.reject_waiting(group_error::not_coordinator);
 }
 
-// FROZEN: docs/formats/tables.md.
+// This format is stored, so it is FROZEN (must never change); see docs/formats/tables.md.
 std::string group::encode() const {
   std::string out;
   if (members_.empty()) return out;
@@ -408,7 +414,8 @@ void coordinator::remove(const std::string& name, std::optional<std::size_t> sys
   if (g->is_unused()) groups_.erase(name);
 }
 
-// The write is not awaited. If it is lost, the next coordinator has an older generation, and the members rejoin.
+// Stores the group's members without waiting for the write. If the write is lost, the next coordinator loads an older generation of the
+// group, and the members simply rejoin.
 void coordinator::store_members(const std::string& name) {
   auto& g = groups_.at(name);
   const auto state = g.members.state();

@@ -10,16 +10,16 @@ namespace crema::feed {
 
 namespace {
 
-// Of each shard, read in one pass. A scan that ends early has read no more than this in vain.
+// How much is read ahead from each shard in one pass. A scan that stops early wastes at most this much.
 constexpr std::size_t merged_records_ahead_max = 256, merged_bytes_ahead_max = 256U << 10U;
 
-// Reads one shard in pieces, because a source only pushes its records.
+// Turns one shard's scan(), which calls a visitor, into a cursor. It reads the records in batches.
 class shard_cursor {
  public:
   shard_cursor(const feed_source& source, shard_position in, std::uint64_t from, std::uint64_t end)
       : source_(&source), in_(in), next_(from), end_(end) {}
 
-  /// With offsets in place of sequences; nullptr at the end. Valid until pop().
+  /// The next record, with its sequences converted to offsets, or nullptr at the end. The pointer is valid until pop().
   const record_head* front() {
     if (ahead_.empty() && next_ < end_) read_ahead();
     return ahead_.empty() ? nullptr : &ahead_.front().head;
@@ -51,14 +51,14 @@ class shard_cursor {
   const feed_source* source_;
   shard_position in_;
   std::uint64_t next_, end_;
-  std::deque<copied_record> ahead_;  // its elements never move
+  std::deque<copied_record> ahead_;  // a deque never moves its elements, which matters because `head` points into `events`
 };
 
 }  // namespace
 
-// FROZEN: docs/formats/tables.md.
-void merged_source::follow(std::string_view history) {
-  auto prefix = "merged/" + std::to_string(range_.count) + "/" + std::string(history) + "/";
+// The key prefix is stored, so it is FROZEN (must never change); see docs/formats/tables.md.
+void merged_source::follow(std::string_view timeline) {
+  auto prefix = "merged/" + std::to_string(range_.count) + "/" + std::string(timeline) + "/";
   if (std::exchange(notes_prefix_, prefix) != prefix) std::ranges::fill(ends_, 0);
 }
 

@@ -9,7 +9,7 @@
 namespace crema::feed {
 
 struct feed_settings {
-  std::vector<std::string> aliases;  ///< "gmfd=breakfast/1"
+  std::vector<std::string> aliases;  ///< such as "gmfd=breakfast/1"
   std::int64_t linger_ms = 8, busy_linger_ms = 16;
   std::int64_t wait_ms_max = 30'000;
   std::size_t batch_bytes_max = 1U << 20U;

@@ -13,17 +13,18 @@ namespace crema::feed {
 
 namespace {
 
-// Kafka's rule.
+// Kafka's rule for topic names.
 bool is_topic_name(std::string_view name) {
   const auto is_allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-'; };
   return !name.empty() && name.size() <= 249 && std::all_of(name.begin(), name.end(), is_allowed);
 }
 
-// FROZEN, with what store() writes: docs/formats/tables.md.
+// The key prefix of stored checkpoints. The prefix and the format that store() writes are FROZEN (must never change); see
+// docs/formats/tables.md.
 constexpr std::string_view checkpoints_prefix = "checkpoint/";
 constexpr std::size_t sequence_digits = 20;
 
-// Other work of the thread waits for no more than this.
+// Limits how much is scanned in one go, so that other work on the feed's thread is not delayed for long.
 constexpr std::uint64_t strides_at_once = 4;
 constexpr std::size_t recent_max = 256, stored_at_once = 256;
 constexpr std::size_t tail_bytes_max = 1U << 20U;
@@ -41,23 +42,23 @@ topic_list::topic_list(const std::vector<of_system>& systems, const std::vector<
 }
 
 void topic_list::add_alias(const std::string& alias) {
-  const auto wrong = [&](const std::string& why) { return std::invalid_argument("kafka.aliases has '" + alias + "': " + why); };
+  const auto alias_error = [&](const std::string& why) { return std::invalid_argument("kafka.aliases has '" + alias + "': " + why); };
   const auto equals = alias.find('='), slash = alias.find('/');
   const auto name = alias.substr(0, equals);
   if (equals == std::string::npos || !is_topic_name(name))
-    throw wrong("write NAME=TOPIC, with a name of up to 249 letters, digits, '.', '_' and '-'");
-  if (find(name) != nullptr) throw wrong("a topic with this name already exists; choose another name");
+    throw alias_error("write NAME=TOPIC, with a name of up to 249 letters, digits, '.', '_' and '-'");
+  if (find(name) != nullptr) throw alias_error("a topic with this name already exists; choose another name");
   const auto* const meant = find(alias.substr(equals + 1, slash - equals - 1));
   if (meant == nullptr || meant->is_alias()) {
     std::string names;
     for (const auto& t : all_)
       if (!t.is_alias()) names.append(names.empty() ? "" : ", ").append(t.name);
-    throw wrong("there is no such topic; choose one of " + names);
+    throw alias_error("there is no such topic; choose one of " + names);
   }
   auto made = *meant;
   if (slash != std::string::npos) {
     for (made.parts = buckets; made.parts > 0 && std::to_string(made.parts) != alias.substr(slash + 1);) made.parts /= 2;
-    if (made.parts == 0) throw wrong("the number of partitions must be 1, 2, 4, 8 or 16");
+    if (made.parts == 0) throw alias_error("the number of partitions must be 1, 2, 4, 8 or 16");
   }
   made.key = name + "=" + made.key + "/" + std::to_string(made.parts);
   made.name = name;
@@ -103,7 +104,8 @@ std::uint64_t shard_index::offset_at(const selection& s, std::uint64_t rank) con
   return rank;
 }
 
-// It jumps only with the next event: until then, clients would take the jump for lag.
+// After a recovery, offsets jump ahead. The end offset moves past such a jump only when the next event arrives. Otherwise clients would
+// report the skipped offsets as lag.
 std::uint64_t shard_index::end_of(const selection& s) const noexcept {
   const auto events = head_.rank_of(s);
   return events == 0 ? 0 : offset_at(s, events - 1) + 1;
@@ -114,14 +116,15 @@ std::uint64_t shard_index::events_from(const selection& s, std::uint64_t offset)
   return events - std::min(events, rank_at(s, offset));
 }
 
-// head_ has counted all records before `sequence`, and no other.
+// Applies the offset jumps (gaps that recoveries have left in the offsets) up to `sequence`. `head_` must have counted exactly the records
+// before `sequence`.
 void shard_index::reach_jumps(std::uint64_t sequence) {
   for (; !later_jumps_.empty() && later_jumps_.front().sequence <= sequence; later_jumps_.pop_front())
     jumps_.push_back({head_, later_jumps_.front().offset});
 }
 
-bool shard_index::follow(std::string_view history) {
-  if (history == history_ || std::exchange(history_, history).empty()) return false;
+bool shard_index::follow(std::string_view timeline) {
+  if (timeline == timeline_ || std::exchange(timeline_, timeline).empty()) return false;
   checkpoints_.resize(1);
   head_ = checkpoints_.front();
   jumps_.clear();
@@ -131,7 +134,7 @@ bool shard_index::follow(std::string_view history) {
   return true;
 }
 
-void shard_index::pass(checkpoint& at, const record_head& r) const {
+void shard_index::count_record(checkpoint& at, const record_head& r) const {
   if (r.events > 0) at.counts.at(std::size_t{r.context} * buckets + bucket_of(r.id, shards_)) += r.events;
   at.sequence = r.sequence + (spacing_ == 1 ? std::max(r.events, 1U) : 1);
   at.newest_ms = std::max(at.newest_ms, r.at.ms);
@@ -142,7 +145,9 @@ void shard_index::load() {
   for (const auto& note : source_.read_notes(checkpoints_prefix)) {
     wire::reader in(note.second);
     auto next = found.back();
-    if (in.varint() != next.sequence) break;  // one was lost with its leader's term: count on from here
+    // If this checkpoint does not continue the previous one, a checkpoint between them was lost in a leader change. Counting then resumes
+    // from the previous checkpoint.
+    if (in.varint() != next.sequence) break;
     next.sequence = in.varint();
     next.newest_ms = wire::unzigzag(in.varint());
     while (!in.done()) {
@@ -161,7 +166,7 @@ void shard_index::load() {
     }
     auto at = *std::prev(std::ranges::upper_bound(found, jump.sequence, {}, &checkpoint::sequence));
     source_.scan(at.sequence, [&](const record_head& r) {
-      if (r.sequence < jump.sequence) pass(at, r);
+      if (r.sequence < jump.sequence) count_record(at, r);
       return r.sequence < jump.sequence;
     });
     passed.push_back({std::move(at), jump.offset});
@@ -173,7 +178,7 @@ void shard_index::load() {
   head_.newest_ms = 0;
 }
 
-// Every node comes to the same checkpoints, so a new leader may write what is there already.
+// Every node computes the same checkpoints, so it is harmless if a new leader writes a checkpoint that already exists.
 void shard_index::store() {
   const auto end = std::min(checkpoints_.size(), stored_ + stored_at_once);
   const auto term = stored_ < end ? source_.term() : 0;
@@ -201,7 +206,7 @@ bool shard_index::count() {
   const bool is_whole = source_.scan(head_.sequence, [&](const record_head& r) {
     if (tail_.size() > stride_ || r.encoded.size() > tail_bytes_.capacity() - tail_bytes_.size()) begin_tail();
     reach_jumps(r.sequence);
-    pass(head_, r);
+    count_record(head_, r);
     if (r.events > 0) {
       const auto at = tail_bytes_.insert(tail_bytes_.end(), r.encoded.begin(), r.encoded.end());
       tail_.emplace_back(r).encoded = {std::to_address(at), r.encoded.size()};
@@ -226,7 +231,8 @@ void shard_index::begin_tail() {
   tail_from_ = head_.sequence;
 }
 
-// May leave out records without events, and those that are not counted.
+// Visits the records from `from` on. If the cache `tail_` covers them, the cache is used instead of the journal. The cache omits records
+// without events, and records that are not indexed yet.
 void shard_index::scan_events(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const {
   if (from < tail_from_ || source_.revision() != revision_) return void(source_.scan(from, visit));
   auto r = std::partition_point(tail_.begin(), tail_.end(), [from](const record_head& h) { return h.sequence < from; });
@@ -259,7 +265,7 @@ bool shard_index::read(std::span<partition_read> wanted) {
   std::uint64_t passes = 0;
   for (std::size_t i = 0; i < reads.size() && passes < strides_at_once; ++i) {
     if (!is_open(i)) continue;
-    // Those that are only a little further back come along, so that they stay together from now on.
+    // Start a little earlier if that lets other reads share this pass. These reads then stay together in later passes.
     const auto* start = &start_of(reads[i]);
     const auto own = start->sequence;
     for (auto other = i + 1; other < reads.size(); ++other)
@@ -287,11 +293,11 @@ bool shard_index::read_from(checkpoint at, std::span<ranked_read> reads) {
     for (auto& f : along) {
       if (r.events == 0 || f.rank >= f.to.end || !f.to.read.of.has(r.context, bucket)) continue;
       if (f.rank + r.events > f.to.next) has_capacity = deliver(r, f.rank, f.to);
-      if (!has_capacity) return false;  // before the record: some of its events may be left
+      if (!has_capacity) return false;  // stop before this record: some of its events may be undelivered
       f.rank += r.events;
       if (f.rank >= f.to.end) --open;
     }
-    pass(at, r);
+    count_record(at, r);
     return open > 0 && --left > 0;
   });
   remember(at);
@@ -314,7 +320,7 @@ bool shard_index::deliver(const record_head& r, std::uint64_t rank, ranked_read&
   return true;
 }
 
-// Times need not grow along the journal: a clock may have been set back.
+// Times do not always increase along the journal, because a clock may have been set back. So a binary search is not possible.
 std::optional<shard_index::timed_offset> shard_index::find_time(const selection& s, timestamp at) const {
   std::optional<timed_offset> found;
   for (std::size_t i = 0; i < checkpoints_.size() && !found; ++i) {

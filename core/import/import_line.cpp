@@ -14,7 +14,7 @@ namespace crema {
 
 namespace {
 
-// The parser's messages are written for HTTP requests.
+// Adapts a message of the JSON parser, which is worded for HTTP requests, to an import line.
 rejection about_line(rejection why) {
   if (constexpr std::string_view body = "The body"; why.detail.starts_with(body)) why.detail.replace(0, body.size(), "The line");
   return why;
@@ -24,7 +24,8 @@ bool has_verb(const context_declaration& c, const record_type& command, bool cre
   return std::ranges::any_of(c.resource->verbs, [&](const auto& v) { return v.command == &command && (v.on == verb::create) == creates; });
 }
 
-// Other commands are steps of a transaction or a saga. On their own, they would break what the system promises.
+// Only import commands and commands that clients may send can be imported. Any other command is a step of a transaction or a saga, and
+// would break the system's invariants if it ran alone.
 bool is_importable(const context_declaration& c, const record_type& command) {
   return c.is_import_only(command) || has_verb(c, command, true) || has_verb(c, command, false);
 }
@@ -51,21 +52,23 @@ bool needs_no_id(const context_declaration& c, const record_type& command) {
   if (c.key_of) return std::ranges::count(c.keyed_commands, &command) > 0;
   if (!c.is_import_only(command)) return has_verb(c, command, true);
   if (c.placement_hash && !c.parent) return std::ranges::count(c.placed_commands, &command) > 0;
-  return c.allocates_numbers();  // any other context takes its numbers from messages, with which a new number could collide
+  // Only a context that allocates its own ids can take a line without an id. Any other context receives its ids in messages, and a newly
+  // allocated id could collide with them.
+  return c.allocates_ids();
 }
 
 result<std::optional<std::uint64_t>> receiver_in(const json_node& line, const context_declaration& c, const record_type& command) {
   const auto* const sent = line.find("id");
   if (sent == nullptr || sent->is(json_kind::null)) {
     if (needs_no_id(c, command)) return std::optional<std::uint64_t>();
-    return rejection::invalid("id", "id: " + in_quotes(command.name) + " needs the number of its " + c.resource->singular + ".");
+    return rejection::invalid("id", "id: " + in_quotes(command.name) + " needs the id of its " + c.resource->singular + ".");
   }
   const auto id = sent->is(json_kind::integer) ? number_from<std::uint64_t>(sent->text) : std::nullopt;
   if (!id || *id == 0 || *id > import_number_max)
     return rejection::invalid("id", "id: a number from 1 to " + std::to_string(import_number_max) + " is expected.");
   if (c.is_import_only(command) || has_verb(c, command, false)) return id;
   return rejection::invalid(
-      "id", "id: the node assigns the number for " + in_quotes(command.name) + "; leave it out, or use a command that is for import only.");
+      "id", "id: the node assigns the id for " + in_quotes(command.name) + "; leave it out, or use a command that is for import only.");
 }
 
 }  // namespace

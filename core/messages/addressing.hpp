@@ -6,8 +6,10 @@
 
 namespace crema {
 
-/// The key of the command's receiver; empty if it has none. Also evaluates its placement. Both are an author's pure functions, so once
-/// this has returned in a step (core/base/process/step.hpp), the engine may call them outside one.
+/// Returns the key of the aggregate that receives the command, or an empty string if the context has no keys. Call it inside a step
+/// (core/base/process/step.hpp), which guards against crashes and hangs in application code. It also calls the context's placement
+/// function, only to check that the function returns. Both application functions are pure, so the engine can afterwards call them without
+/// that guard.
 inline std::string address_key(const context_declaration& receiver, const value& command) {
   if (receiver.placement_hash) receiver.placement_hash(command);
   return receiver.key_of ? receiver.key_of(command) : std::string();

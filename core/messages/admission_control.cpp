@@ -26,7 +26,7 @@ void admission_control::on_idle() noexcept {
   limit_ = std::min(queued_max_, 2 * limit_);
 }
 
-void admission_control::on_refused(std::int64_t now_us, std::size_t queued) noexcept {
+void admission_control::on_rejected(std::int64_t now_us, std::size_t queued) noexcept {
   if (!overloaded_since_us_) overloaded_since_us_ = now_us;
   if (now_us - *overloaded_since_us_ < interval_us_) return;
   overloaded_since_us_ = now_us;
@@ -41,8 +41,9 @@ std::int64_t admission_control::needed_us(std::int64_t now_us) const noexcept {
   return has_estimate(now_us) ? static_cast<std::int64_t>(mean_us_ + std::min(2 * deviation_us_, mean_us_ / 2)) : 0;
 }
 
-// A slot becomes free every mean / slots. On average, half of the current gap has already passed. The first in the queue may always try,
-// because a slot may be about to become free.
+// With all slots busy, one becomes free every (mean service time / slots) microseconds. On average, half of the current interval has
+// already passed, so 0.5 is added to the number of entries that can start in time. One entry may always wait, because a slot may be about
+// to become free.
 std::size_t admission_control::room_within(std::int64_t now_us, std::int64_t wait_us, std::size_t slots) const noexcept {
   if (wait_us <= 0) return 0;
   const auto service_us = has_estimate(now_us) ? std::max(1.0, mean_us_) : 1;
@@ -50,7 +51,8 @@ std::size_t admission_control::room_within(std::int64_t now_us, std::int64_t wai
   return static_cast<std::size_t>(std::min(std::max(1.0, gaps + 0.5), static_cast<double>(queued_max_)));
 }
 
-// Without an estimate, no wait can be predicted. Once that first work has proved slow, only one more round is queued.
+// Until some work has finished, the service time is unknown, so the wait cannot be predicted. If the first piece of work is already taking
+// long, the queue is limited to one entry for each slot.
 std::size_t admission_control::room_for_new_work(std::int64_t now_us, std::int64_t wait_us, std::size_t slots) const noexcept {
   const bool is_unknown_and_slow = !has_estimate(now_us) && first_started_us_ && now_us - *first_started_us_ > interval_us_ / 20;
   return std::min(room_within(now_us, wait_us, slots), is_unknown_and_slow ? slots : limit_);

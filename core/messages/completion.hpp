@@ -1,4 +1,5 @@
-// Whether a request was carried out: one value, from the journal to the problem document (docs/adr/0082). Pure.
+// Says whether a request was executed. The same value is used everywhere from the journal to the HTTP problem document, so that a client
+// knows whether a failed request had an effect (docs/adr/0082).
 #pragma once
 
 #include <cstdint>
@@ -10,21 +11,22 @@
 namespace crema {
 
 enum class completion : std::uint8_t {
-  unknown,   ///< the default: neither of the others is proven
-  not_done,  ///< it has no effect, and never will have one
-  done,      ///< its record is durable
+  unknown,   ///< the default: the request may or may not take effect
+  not_done,  ///< the request has had no effect, and never will
+  done,      ///< the request's record is durable
 };
 
 constexpr std::string_view name_of(completion c) noexcept {
   return c == completion::done ? "done" : c == completion::not_done ? "not-done" : "unknown";
 }
 
-/// What an answer proves about the one attempt that it answers.
-constexpr completion completion_of(rejection_kind refused) noexcept {
-  return refused == rejection_kind::outcome_unknown || refused == rejection_kind::internal ? completion::unknown : completion::not_done;
+/// Whether a rejected attempt certainly had no effect (`not_done`), or may have had one (`unknown`). The result says nothing about earlier
+/// attempts of the same request.
+constexpr completion completion_of(rejection_kind rejected) noexcept {
+  return rejected == rejection_kind::outcome_unknown || rejected == rejection_kind::internal ? completion::unknown : completion::not_done;
 }
-inline completion completion_of(const std::optional<rejection>& refused) noexcept {
-  return refused ? completion_of(refused->kind) : completion::done;
+inline completion completion_of(const std::optional<rejection>& rejected) noexcept {
+  return rejected ? completion_of(rejected->kind) : completion::done;
 }
 
 /// Combines two attempts of a request: done if either is done, and not done only if both are not done.

@@ -1,4 +1,5 @@
-// A user without a staff role is recorded as a customer, so that an erasure can tell that user from staff, who remain accountable.
+// A user without a staff role is recorded under the principal name "customer". An erasure can then distinguish that user from staff, who
+// remain accountable for their changes.
 #pragma once
 
 #include <crema/principal.hpp>

@@ -1,4 +1,5 @@
-// Makes the idempotency key of a request from the text that its client has chosen. Pure.
+// Computes a request's idempotency key: a hash of the text that the client has chosen, and a fingerprint of the request. The fingerprint
+// reveals if a client reuses a key for a different request. All functions are pure.
 #pragma once
 
 #include <string_view>
@@ -11,9 +12,9 @@ namespace crema {
 inline constexpr std::string_view usable_idempotency_key = "1 to 255 printable ASCII characters";
 bool is_usable_idempotency_key(std::string_view text);
 
-/// The request has its command and its id. `body`: the JSON from which the command was read, if any.
+/// `request` must already have its command and its id. `body` is the JSON from which the command was read, if any.
 idempotency_key idempotency_key_of(std::string_view text, const command_request& request, const json_node& body = {});
-/// Binds the key to a principal, since another one may use the same text for a different request.
+/// Binds the key to a principal, because another principal may use the same text for a different request.
 void bind_to_principal(idempotency_key& key, std::string_view principal);
 
 }  // namespace crema

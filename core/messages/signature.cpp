@@ -13,7 +13,7 @@ namespace {
 
 using mac_context = std::unique_ptr<EVP_MAC_CTX, decltype(&EVP_MAC_CTX_free)>;
 
-// Null on failure.
+// Returns null on failure.
 mac_context make_hmac_sha256() {
   const std::unique_ptr<EVP_MAC, decltype(&EVP_MAC_free)> hmac(EVP_MAC_fetch(nullptr, "HMAC", nullptr), EVP_MAC_free);
   mac_context context(hmac ? EVP_MAC_CTX_new(hmac.get()) : nullptr, EVP_MAC_CTX_free);
@@ -26,8 +26,8 @@ mac_context make_hmac_sha256() {
 }  // namespace
 
 std::string hmac_sha256_hex(std::string_view key, std::string_view message) {
-  thread_local const auto context = make_hmac_sha256();  // so the algorithms are looked up once
-  // OpenSSL reads a null key as "the previous one".
+  thread_local const auto context = make_hmac_sha256();  // cached, so that the algorithms are looked up only once
+  // Never pass a null pointer: OpenSSL takes a null key to mean "reuse the previous key".
   const auto bytes = [](std::string_view text) { return reinterpret_cast<const unsigned char*>(text.empty() ? "" : text.data()); };
   unsigned char digest[EVP_MAX_MD_SIZE];
   std::size_t size = 0;

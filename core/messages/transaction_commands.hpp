@@ -1,4 +1,5 @@
-// The asks that the runtime itself makes for a transaction (docs/adr/0001). No rule handles them. FROZEN: they pass between shards.
+// The asks that the runtime itself sends during a transaction (docs/adr/0001). No application rule handles them. They are sent between
+// shards, so their names and fields are FROZEN.
 #pragma once
 
 #include <cstdint>
@@ -9,10 +10,12 @@
 
 namespace crema {
 
-/// Locks a context's collection in one shard, for a lookup. It goes to the aggregate 0, which never exists.
+/// Locks a context's collection in one shard, for a lookup. The ask is addressed to aggregate 0, which never exists.
 struct lock_collection {
   static constexpr std::string_view type_name = "crema.lock_collection";
-  std::int64_t copy_hash = 0;  ///< only for reference data: of the asker's copy of that shard's rows (storage::reference_version)
+  /// Set only for reference data, which other shards cache: the hash of the caller's cached copy of the locked shard's rows
+  /// (storage::reference_version).
+  std::int64_t copy_hash = 0;
   static field_list fields() { return {field<&lock_collection::copy_hash>("copyHash")}; }
 };
 
@@ -21,7 +24,9 @@ struct collection_contents {
   static constexpr std::string_view type_name = "crema.collection_contents";
   bool has_rows = false;
   std::int64_t shard = 0;
-  std::string changes{};  ///< only of reference data: an encoded storage::reference_delta that makes the asker's copy current
+  /// Set only for reference data, which other shards cache: the changes that bring the caller's cached copy up to date, as an encoded
+  /// storage::reference_delta.
+  std::string changes{};
   static field_list fields() {
     return {field<&collection_contents::has_rows>("hasRows"), field<&collection_contents::shard>("shard"),
             field<&collection_contents::changes>("changes")};
@@ -31,7 +36,7 @@ struct collection_contents {
 /// Asks a participant's shard whether it still holds the shared locks that it has granted to the transaction.
 struct validate_reads {
   static constexpr std::string_view type_name = "crema.validate_reads";
-  std::int64_t participation = 0;  ///< see actors::chain::participation
+  std::int64_t participation = 0;  ///< see actors::transaction::participation
   static field_list fields() { return {field<&validate_reads::participation>("participation")}; }
 };
 

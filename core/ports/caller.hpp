@@ -4,17 +4,21 @@
 
 namespace crema {
 
-/// The client that waits for a response. A queue checks it before it starts work that has waited. Thread-safe.
+/// Represents a client that is waiting for a response. Before a queue starts work that has waited, it checks whether the client is still
+/// connected. Thread-safe.
 class caller {
  public:
   virtual ~caller() = default;
   /// Whether the client has closed its connection. Costs a system call, and does not block.
-  virtual bool has_gone() const = 0;
+  virtual bool has_disconnected() const = 0;
 };
 
-/// The response to work that was dropped. A client that has only half-closed its connection still reads it.
-inline rejection caller_has_gone() {
-  return rejection::overloaded("The client closed its connection while the request was queued. Keep it open until the response arrives.");
+/// The rejection for a request that was dropped because its client disconnected. A client that has only half-closed its connection still
+/// receives this response.
+inline rejection caller_disconnected() {
+  return rejection::overloaded(
+      "The request was dropped, because the client closed its connection while the request was queued. Keep the connection open until the "
+      "response arrives.");
 }
 
 }  // namespace crema

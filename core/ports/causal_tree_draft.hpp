@@ -10,18 +10,18 @@ struct span_excerpt;
 struct span_query;
 }  // namespace telemetry
 
-/// An aggregate's causal tree as the journal has it, with the spans of this node. The spans of other nodes can be added before it is
-/// written. It stays usable if its node stops leading. One thread at a time, and no I/O thread.
+/// An aggregate's causal tree, built from the journal and from this node's spans. The spans of other nodes can be added before the tree is
+/// written as JSON. The draft stays usable if this node loses its leadership. Use it on one thread at a time, and not on an I/O thread.
 class causal_tree_draft {
  public:
   virtual ~causal_tree_draft() = default;
 
-  /// What to ask the other nodes.
-  virtual const telemetry::span_query& wanted() const noexcept = 0;
-  /// Takes their answers, in place of earlier ones. Returns true if they must be asked again, because wanted() has grown. That happens
-  /// once at most.
-  virtual bool take(std::vector<telemetry::span_excerpt> of_others) = 0;
-  /// Null if the aggregate has no step at all.
+  /// The query for the spans that the other nodes should send.
+  virtual const telemetry::span_query& query_for_other_nodes() const noexcept = 0;
+  /// Stores the spans that the other nodes have sent, replacing any earlier responses. Returns true if query_for_other_nodes() now asks for
+  /// more spans, so that the nodes must be queried again. That happens at most once.
+  virtual bool set_remote_spans(std::vector<telemetry::span_excerpt> of_others) = 0;
+  /// The tree as JSON, or null if no step of the aggregate is known.
   virtual nlohmann::json write() const = 0;
 };
 

@@ -22,33 +22,37 @@ namespace crema {
 
 struct command_request {
   std::uint16_t context = 0;
-  std::optional<std::uint64_t> id;  ///< absent: a new aggregate gets a number
+  std::optional<std::uint64_t> id;  ///< if absent, the node allocates an id or finds the aggregate by its key
   value command;
-  std::optional<std::uint64_t> expected_version;  ///< If-Match
-  as_read read_only;                              ///< read-only fields that the client sent back
+  std::optional<std::uint64_t> expected_version;  ///< from the If-Match header
+  echoed_fields read_only;                        ///< read-only fields that the client sent back
   std::optional<idempotency_key> idempotency;
   trace_context trace;
-  std::chrono::milliseconds time_limit{5000};  ///< shrinks along the chain
-  /// Set for a webhook. The command becomes a durable message, and the response has no row: it only confirms storage. The message is
-  /// dead-lettered if `id` names no aggregate. It has no preconditions, and is not deduplicated.
+  std::chrono::milliseconds time_limit{5000};  ///< the time limit of the whole command; each nested ask gets a shorter limit
+  /// Set for a webhook. The command becomes a durable message, and the response has no row: it only confirms that the message is stored.
+  /// The message becomes a dead letter if `id` names no aggregate. Such a request has no preconditions, and is not deduplicated.
   bool is_external_fact = false;
-  std::shared_ptr<const caller> client = {};  ///< set: if it has gone while the request is queued, the request is dropped
+  /// If set, the request is dropped when the client disconnects while the request is queued.
+  std::shared_ptr<const caller> client = {};
   owner_claims owners = {};
   crema::principal principal = {};
   process::sender_id sender = {};
 };
 
 struct command_response {
-  std::optional<rejection> refused;  ///< set: it did not succeed; completion_of() tells whether it is certainly not done
-  stored_row resource;               ///< else the aggregate as it is after the command; version 0: it has no event, and no row
-  bool replayed = false;             ///< the stored response for the same idempotency key
-  /// The shards that have not confirmed their copy of a change of reference data.
+  /// Set if the command did not succeed. completion_of() tells whether it certainly had no effect.
+  std::optional<rejection> rejected;
+  /// On success, the aggregate after the command. Version 0 means that the aggregate has no events, and therefore no row.
+  stored_row resource;
+  bool replayed = false;  ///< whether this is the stored response to an earlier request with the same idempotency key
+  /// Set after a change of reference data, which other shards cache: the shards that have not yet confirmed that their cache has the
+  /// change.
   std::vector<shard_id> pending_shards = {};
-  std::vector<child_address> children = {};  ///< that the aggregate's events create
+  std::vector<child_address> children = {};  ///< the child aggregates that the recorded events create
   value answer = {};                         ///< set if the rule ends with answering()
 };
 
-/// Called exactly once, from any thread, after everything the answer depends on is durable. Must not block or throw.
+/// Called exactly once, from any thread, after everything that the response depends on is durable. Must not block or throw.
 using response_handler = std::function<void(command_response)>;
 
 class command_port {

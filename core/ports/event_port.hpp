@@ -19,13 +19,16 @@ class event_port {
  public:
   virtual ~event_port() = default;
 
-  /// Does not throw query_rejected: the query for the next page resumes the read.
+  /// Reads one page of events. Never throws query_rejected: a read that takes too long ends the page, and the query for the next page
+  /// resumes it.
   virtual event_page events(const event_query& query) const = 0;
   /// The offset after the last durable event.
   virtual std::uint64_t next_offset() const = 0;
-  /// Where a reader of new events begins: no later event that the query selects lies before it. Shards lag only if it may be partial.
+  /// The position at which a reader of new events begins. Every future event that the query selects is at or after this position. If the
+  /// query allows unavailable shards to be skipped, the position may have a separate, lower offset for each such shard.
   virtual event_position stream_end(const event_query& /*of*/) const { return {next_offset()}; }
-  /// `wake` is called when more events were committed, and when a shard loses or gains its leader: on any thread, and it must not block.
+  /// `wake` is called when more events have been committed, and when a shard loses or gains its leader. It may be called on any thread, and
+  /// must not block.
   virtual std::unique_ptr<subscription> subscribe(std::function<void()> wake) = 0;
 };
 

@@ -14,7 +14,7 @@ namespace crema {
 struct health_report;
 
 struct backup_request {
-  std::string directory;  ///< new or empty
+  std::string directory;  ///< must be empty or not exist yet
 };
 
 class node_operations {
@@ -23,13 +23,15 @@ class node_operations {
 
   virtual bool ready() const noexcept = 0;
   virtual bool live() const noexcept = 0;
-  /// Of this process, with what it knows of the other nodes.
+  /// The health of this process, including what it knows about the other nodes.
   virtual health_report health() const = 0;
   /// The cluster as this node knows it; null on a single node.
   virtual nlohmann::json cluster_status() const = 0;
-  virtual nlohmann::json traces(std::string_view trace_id) const = 0;  ///< "" lists recent traces; null for an unknown id
-  virtual std::string metrics() const = 0;                             ///< Prometheus text
-  /// A hot, consistent copy. Runs on its own thread; `done` on any.
+  /// Returns one trace, or null if the id is unknown. An empty id lists the recent traces.
+  virtual nlohmann::json traces(std::string_view trace_id) const = 0;
+  virtual std::string metrics() const = 0;  ///< Prometheus text
+  /// Makes a consistent copy of the data while the node keeps serving. The copy runs on a separate thread, and `done` may be called on any
+  /// thread.
   virtual void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) = 0;
 };
 

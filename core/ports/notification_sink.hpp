@@ -1,4 +1,4 @@
-// The port through which notifications leave the node. Its adapters are in modules/notifications/.
+// The port through which the node sends notifications, such as text messages to customers. Its adapters are in modules/notifications/.
 #pragma once
 
 #include <chrono>
@@ -8,22 +8,22 @@
 #include <string>
 
 #include <crema/declaration.hpp>
-#include <crema/external/call_verdict.hpp>
+#include <crema/external/call_result.hpp>
 #include "core/base/telemetry/trace_context.hpp"
 
 namespace crema {
 
 struct outgoing_notification : notification {
-  std::string id;       ///< stable across attempts; unique across systems and histories
+  std::string id;       ///< the same for every delivery attempt; unique across systems, and across restores
   trace_context trace;  ///< this attempt's span, propagated if the adapter supports it
 };
 
 /// The result of one delivery attempt.
 struct delivery_report {
-  call_verdict::kind is = call_verdict::kind::retry;          ///< succeeded, failed (permanently), or retry
+  call_result::kind is = call_result::kind::retry;            ///< succeeded, failed (permanently), or retry
   std::string reason = {};                                    ///< the cause of a failure, for operators
   std::optional<std::chrono::milliseconds> retry_after = {};  ///< the delay that the receiver requested
-  std::shared_ptr<const http_exchange> http = {};             ///< set if it was sent over HTTP
+  std::shared_ptr<const http_exchange> http = {};             ///< set if the notification was sent over HTTP
 };
 
 class notification_sink {

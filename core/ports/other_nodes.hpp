@@ -1,4 +1,4 @@
-// The port through which an operator's request reaches the node that can answer it. Adapter: cluster/facade/node_requests.*.
+// The port through which an operator's request reaches the node that can answer it. cluster/facade/node_requests.* implements it.
 #pragma once
 
 #include <functional>
@@ -12,7 +12,7 @@ namespace crema {
 /// An operator's HTTP request, authorised by the node that received it.
 struct node_request {
   std::string method, target, body;
-  std::string base;  ///< "https://app.example": the base URL of links in the response
+  std::string base;  ///< the base URL for links in the response, such as "https://app.example"
 };
 struct node_response {
   unsigned status = 0;
@@ -29,21 +29,22 @@ class other_nodes {
   virtual bool leader_is_local() const = 0;
   /// Whether this node knows the leader.
   virtual bool has_leader() const { return true; }
-  /// Whether a request timed out waiting for a leader, and none has been known since. Requests to all shards do not wait for this one
-  /// again.
+  /// Whether a request has timed out waiting for this shard's leader, and no leader has been known since. A request that reads all shards
+  /// then skips this shard instead of waiting for it again.
   virtual bool is_unavailable() const = 0;
   virtual void mark_unavailable() = 0;
-  /// Whether the shard is of a microservice that has too few nodes up to elect a leader. No request waits for it.
+  /// Whether the shard belongs to a microservice that has too few running nodes to elect a leader. Requests do not wait for such a shard.
   virtual bool is_down() const { return false; }
-  /// `done` is called once, on any thread. It gets a rejection if there is no leader, or if the response was lost and the outcome is
-  /// unknown.
+  /// Sends a request to the leader. `done` is called once, on any thread. It gets a rejection if there is no leader, or if the response was
+  /// lost and the outcome is unknown.
   virtual void ask_leader(const node_request& asked, node_responses done) = 0;
-  /// Asks all other reachable nodes. A node that does not answer in time is left out.
+  /// Sends a request to all other reachable nodes. A node that does not respond in time is left out of the result.
   virtual void ask_all(const node_request& asked, std::function<void(std::vector<node_response>)> done) = 0;
 
   using handler = std::function<void(node_request, std::function<void(node_response)> done)>;
-  /// Sets the handler for requests from other nodes; it must not block. Pass {} to remove it: it is not called after this returns.
-  virtual void answer_by(handler h) = 0;
+  /// Sets the handler for requests from other nodes. The handler must not block. Pass {} to remove the handler, which is then not called
+  /// after this function returns.
+  virtual void set_request_handler(handler h) = 0;
 };
 
 }  // namespace crema

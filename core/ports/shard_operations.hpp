@@ -1,5 +1,5 @@
-// Management operations available only on a shard's leader. Another node refuses, or throws query_rejected, and names the leader.
-// Thread-safe. The OpenAPI document describes the reports.
+// Management operations that only a shard's leader can perform. On any other node, they return a rejection or throw query_rejected, and the
+// error names the leader. Thread-safe. The OpenAPI document describes the reports.
 #pragma once
 
 #include <cstdint>
@@ -22,54 +22,57 @@ namespace crema {
 
 /// An operator's action on a cluster node.
 enum class node_change : std::uint8_t {
-  remove,  ///< remove it permanently
-  drain,   ///< prepare it for shutdown: it gives up leadership and reports not ready
+  remove,  ///< remove the node permanently
+  drain,   ///< prepare for shutdown: the node gives up leadership and reports not ready
   add,     ///< return a drained node to service
-  lead     ///< transfer leadership to it
+  lead     ///< transfer leadership to the node
 };
 
 struct actor_filter {
   std::optional<std::uint16_t> context = {};
-  std::uint64_t id = 0;  ///< of one aggregate of that context; 0: all
+  std::uint64_t id = 0;  ///< the id of one aggregate of that context, or 0 for all aggregates
 };
 
 class shard_operations {
  public:
   virtual ~shard_operations() = default;
 
-  /// A report, by the end of its path: "circuitbreakers", "supervisors", "books", "contexts", "erasures", "losses" or "faults".
-  /// Throws std::out_of_range for any other.
+  /// Returns a report by the last segment of its path: "circuitbreakers", "supervisors", "invariants", "contexts", "erasures", "losses" or
+  /// "faults". Throws std::out_of_range for any other name.
   virtual nlohmann::json inspect(std::string_view report) const = 0;
-  /// Lists the active aggregates, the worst first. `done` is called once, on any thread.
+  /// Lists the active aggregates, with the most problematic first. `done` is called once, on any thread.
   virtual void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) = 0;
-  /// Every conversation in which an aggregate of the context took part. May take seconds.
+  /// Builds the aggregate's causal tree: the requests, messages and events that it took part in, linked by cause. May take seconds.
   virtual std::unique_ptr<causal_tree_draft> causal_tree(std::uint16_t context, std::uint64_t id) const = 0;
-  /// List the pending steps and the unconsumed durable messages, each with its reason and age. At most 100 entries:
-  /// problems first, then the oldest. With a filter, the lists of backlogs may take seconds.
-  virtual nlohmann::json holds(std::optional<std::uint16_t> context) const = 0;
+  /// locks() lists the locks of transactions, and outbox() the unconsumed durable messages, each entry with its reason and age. They return
+  /// at most 100 entries: problems first, then the oldest entries. With a filter, listing a backlog may take seconds.
+  virtual nlohmann::json locks(std::optional<std::uint16_t> context) const = 0;
   virtual nlohmann::json outbox(const backlog_filter& filter) const = 0;
   /// Lists the status and pending calls of one external service, or of all that are in use.
   virtual nlohmann::json calls(const backlog_filter& filter) const = 0;
-  /// The oldest 1,000 that match.
+  /// Lists the oldest 1,000 dead letters that match the filter.
   virtual nlohmann::json dead_letters(const backlog_filter& filter) const = 0;
   virtual void change_node(const std::string& /*name*/, node_change /*what*/, std::function<void(std::optional<rejection>)> done) {
     done(rejection::not_found("This node is standalone; set cluster.node to run it in a cluster."));
   }
-  /// `done` is called once the context has stopped or is taking messages again, or was refused.
+  /// Starts or stops a context. `done` is called once the context has stopped or accepts messages again, or with a rejection.
   virtual void switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) = 0;
-  /// Selects the entries on the caller's thread, which may take seconds and throws like a report. `done` is called on any thread, once the
-  /// changes are durable.
+  /// Retries or drops entries of a backlog. The entries are selected on the caller's thread, which may take seconds and may throw
+  /// query_rejected. `done` is called on any thread, once the changes are durable.
   virtual void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) = 0;
-  /// Ends a call as if its service had sent `response`, or else as unknown. `done` is called once that is durable.
+  /// Completes a call as if its service had sent `response`. Without a response, the call's result becomes unknown. `done` is called once
+  /// the result is durable.
   virtual void resolve_call(entry_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) = 0;
-  /// Ends the pause after a restore, of one service or of all. It succeeds where there is none.
+  /// Resumes the calls that were paused after a restore, for one service or for all. Also succeeds if no calls are paused.
   virtual void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) = 0;
-  /// See settle_open_items(). It may read the store on the caller's thread, and throws like a report.
-  virtual void take_settlement_step(const nlohmann::json& step, settlement_handler done) = 0;
-  /// Reads the store on the caller's thread, and throws like a report. `done` is called once, on any thread.
+  /// Runs one step of settle_open_items() in this shard. Open items are inconsistencies that a loss of data has left. May read the store on
+  /// the caller's thread, and may throw query_rejected.
+  virtual void run_settlement_step(const nlohmann::json& step, settlement_handler done) = 0;
+  /// Reports this shard's unfinished work to a barrier, which waits until earlier changes have had all their effects (barrier.hpp). Reads
+  /// the store on the caller's thread, and may throw query_rejected. `done` is called once, on any thread.
   virtual void probe_barrier(const barrier_probe& probe, std::function<void(result<barrier_report>)> done) = 0;
   using erasure_handler = std::function<void(const result<nlohmann::json>&)>;
-  /// Begins to erase a person in all shards. `done` gets the erasure once the request is durable.
+  /// Begins to erase a person's data in all shards. `done` receives the erasure's report once the request is durable.
   virtual void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) = 0;
   /// Returns the new fault with its id. Rejected if fault injection is disabled or a field is invalid.
   virtual result<nlohmann::json> add_fault(const nlohmann::json& fields) = 0;

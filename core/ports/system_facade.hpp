@@ -23,11 +23,11 @@ class system_facade : public command_port, public query_port, public event_port,
   virtual other_nodes* others() const noexcept { return nullptr; }
   /// nullptr on a standalone node.
   virtual node_fault_port* faults_of_nodes() const noexcept { return nullptr; }
-  /// Empty: there is one shard.
+  /// The facades of the system's shards. Empty if the system has only one shard.
   virtual std::span<shard_facade* const> shards() const noexcept { return {}; }
-  /// `number` is less than the number of shards.
+  /// The facade of one shard. `number` must be less than the number of shards.
   virtual shard_facade& shard(std::size_t number) noexcept = 0;
-  /// The shard in which an aggregate lives.
+  /// The facade of the shard that stores an aggregate.
   virtual shard_facade& owning_shard(std::uint16_t /*context*/, std::uint64_t /*id*/) { return shard(0); }
 };
 

@@ -1,4 +1,4 @@
-// The port through which a system's views and events are copied to a SQL database. Adapter: modules/postgresql/postgresql_copy.*.
+// The port through which a system's views and events are copied to a SQL database. modules/postgresql/postgresql_copy.* implements it.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,8 @@
 
 namespace crema {
 
-/// The database is unreachable or rejected an operation. Uncommitted changes must be sent again. what() is for operators.
+/// Thrown if the database is unreachable or has rejected an operation. Uncommitted changes must then be sent again. what() is a message for
+/// operators.
 struct copy_failed : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
@@ -23,12 +24,13 @@ class view_copy {
  public:
   virtual ~view_copy() = default;
 
-  /// Connects, and returns the checkpoint of the last commit, or "" for a new copy. A copy of another `history` or declaration stays
-  /// readable until the new one has caught up. After `stop`, blocking calls fail promptly until close().
-  virtual std::string open(std::string_view history, const std::stop_token& stop) = 0;
-  /// Releases the copy, so that another connection or node can continue it.
+  /// Connects to the SQL database that holds a copy of the views. Returns the checkpoint of the last commit, or "" if a new copy must be
+  /// built. A new copy is needed after a restore (another `timeline`) or a change of the declaration; the old copy stays readable until the
+  /// new one has caught up. After a stop is requested through `stop`, blocking calls fail promptly until close() is called.
+  virtual std::string open(std::string_view timeline, const std::stop_token& stop) = 0;
+  /// Releases this connection's exclusive use of the SQL copy of the views, so that another connection or node can continue to update it.
   virtual void close() noexcept = 0;
-  /// Abandons a copy that does not match the journal. The next open() starts a new one.
+  /// Abandons the SQL copy of the views, because it does not match the journal. The next open() starts a new copy.
   virtual void give_up() = 0;
 
   /// The rows of a view, including uncommitted changes; valid until the next open().
@@ -37,12 +39,13 @@ class view_copy {
 
   struct progress {
     std::string checkpoint;
-    std::uint64_t position = 0;             ///< the first offset that is not in it
-    timestamp up_to;                        ///< when the last event in it was recorded; 0: no event was added
-    bool caught_up = false;                 ///< nothing is left in the journal
-    std::vector<std::string> incomplete{};  ///< the collections of the views that lack events before `position`: reading them must fail
+    std::uint64_t position = 0;  ///< the offset of the first event that has not been copied to the SQL database
+    timestamp up_to;             ///< when the copy's last event was recorded, or 0 if no event was added
+    bool caught_up = false;      ///< whether the copy has reached the end of the journal
+    /// The collections of the views that are missing events before `position`. Reading them in the database must fail.
+    std::vector<std::string> incomplete{};
   };
-  /// Everything since the last commit, in one transaction.
+  /// Commits all changes since the last commit, together with the progress, in one database transaction.
   virtual void commit(const progress& p) = 0;
 };
 

@@ -1,5 +1,5 @@
-// A backlog is a list of unfinished work: dead letters, calls or waiting messages. One filter selects the entries that an operator lists,
-// retries or drops (docs/adr/0048). Plain data.
+// A backlog is a list of unfinished work: dead letters, calls or waiting messages. These types describe an operator's request to list,
+// retry or drop entries of a backlog. All three requests select entries with the same filter (docs/adr/0048).
 #pragma once
 
 #include <array>
@@ -27,20 +27,20 @@ inline constexpr std::array<std::string_view, 7> backlog_kinds{"message", "reque
 
 /// An entry matches if it meets every condition that is set.
 struct backlog_filter {
-  std::optional<std::uint16_t> context = {};  ///< of the receiver
+  std::optional<std::uint16_t> context = {};  ///< the receiver's context
   std::set<entry_id> ids = {};
-  std::optional<std::pair<std::uint16_t, std::uint64_t>> aggregate = {};  ///< sender or receiver, by context and number
+  std::optional<std::pair<std::uint16_t, std::uint64_t>> aggregate = {};  ///< the sender or receiver, as context and id
   std::string kind = {};                                                  ///< one of backlog_kinds
   std::string message = {};                                               ///< the name of the command or call
-  std::string error = {};                                                 ///< a part of the last error
+  std::string error = {};                                                 ///< a substring of the last error
   std::optional<std::int64_t> older_than_ms = {}, newer_than_ms = {};
 
   friend bool operator==(const backlog_filter&, const backlog_filter&) = default;
 };
 
 enum class backlog_action : std::uint8_t {
-  retry,  ///< replays a dead letter; ends the backoff of any other entry
-  drop,   ///< deletes a dead letter; turns any other entry into one
+  retry,  ///< replays a dead letter, or retries any other entry without waiting for its backoff
+  drop,   ///< deletes a dead letter, or turns any other entry into a dead letter
 };
 
 struct backlog_change {
@@ -50,20 +50,23 @@ struct backlog_change {
   bool is_dry_run = false;
 };
 
-/// What a change did in one shard, or would do.
+/// What a backlog_change did in one shard, or would do if it is a dry run.
 struct backlog_outcome {
   struct entry {
     entry_id id;
-    std::string message = {}, from = {}, to = {};  ///< empty where unknown
-    std::optional<rejection> refused = {};         ///< see completion_of()
+    std::string message = {}, from = {}, to = {};  ///< empty if unknown
+    /// Set if the action failed. completion_of() tells whether it certainly had no effect.
+    std::optional<rejection> rejected = {};
   };
-  /// Oldest first. Names at most runtime.backlogChangeMax entries that were attempted, and as many that were not.
+  /// The affected entries, oldest first. The setting runtime.backlogChangeMax limits the number of listed entries that were attempted, and
+  /// separately the number that were not attempted.
   std::vector<entry> entries;
   std::uint64_t done = 0, skipped = 0, unknown = 0;
-  std::uint64_t more = 0;  ///< left for the next request
+  std::uint64_t more = 0;  ///< how many matching entries are left for the next request
 };
 
-/// The id of the dead letter that a record stores, or of the record's message `index`.
+/// The id of a dead letter or message that the journal record at `sequence` has created. `index` is 0 for a dead letter, and otherwise the
+/// message's number within the record.
 constexpr entry_id entry_id_of(shard_position place, std::uint64_t sequence, std::uint32_t index = 0) noexcept {
   return {sequence * place.shards + place.shard, index};
 }

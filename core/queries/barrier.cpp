@@ -41,14 +41,15 @@ pending_effects barrier::pending() const {
 }
 
 void barrier::follow_messages(const std::vector<barrier_report>& reports) {
-  // Every journal ends at 1 or later, so a report without an end is that of an unavailable shard.
+  // Every journal ends at 1 or later, so a report whose end is 0 stands for an unavailable shard.
   const auto is_answer = [](const barrier_report& r) { return r.end > 0; };
   pending_effects blocked;
   for (const auto& r : reports)
     for (const auto& e : r.pending) (e.is_blocked ? blocked : in_progress_).insert(e);
   if (!std::ranges::all_of(reports, is_answer)) return blocked_.merge(blocked);
 
-  // Nobody has listed the traces of the blocked messages. If an operator releases them, the barrier must begin again.
+  // The reports omit the traces of blocked messages. So if an operator has unblocked such messages, the set of unfinished traces is
+  // incomplete, and the barrier must begin again.
   const bool were_released = !std::exchange(blocked_, blocked).empty() && blocked.empty();
   const auto before = std::exchange(previous_, reports);
   if (were_released) return unfinished_.reset();
@@ -64,10 +65,10 @@ void barrier::follow_messages(const std::vector<barrier_report>& reports) {
   }
   if (knows_all) unfinished_ = std::move(live);
   if (!unfinished_ || !unfinished_->empty()) {
-    if (in_progress_.empty()) in_progress_.insert({"message", {}, "in transit"});  // it was between two shards' probes
+    if (in_progress_.empty()) in_progress_.insert({"message", {}, "in transit"});  // the message moved between the probes of two shards
     return;
   }
-  in_progress_.clear();  // these are effects of later requests
+  in_progress_.clear();  // the remaining work belongs to later requests
   for (const auto& r : reports) goal_.push_back(r.end);
 }
 

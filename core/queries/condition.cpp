@@ -21,78 +21,78 @@ using enum condition_kind::scope;
 // clang-format off
 constexpr auto all = std::to_array<condition_kind>({
     {microservice_down, "MicroserviceDown", "cluster", critical, system, "{} is down",
-     "Start it again, with its data directory. If it does not start, the last line of its output has the cause."},
+     "Start the microservice again, with its data directory. If it does not start, the last line of its output has the cause."},
     {node_down, "NodeDown", "cluster", warning, system, "{} does not answer",
-     "Start it again, or repair the network. If it is gone for good: crema cluster remove {}"},
+     "Start the node again, or repair the network. If the node is permanently lost, run: crema cluster remove {}"},
     {no_leader, "NoLeader", "cluster", critical, system, "A leader is missing in {}",
-     "Start the nodes that do not answer. If a majority of the replicas is lost for good: crema recover"},
-    {node_not_live, "NodeNotLive", "process", critical, halts_node, "{} fails its liveness check", "Restart it."},
-    {journal_blocked, "JournalBlocked", "journal", critical, halts_node, "{} cannot commit", "Check its disk, and the kernel's log."},
+     "Start the nodes that do not answer. If a majority of the replicas is permanently lost, run: crema recover"},
+    {node_not_live, "NodeNotLive", "process", critical, halts_node, "{} fails its liveness check", "Restart the node."},
+    {journal_blocked, "JournalBlocked", "journal", critical, halts_node, "{} cannot commit", "The node cannot write to its journal. Check its disk, and the kernel's log."},
     {disk_full, "DiskFull", "storage", critical, halts_node, "{} has no room for more data", "Free disk space, or raise data.mapBytesMax."},
     {data_damaged, "DataDamaged", "storage", critical, node, "{} has damaged data",
-     "Its disk or memory is failing. Copy the data directory before anything else, then run crema verify on the copy."},
+     "The node's disk or memory is failing. First copy the data directory, then run crema verify on the copy."},
     {replica_lost, "ReplicaLost", "cluster", critical, system, "{} has lost its data",
-     "Start the other replicas. If a majority is lost for good: crema recover"},
-    {replicas_differ, "ReplicasDiffer", "cluster", critical, system, "The replicas have different data", "Restore a backup."},
-    {node_unfit, "NodeUnfit", "cluster", warning, node, "{} is unfit", "Mend its machine. Fitter nodes serve in its place, if there are any."},
-    {recovering, "Recovering", "recovery", warning, node, "{} is recovering", "Wait, and start the nodes that it waits for."},
+     "Start the other replicas. If a majority of the replicas is permanently lost, run: crema recover"},
+    {replicas_differ, "ReplicasDiffer", "cluster", critical, system, "The replicas have different data", "Replicas of one shard must be identical, so the data cannot be trusted. Restore a backup."},
+    {node_degraded, "NodeDegraded", "cluster", warning, node, "{} is degraded", "Repair the node's machine. Meanwhile, the node transfers its leaderships to healthier nodes, if there are any."},
+    {recovering, "Recovering", "recovery", warning, node, "{} is recovering", "Wait for the recovery to finish. If it is waiting for other nodes, start them."},
     {node_not_ready, "NodeNotReady", "process", warning, node, "{} accepts no requests",
-     "It is starting, stopping or drained. To undo a drain: crema cluster add"},
+     "The node is starting, stopping or drained. To undo a drain, run: crema cluster add"},
     {context_stopped, "ContextStopped", "contexts", warning, system, "{} is stopped", "Start it: crema context start {}"},
-    {step_stuck, "StepStuck", "threads", critical, system, "A step of {} is stuck", "See where it hangs: crema actors {}"},
-    {threads_lost, "ThreadsLost", "threads", warning, node, "{} has lost threads", "Correct the rule that does not return. If it still runs, restart the node."},
-    {shard_silent, "ShardSilent", "asks", critical, system, "Asks to {} get no answer", "Check its leader and its connections: crema cluster status"},
-    {unreadable_input, "UnreadableInput", "versions", warning, node, "{} cannot read what a newer version sends", "Upgrade it."},
-    {calls_blocked, "CallsBlocked", "services", critical, system, "{} cannot be called", "Correct the setting, and send SIGHUP. Calls wait, and none is lost."},
+    {step_stuck, "StepStuck", "threads", critical, system, "A step of {} is stuck", "Application code has not returned. To see its stack trace, run: crema actors {}"},
+    {threads_lost, "ThreadsLost", "threads", warning, node, "{} has lost threads", "Threads were blocked by a rule that did not return in time. Correct the rule. If it is still running, restart the node to free the threads."},
+    {shard_unresponsive, "ShardUnresponsive", "asks", critical, system, "Asks to {} get no answer", "Check that the shard has a leader, and that the nodes are connected: crema cluster status"},
+    {unreadable_input, "UnreadableInput", "versions", warning, node, "{} cannot read what a newer version sends", "Upgrade this node to the newer version."},
+    {calls_blocked, "CallsBlocked", "services", critical, system, "{} cannot be called", "Correct the service's setting, and send SIGHUP to the node. Until then, the calls wait; no call is lost."},
     {calls_paused, "CallsPaused", "services", critical, system, "Calls to {} are paused after a restore",
      "Compare crema calls list with the service's records, then run crema calls resume."},
-    {calls_refused, "CallsRefused", "services", critical, system, "{} keeps refusing calls", "Check your account there, and the calls: crema calls list"},
+    {calls_rejected, "CallsRejected", "services", critical, system, "{} keeps rejecting calls", "Check your account with the service. To see the calls, run: crema calls list"},
     {circuit_open, "CircuitOpen", "circuits", warning, system, "The circuit of {} is open",
-     "Remove the cause of its failures. The circuit closes when the next calls succeed."},
-    {calls_waiting, "CallsWaiting", "services", warning, system, "Calls to {} have no result", "They are retried. See why they wait: crema calls list"},
+     "The circuit breaker rejects calls because too many have failed or were slow. Remove the cause; the circuit closes when the next calls succeed."},
+    {calls_waiting, "CallsWaiting", "services", warning, system, "Calls to {} have no result", "The calls are retried automatically. To see why they are waiting, run: crema calls list"},
     {notifications_failing, "NotificationsFailing", "notifications", warning, system, "{} cannot deliver notifications",
-     "They are retried. See the receivers' errors: crema outbox"},
+     "The notifications are retried automatically. To see the receivers' errors, run: crema outbox"},
     {dead_letters, "DeadLetters", "deadLetters", warning, system, "{} could not handle messages",
-     "Fix the cause, then replay them: crema deadletters list"},
-    {open_losses, "OpenLosses", "losses", warning, system, "A loss of records has left open items", "Settle them: crema losses list"},
-    {outbox_full, "OutboxFull", "outbox", critical, system, "Too many messages wait for {}", "See why: crema outbox"},
+     "The messages are stored as dead letters. Fix the cause, then replay them: crema deadletters list"},
+    {open_losses, "OpenLosses", "losses", warning, system, "A loss of records has left open items", "Resolve or write off each open item. To list them, run: crema losses list"},
+    {outbox_full, "OutboxFull", "outbox", critical, system, "Too many messages wait for {}", "To see why the messages are waiting, run: crema outbox"},
     {outbox_growing, "OutboxGrowing", "outbox", warning, system, "More and more messages wait for {}",
-     "See why: crema outbox. At runtime.outboxMax, requests that would add to them are refused."},
-    {book_broken, "BookBroken", "books", critical, system, "The book '{}' does not balance", "See the differences: crema books"},
-    {book_differs, "BookDiffers", "books", warning, system, "The book '{}' differs from an external service's records",
-     "A manager has to resolve the open items. See the differences: crema books"},
+     "When their number reaches runtime.outboxMax, requests that would add more are rejected. To see why they are waiting, run: crema outbox"},
+    {invariant_violated, "InvariantViolated", "invariants", critical, system, "The invariant '{}' is violated", "See the differences: crema invariants"},
+    {invariant_differs, "InvariantDiffers", "invariants", warning, system, "The invariant '{}' differs from an external service's records",
+     "A manager has to resolve the open items. See the differences: crema invariants"},
     {states_differ, "StatesDiffer", "states", critical, system, "States of {} differ from their events",
-     "If evolve has changed, raise the context's version."},
-    {overlap_violated, "OverlapViolated", "states", critical, node, "{} has refused an overlapping step at its commit",
+     "If the function evolve has changed, raise the context's version, so that the states are rebuilt from their events."},
+    {overlap_violated, "OverlapViolated", "states", critical, node, "{} has rejected an overlapping step at its commit",
      "The log names the aggregate. Check its state, and correct the `overlaps` declaration."},
-    {duty_overdue, "DutyOverdue", "duties", critical, system, "The duty '{}' is overdue", "Remove the cause. The duty then catches up by itself."},
+    {background_job_overdue, "BackgroundJobOverdue", "backgroundJobs", critical, system, "The background job '{}' is overdue", "Remove the cause of the failure. The background job then catches up by itself."},
     {requests_failing, "RequestsFailing", "requests", critical, system, "Requests fail", "The detail of each error response has the cause."},
     {crash_loop, "CrashLoop", "cluster", warning, system, "The process of {} fails repeatedly",
      "The launcher's output and the node's log have the cause. See the restarts: crema ps"},
     {context_restarting, "ContextRestarting", "contexts", warning, system, "{} fails repeatedly", "See which actor fails, and why: crema supervisors"},
     {webhooks_unreadable, "WebhooksUnreadable", "services", warning, system, "Signed webhooks of {} cannot be read",
      "The log has the reason. Check the format that the service sends."},
-    {connection_down, "ConnectionDown", "cluster", warning, system, "Running nodes cannot reach each other", "Repair the network."},
-    {nodes_differ, "NodesDiffer", "cluster", warning, system, "The nodes differ in their versions or settings", "Make them the same, one node after the other."},
+    {connection_down, "ConnectionDown", "cluster", warning, system, "Running nodes cannot reach each other", "Repair the network between the nodes."},
+    {nodes_differ, "NodesDiffer", "cluster", warning, system, "The nodes differ in their versions or settings", "Give all nodes the same version and settings, one node at a time."},
     {node_behind, "NodeBehind", "cluster", warning, system, "{} is behind the other nodes", "If it does not catch up, its disk, processor or network is too slow."},
     {too_few_voters, "TooFewVoters", "cluster", warning, system, "A shard has too few voters",
-     "Stop no other node until the missing one has its vote. If it does not get one, see its log, or start it."},
-    {duplicate_name, "DuplicateName", "cluster", warning, system, "A second node has the name of a running one",
-     "Give it another cluster.node. See the name: crema cluster status"},
+     "Do not stop any other node until the missing node has become a voter. If that does not happen, start the missing node, or read its log."},
+    {duplicate_name, "DuplicateName", "cluster", warning, system, "A second node has the same name as a running node",
+     "Give the second node a different cluster.node. To see the duplicate name, run: crema cluster status"},
     {replica_rebuilt, "ReplicaRebuilt", "storage", warning, node, "{} has replaced a damaged replica",
-     "Check its disk and memory. Then delete the old data in differing/."},
-    {disk_filling, "DiskFilling", "storage", warning, node, "{} is running out of room",
+     "Check the node's disk and memory. Then delete the damaged data in the directory differing/."},
+    {disk_filling, "DiskFilling", "storage", warning, node, "{} is running out of storage space",
      "Free disk space, or raise data.mapBytesMax. Backups, snapshots and erasures need room for a second data file."},
-    {certificate_expiring, "CertificateExpiring", "certificates", warning, node, "{} has a certificate that expires", "Replace it before new connections fail."},
+    {certificate_expiring, "CertificateExpiring", "certificates", warning, node, "{} has a certificate that expires soon or has expired", "Replace the certificate. Once it has expired, new connections fail."},
     {wrong_clock, "WrongClock", "clock", info, node, "{} does not follow its machine's clock", "Check the time of the machine."},
-    {disk_slow, "DiskSlow", "storage", info, node, "{} has a slow disk", "Check whether other processes write to it, and whether it is failing."},
-    {building, "Building", "builds", info, system, "{} is being built", "Wait until it is complete."},
-    {requests_given_up, "RequestsGivenUp", "deadLetters", info, system, "{} has failed on requests", "See the errors, then drop them: crema deadletters list"},
-    {budget_exceeded, "BudgetExceeded", "budgets", info, system, "A client has exceeded the budget {}",
-     "The log names it. Block it, raise the budget, or correct the rule that fails for it."},
-    {untrusted_proxy, "UntrustedProxy", "budgets", info, system, "A proxy that is not trusted forwards requests",
-     "If it is yours, add it to http.trustedProxies. Until then, all its clients count as one."},
-    {unknown, "Unknown", "process", warning, system, "A newer version reports a condition", "Ask a node of that version."},
+    {disk_slow, "DiskSlow", "storage", info, node, "{} has a slow disk", "Check whether other processes write to the disk, and whether the disk is failing."},
+    {building, "Building", "builds", info, system, "{} is being built", "Wait until the build is complete."},
+    {requests_dead_lettered, "RequestsDeadLettered", "deadLetters", info, system, "{} could not handle some requests", "The failed requests are stored as dead letters. Read their errors, then drop the dead letters: crema deadletters list"},
+    {quota_exceeded, "QuotaExceeded", "quotas", info, system, "A client has exceeded the quota {}",
+     "The log names the client. Block the client, raise the quota, or correct the rule that fails for this client."},
+    {untrusted_proxy, "UntrustedProxy", "quotas", info, system, "A proxy that is not trusted forwards requests",
+     "If the proxy is yours, add it to http.trustedProxies. Until then, all clients behind the proxy share one quota."},
+    {unknown, "Unknown", "process", warning, system, "A newer version reports a condition", "This version does not know the condition. Run crema health against a node of the newer version."},
 });
 // clang-format on
 
@@ -123,10 +123,10 @@ condition_type condition_type_named(const json& name) {
 
 bool is_about_a_node(condition_type type) { return condition{type}.kind().of != condition_kind::scope::system; }
 
-void take_over(condition& into, const condition& from) {
+void absorb(condition& into, const condition& from) {
   into.waiting.messages += from.waiting.messages;
   into.waiting.views.insert(from.waiting.views.begin(), from.waiting.views.end());
-  into.waiting.books.insert(from.waiting.books.begin(), from.waiting.books.end());
+  into.waiting.invariants.insert(from.waiting.invariants.begin(), from.waiting.invariants.end());
   into.severity = std::max(into.severity, from.severity);
 }
 
@@ -153,7 +153,7 @@ std::vector<condition_key> outages_of(const system_declaration& system, std::uin
   return all;
 }
 
-void name_node(std::vector<condition>& all, const std::string& node) {
+void set_reporting_node(std::vector<condition>& all, const std::string& node) {
   for (auto& c : all) {
     if (!node.empty()) c.nodes = {node};
     if (is_about_a_node(c.type)) c.subject = node;
@@ -170,11 +170,12 @@ std::vector<condition> merge_conditions(std::vector<condition> all) {
       merged.push_back(std::move(c));
       continue;
     }
-    take_over(*same, c);
+    absorb(*same, c);
     if (same->detail.find(c.detail) == std::string::npos) same->detail += (same->detail.empty() ? "" : " ") + c.detail;
     if (c.since && (!same->since || *c.since < *same->since)) same->since = c.since;
     same->nodes.merge(c.nodes);
-    // A cause must explain each report, or it would hide one.
+    // Keep only the possible causes that both reports of this problem name. Otherwise the merged problem could be hidden as the symptom of
+    // a cause that explains only one report.
     std::erase_if(same->causes, [&](const condition_key& cause) { return std::ranges::count(c.causes, cause) == 0; });
   }
   sort_worst_first(merged);
@@ -190,7 +191,7 @@ std::vector<condition> without_symptoms(std::vector<condition> all) {
                                  [&](const auto& k) { return k.type == c.type && (k.subject.empty() || k.subject == c.subject); });
     });
     if (cause == symptom) continue;
-    take_over(*cause, *symptom);
+    absorb(*cause, *symptom);
     all.erase(symptom);
   }
   sort_worst_first(all);
@@ -203,7 +204,7 @@ json show_condition(const condition& c, bool with_causes) {
   if (c.since) shown["since"] = to_iso_text(*c.since);
   if (c.waiting.messages > 0) shown["waiting"]["messages"] = c.waiting.messages;
   if (!c.waiting.views.empty()) shown["waiting"]["views"] = c.waiting.views;
-  if (!c.waiting.books.empty()) shown["waiting"]["books"] = c.waiting.books;
+  if (!c.waiting.invariants.empty()) shown["waiting"]["invariants"] = c.waiting.invariants;
   if (!c.nodes.empty()) shown["nodes"] = c.nodes;
   if (!with_causes) return shown;
   if (c.since) shown["sinceMs"] = c.since->ms;
@@ -219,7 +220,7 @@ condition read_condition(const json& shown) {
     c.severity = static_cast<condition_severity>(known - severity_names.begin());
   if (shown.contains("sinceMs")) c.since = timestamp{shown.at("sinceMs").get<std::int64_t>()};
   const auto waiting = shown.value("waiting", json::object());
-  c.waiting = {waiting.value("messages", std::uint64_t{0}), waiting.value("views", names()), waiting.value("books", names())};
+  c.waiting = {waiting.value("messages", std::uint64_t{0}), waiting.value("views", names()), waiting.value("invariants", names())};
   c.nodes = shown.value("nodes", names());
   for (const auto& cause : shown.value("causes", json::array()))
     c.causes.push_back({condition_type_named(cause.at("type")), cause.at("subject")});

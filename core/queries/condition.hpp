@@ -1,5 +1,5 @@
-// A condition is something that is wrong now, in an operator's words. The probe, `crema health`, the alerts and the console all follow from
-// one list of them (docs/conditions.md, docs/adr/0152). Pure.
+// A condition describes something that is wrong now, in words for an operator. The health probe, `crema health`, the alerts and the console
+// are all derived from the same list of conditions (docs/conditions.md, docs/adr/0152). All functions are pure.
 #pragma once
 
 #include <compare>
@@ -18,7 +18,7 @@ namespace crema {
 
 class system_declaration;
 
-/// A cause comes before its symptoms.
+/// The kinds of health problems. The order matters: a problem that can cause other problems is listed before them.
 enum class condition_type : std::uint8_t {
   microservice_down,
   node_down,
@@ -29,17 +29,17 @@ enum class condition_type : std::uint8_t {
   data_damaged,
   replica_lost,
   replicas_differ,
-  node_unfit,
+  node_degraded,
   recovering,
   node_not_ready,
   context_stopped,
   step_stuck,
   threads_lost,
-  shard_silent,
+  shard_unresponsive,
   unreadable_input,
   calls_blocked,
   calls_paused,
-  calls_refused,
+  calls_rejected,
   circuit_open,
   calls_waiting,
   notifications_failing,
@@ -47,11 +47,11 @@ enum class condition_type : std::uint8_t {
   open_losses,
   outbox_full,
   outbox_growing,
-  book_broken,
-  book_differs,
+  invariant_violated,
+  invariant_differs,
   states_differ,
   overlap_violated,
-  duty_overdue,
+  background_job_overdue,
   requests_failing,
   crash_loop,
   context_restarting,
@@ -67,24 +67,26 @@ enum class condition_type : std::uint8_t {
   wrong_clock,
   disk_slow,
   building,
-  requests_given_up,
-  budget_exceeded,
+  requests_dead_lettered,
+  quota_exceeded,
   untrusted_proxy,
-  unknown,  ///< reported by a newer version
+  unknown,  ///< a type that this version does not know, reported by a node with a newer version
 };
 
-/// `info` leaves health UP. All that a stranger can cause is `info`.
+/// The severity of a health condition (a current problem). With `info`, the health status stays UP. Every condition that an anonymous
+/// client can cause has the severity `info`.
 enum class condition_severity : std::uint8_t { info, warning, critical };
 std::string_view name_of(condition_severity s) noexcept;
 
-/// What all conditions of a type share.
+/// The properties that all health conditions (current problems) of one type share.
 struct condition_kind {
-  /// A condition of a node has the node's name as its subject. One that halts it also makes its probe DOWN.
+  /// What a condition is about. A condition about a node has the node's name as its subject. With `halts_node`, the condition also makes
+  /// that node's health probe report DOWN.
   enum class scope : std::uint8_t { system, node, halts_node };
 
   condition_type type;
-  std::string_view name;       ///< "MicroserviceDown"
-  std::string_view component;  ///< of /actuator/health
+  std::string_view name;       ///< such as "MicroserviceDown"
+  std::string_view component;  ///< the component in /actuator/health that shows the condition
   condition_severity severity;
   scope of;
   std::string_view summary, remedy;  ///< "{}" stands for the subject
@@ -98,43 +100,49 @@ struct condition_key {
   auto operator<=>(const condition_key&) const = default;
 };
 
-/// What cannot go on while a condition lasts.
+/// The work that is blocked while a health condition (a current problem) lasts.
 struct waiting_work {
   std::uint64_t messages = 0;
-  std::set<std::string> views{}, books{};
+  std::set<std::string> views{}, invariants{};
 };
 
 struct condition {
   condition_type type;
-  std::string subject{};  ///< left empty by the source of a node's condition: see name_node()
-  std::string detail{};   ///< sentences, without personal data
-  /// If one of these is present, this condition is only its symptom. An empty subject stands for any.
+  /// What the problem is about, such as a context's name. For a problem of a node, leave this empty; set_reporting_node() fills in the
+  /// node's name.
+  std::string subject{};
+  std::string detail{};  ///< whole sentences, without personal data
+  /// The other problems that can cause this one. If one of them is present, this problem is treated as its symptom. A cause with an empty
+  /// subject matches any subject.
   std::vector<condition_key> causes{};
   waiting_work waiting{};
   std::optional<timestamp> since{};
   condition_severity severity = kind().severity;
-  std::set<std::string> nodes{};  ///< that report it
+  std::set<std::string> nodes{};  ///< the nodes that report the condition
 
   const condition_kind& kind() const noexcept { return condition_kinds()[static_cast<std::size_t>(type)]; }
-  /// "drink is down"
+  /// The summary of the condition's kind with the subject filled in, such as "drink is down".
   std::string summary() const;
 };
 
-/// "1 message", "7 messages": for a detail.
+/// A number with its noun, such as "1 message" or "7 messages", for use in a detail.
 inline std::string count_of(std::uint64_t n, const std::string& noun) { return std::to_string(n) + " " + noun + (n == 1 ? "" : "s"); }
-/// The conditions under which a context does no work.
+/// The health conditions (problems) that would stop this context from working, such as a missing leader.
 std::vector<condition_key> outages_of(const system_declaration& system, std::uint16_t context);
 
-/// Makes `node` the reporter of all, and the subject of those that are about a node. It is empty for a standalone node.
-void name_node(std::vector<condition>& all, const std::string& node);
-/// Joins those with the same type and subject, as several shards or nodes report them. The worst come first.
+/// Records that `node` has reported all these health conditions (problems). For each condition that is about a node, also sets the subject
+/// to `node`. `node` is empty for a standalone node.
+void set_reporting_node(std::vector<condition>& all, const std::string& node);
+/// Merges conditions that have the same type and subject, which happens when several shards or nodes report the same problem. The most
+/// severe conditions come first.
 std::vector<condition> merge_conditions(std::vector<condition> all);
-/// Leaves one condition for each cause. It takes over what its symptoms wait for, and their severity if that is worse. `all`: merged.
+/// Removes each health condition (problem) that is only a symptom of another condition in the list. The cause inherits the blocked work of
+/// its symptoms, and their severity if that is higher. `all` must be a result of merge_conditions().
 std::vector<condition> without_symptoms(std::vector<condition> all);
 
-/// As /actuator/conditions has it. Only other nodes need `with_causes`.
+/// The condition as JSON, as /actuator/conditions shows it. Set `with_causes` only when sending the condition to another node.
 nlohmann::json show_condition(const condition& c, bool with_causes = false);
-/// The inverse. Throws nlohmann::json::exception.
+/// Parses the output of show_condition(). Throws nlohmann::json::exception.
 condition read_condition(const nlohmann::json& shown);
 
 }  // namespace crema

@@ -1,4 +1,5 @@
-// The id of a backlog's entry, as shown to operators: "4711" for a dead letter, "4711-1" for a message or a call. It encodes the shard.
+// The id of an entry in a backlog, as operators see it: "4711" for a dead letter, and "4711-1" for a message or a call. The entry's shard
+// can be computed from the id.
 #pragma once
 
 #include <charconv>
@@ -11,8 +12,9 @@
 namespace crema {
 
 struct entry_id {
-  std::uint64_t offset = 0;  ///< of the record that put it: its sequence * the number of shards + its shard
-  std::uint32_t index = 0;   ///< among that record's messages, from 1; 0 for a dead letter
+  /// The offset of the record that created the entry: sequence * number of shards + shard.
+  std::uint64_t offset = 0;
+  std::uint32_t index = 0;  ///< the position among that record's messages, from 1; 0 for a dead letter
 
   friend auto operator<=>(const entry_id&, const entry_id&) = default;
 

@@ -1,7 +1,7 @@
-// Which partition of a topic has an event, and how a consumer group's offsets are stored. The event feed (core/feed/) writes them, and a
-// restore translates them.
+// Defines which partition of a topic an event belongs to, and how a consumer group's offsets are stored. The event feed (core/feed/) writes
+// these offsets, and a restore translates them.
 //
-// FROZEN: docs/formats/tables.md.
+// The assignment and the formats are FROZEN (docs/formats/tables.md).
 #pragma once
 
 #include <algorithm>
@@ -17,24 +17,27 @@
 
 namespace crema::feed {
 
-/// The number of buckets for a shard's aggregates. A partition is a set of buckets.
+/// The aggregates of a shard are divided into this many buckets. A partition is a set of buckets.
 inline constexpr std::uint32_t buckets = 16;
 constexpr std::uint32_t bucket_of(std::uint64_t id, std::uint32_t shards) noexcept {
   return static_cast<std::uint32_t>(id / shards % buckets);
 }
-/// Partitions of a topic in each shard, unless it is an alias that names another number.
+/// The number of partitions that a topic has in each shard, unless the topic is an alias that specifies another number.
 inline constexpr std::uint32_t default_parts = 8;
-/// The partitions of a topic with these `parts`. With one part, the events of all shards are merged into a single partition.
+/// The total number of partitions of a topic that has `parts` partitions in each shard. If `parts` is 1, the events of all shards are
+/// merged into a single partition.
 constexpr std::uint32_t count_partitions(std::uint32_t parts, std::uint32_t shards) noexcept { return parts == 1 ? 1 : parts * shards; }
 
-/// After a recovery, the offsets in all partitions of the shard continue above those of any lost event. So an offset never names two
-/// events, and a reader that has read lost ones continues with the first new one, wherever it keeps its position.
+/// After a recovery that may have lost events, the offsets in all partitions of the shard jump above the offset of any lost event. So an
+/// offset never refers to two different events. A consumer that has read lost events continues with the first new event, even if it stores
+/// its position outside Crema.
 struct offset_jump {
-  std::uint64_t sequence = 0;  ///< where the journal ended
-  std::uint64_t offset = 0;    ///< of the next event in each partition
+  std::uint64_t sequence = 0;  ///< the end of the journal at the recovery
+  std::uint64_t offset = 0;    ///< the offset of the next event in each partition
 
-  /// `last`: the offset of the jump before, or 0. Lost data may have had later jumps, so the time in microseconds is the bound: no
-  /// partition gets events that fast.
+  /// Computes the offset at which a shard continues after a recovery. `last` is the offset of the previous such jump, or 0. The lost data
+  /// may have contained later jumps, so `last` is not a safe base. Instead, the new offset is the current time in microseconds. No earlier
+  /// offset can exceed that, because a partition gets less than one event per microsecond.
   static offset_jump after(std::uint64_t last, std::uint64_t sequence, std::uint64_t now_ms) {
     constexpr std::uint64_t without_clock = 1ULL << 32U;
     return {sequence, now_ms * 1000 > std::max(last, without_clock) ? now_ms * 1000 : last + without_clock};
@@ -50,8 +53,9 @@ struct offset_jump {
     return {in.varint(), in.varint()};
   }
 };
-/// Adds the jump of one shard to those of a merged partition, whose sequences are offsets in /events. They stay ordered by sequence and by
-/// offset: a later recovery that goes further back replaces an earlier one.
+/// Adds one shard's offset jump (caused by a recovery) to the jumps of a partition that merges several shards. The jump's sequence is
+/// converted to an offset in /events. If a later recovery goes further back in the journal, its jump replaces the earlier jump, so the list
+/// stays ordered both by sequence and by offset.
 inline void add_merged_jump(std::vector<offset_jump>& to, offset_jump jump, shard_position in) {
   jump.sequence = jump.sequence * in.shards + in.shard;
   const auto replaces = [](const offset_jump& a, const offset_jump& b) { return a.sequence <= b.sequence && a.offset >= b.offset; };
@@ -59,14 +63,14 @@ inline void add_merged_jump(std::vector<offset_jump>& to, offset_jump jump, shar
   std::erase_if(to, [&](const offset_jump& known) { return replaces(jump, known); });
   to.insert(std::ranges::upper_bound(to, jump.sequence, {}, &offset_jump::sequence), jump);
 }
-/// Of the shard's notes that have them, in order.
+/// The key prefix of the notes (feed_source.hpp) in which a shard stores its offset jumps, in order.
 inline constexpr const char* offset_jumps_prefix = "jumps/";
 
 /// The topic ("SYSTEM", "SYSTEM.CONTEXT" or "ALIAS=TOPIC/PARTS"), and the partition.
 using partition_key = std::pair<std::string, std::uint32_t>;
 
 struct committed_offset {
-  std::uint64_t offset = 0;  ///< the next one to read
+  std::uint64_t offset = 0;  ///< the offset of the next event to read
   std::string metadata;      ///< set by the consumer
 };
 using offset_map = std::map<partition_key, committed_offset>;

@@ -1,4 +1,5 @@
-// What a process knows of its own health. Its parts report facts and conditions, and every status follows from the conditions. Pure.
+// The health of one process. The components of the process add details and conditions to the report, and every status is then derived from
+// the conditions.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -6,29 +7,29 @@
 #include <vector>
 
 #include <crema/time.hpp>
-#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/background_job.hpp"
 #include "core/queries/condition.hpp"
 
 namespace crema {
 
 struct health_report {
   nlohmann::json details = nlohmann::json::object();  ///< by component, without a status
-  std::vector<condition> conditions{};                ///< several may have the same type and subject
+  std::vector<condition> conditions{};                ///< several conditions may have the same type and subject
 
-  /// Shows the duty in the component `duties`, and adds a condition if it is overdue. Of two with one name, the more urgent is shown.
-  /// `causes` and `waiting`: of that condition.
-  void add_duty(const telemetry::duty& d, timestamp now, std::vector<condition_key> causes = {}, waiting_work waiting = {});
-  /// The details of one of several shards go below `shards` of their components.
+  /// Adds a background job to the component `backgroundJobs`. If the job is overdue, also adds a health condition (a problem) with the
+  /// given possible `causes` and blocked work (`waiting`). If two jobs have the same name, the more urgent job is shown.
+  void add_job(const telemetry::background_job& d, timestamp now, std::vector<condition_key> causes = {}, waiting_work waiting = {});
+  /// Merges the report of one of several shards. The shard's details appear under the key `shards` of each component.
   void add_shard(std::size_t number, health_report of_shard);
 
   /// The components of /actuator/health: each has its details, its status, and its conditions as `problems`.
   nlohmann::json components() const;
 };
 
-/// "The duty 'backup' is overdue. It has succeeded up to …. Last error: …"
-std::string describe_overdue(const telemetry::duty& d, timestamp now);
+/// Describes an overdue job in sentences: "The background job 'backup' is overdue. It has succeeded up to …. Last error: …"
+std::string describe_overdue(const telemetry::background_job& d, timestamp now);
 
-/// The worst of their statuses: "UP", "DEGRADED" or "DOWN".
+/// The worst status of any component: "UP", "DEGRADED" or "DOWN".
 std::string overall_status(const nlohmann::json& components);
 
 }  // namespace crema

@@ -37,10 +37,10 @@ bool has_keys(const system_declaration& system, collection_ref c) noexcept {
 query_scope scope_of_key(const system_declaration& system, collection_ref c, std::string_view key) {
   if (c.view) return {c};
   if (system.contexts[c.index].placement_hash) return {.collection = c, .key = std::string(key)};
-  return {.collection = c, .id = placement_hash(key), .key = std::string(key)};  // a home is in the same shard as that number
+  return {.collection = c, .id = placement_hash(key), .key = std::string(key)};  // used as an id, the key's hash selects the right shard
 }
 
-std::optional<std::uint64_t> number_of_key(const query_port& port, collection_ref c, std::string_view key) {
+std::optional<std::uint64_t> id_of_key(const query_port& port, collection_ref c, std::string_view key) {
   if (key.empty() && !c.view) return std::nullopt;
   const auto* const view = c.view ? &port.system().views[c.index] : nullptr;
   const auto found = view != nullptr ? port.find(c, view->resource.finders[*view->key_finder], {key}, {.limit = 1, .sort = {}})

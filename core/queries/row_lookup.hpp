@@ -12,17 +12,18 @@
 
 namespace crema {
 
-/// `name` may be empty if only one collection has such rows. A rejection lists the collections.
+/// Finds the collection with this row type. `name` may be empty if only one collection has such rows. On failure, the rejection lists all
+/// collections.
 result<collection_ref> collection_with(const system_declaration& system, const record_type& row, std::string_view name);
 
 /// Whether the context or the view has keyed_by().
 bool has_keys(const system_declaration& system, collection_ref c) noexcept;
-/// What number_of_key() reads: one shard, if the key alone places the row.
+/// The scope that id_of_key() reads. It is a single shard if the key alone determines the row's shard.
 query_scope scope_of_key(const system_declaration& system, collection_ref c, std::string_view key);
-/// Requires has_keys(). An archived aggregate keeps its number. Throws query_rejected.
-std::optional<std::uint64_t> number_of_key(const query_port& port, collection_ref c, std::string_view key);
+/// The id of the row with this key, or nullopt. Requires has_keys(). Also finds an archived aggregate. Throws query_rejected.
+std::optional<std::uint64_t> id_of_key(const query_port& port, collection_ref c, std::string_view key);
 
-/// All rows of a finder or a sum. Throws query_rejected.
+/// Returns all rows of a finder or a sum, reading as many pages as needed. Throws query_rejected.
 result<std::vector<stored_row>> find_all(const query_port& port, collection_ref c, std::string_view finder,
                                          std::span<const finder_argument> arguments);
 

@@ -76,10 +76,10 @@ void row_order::set_bounds(page& found, const page_request& request) const {
 
 row_order order_in_shard(const page_request& request) {
   const row_order order(request.sort);
-  return order.is_by_creation() && !request.after.empty() && request.after.front().values.empty() ? order.by_number() : order;
+  return order.is_by_creation() && !request.after.empty() && request.after.front().values.empty() ? order.by_id() : order;
 }
 
-page cut_page(std::vector<stored_row> rows, const page_request& request) {
+page select_page(std::vector<stored_row> rows, const page_request& request) {
   const auto order = order_in_shard(request);
   page found{{}, rows.size()};
   if (!request.after.empty()) std::erase_if(rows, [&](const stored_row& r) { return !order(request.after.front(), r); });
@@ -90,9 +90,11 @@ page cut_page(std::vector<stored_row> rows, const page_request& request) {
   return found;
 }
 
-rejection foreign_cursor() {
+rejection cursor_mismatch() {
   return {rejection_kind::malformed,
-          "cursor: it does not belong to this list. Follow a link as it is, or leave cursor out to begin at the first page.", "cursor", 0};
+          "cursor: this cursor does not belong to this list. Follow a link without changing it, or leave cursor out to begin at the first "
+          "page.",
+          "cursor", 0};
 }
 
 rejection offset_too_high(std::uint64_t sort_rows_max) {

@@ -1,4 +1,5 @@
-// The order of a list, and positions in it. Storage, the merge of shards and cursors all compare by this. Pure.
+// Defines the order of the rows in a list, and positions within that order. Storage, the merging of shards' results and cursors all use
+// these pure functions, so that they agree.
 #pragma once
 
 #include <string>
@@ -9,40 +10,42 @@
 
 namespace crema {
 
-/// A total order: the sort keys, and then the row's number in the direction of the last key. Null is less than any value.
+/// A total order: the sort keys, and then the row's id in the direction of the last key. Null is less than any value.
 class row_order {
  public:
-  /// No keys: by creation.
+  /// If `sort` is empty, the rows are ordered by creation time.
   explicit row_order(const std::vector<sort_key>& sort);
 
-  /// The last one is the number.
+  /// The sort keys. The last key is always the id.
   const std::vector<sort_key>& keys() const noexcept { return keys_; }
   bool is_by_creation() const noexcept { return keys_.front().by_creation; }
-  /// By number alone, in the same direction.
-  row_order by_number() const { return row_order({keys_.back()}); }
+  /// The order by id alone, in the direction of this order's last key.
+  row_order by_id() const { return row_order({keys_.back()}); }
   row_order reversed() const;
 
   page_position before(const stored_row& row) const;
   page_position behind(const stored_row& row) const;
-  /// Whether the position has a possible value for each key. The comparisons require that.
+  /// Whether the position has a value of the right type for each sort key. The comparison operators require that.
   bool fits(const page_position& at, const record_type& row) const;
 
   bool operator()(const stored_row& a, const stored_row& b) const;
   bool operator()(const page_position& a, const page_position& b) const;
   bool operator()(const page_position& a, const stored_row& b) const;
 
-  /// Sets `begin` and `end` from the rows and `stopped_at`. An empty page begins at the requested position.
+  /// Sets the page's `begin` and `end` from its rows and its `stopped_at`. An empty page begins at the requested position.
   void set_bounds(page& found, const page_request& request) const;
 
  private:
   std::vector<sort_key> keys_;
 };
 
-/// The order of one shard's part. In a list by creation, a position without a time continues by number.
+/// The order in which one shard returns its rows. If the list is sorted by creation time, but the position to continue from has no time,
+/// the rows are ordered by id.
 row_order order_in_shard(const page_request& request);
-/// Cuts the requested page from matching rows in memory.
-page cut_page(std::vector<stored_row> rows, const page_request& request);
-rejection foreign_cursor();
+/// Sorts matching rows that are in memory, and returns the requested page of them.
+page select_page(std::vector<stored_row> rows, const page_request& request);
+/// The rejection for a cursor that was issued for a different list.
+rejection cursor_mismatch();
 rejection offset_too_high(std::uint64_t sort_rows_max);
 
 // The encoding for cursors and peer messages: docs/formats/peer-protocol.md. Reading throws decode_error.

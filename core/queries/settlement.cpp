@@ -15,7 +15,8 @@ void add_missing_elements(nlohmann::json& list, const nlohmann::json& more) {
   list = all;
 }
 
-// Each shard notes its own time of a settlement, so that does not tell two settlements apart.
+// The identity under which the shards' entries for one item are merged. It excludes the time at which the item was settled, because each
+// shard records its own time.
 nlohmann::json identity_of_item(const nlohmann::json& item) {
   auto settlement = item.value("settlement", nlohmann::json::object());
   settlement.erase("at");
@@ -38,7 +39,7 @@ void join_open_items(nlohmann::json& report) {
       auto& all = joined[place->second];
       all["at"] = std::min(all.at("at"), item.at("at"));
       for (const auto* const list : {"aggregates", "fenced", "events"}) add_missing_elements(all.at(list), item.at(list));
-      for (const auto& [book, numbers] : item.at("numbers").items()) add_missing_elements(all["numbers"][book], numbers);
+      for (const auto& [invariant, ids] : item.at("aggregateIds").items()) add_missing_elements(all["aggregateIds"][invariant], ids);
       std::sort(all["events"].begin(), all["events"].end(), [](const json& a, const json& b) { return a.at("offset") < b.at("offset"); });
     }
     report[which] = std::move(joined);
@@ -51,23 +52,25 @@ void settle_open_items(const settlement_request& wanted, const settlement_step_r
   in_all_shards({{"step", "find"}, {"id", wanted.id}, {"mayRepeat", may_repeat}}, [=](const result<json>& found) {
     if (!found) return done(found);
     std::set<std::string> ids;
-    std::map<std::string, std::set<std::uint64_t>> numbers;  // by book
+    std::map<std::string, std::set<std::uint64_t>> aggregate_ids;  // by invariant
     bool is_complete = true;
     for (const auto& of_shard : *found) {
       is_complete = is_complete && of_shard.at("complete").get<bool>();
       for (const auto& item : of_shard.at("open")) {
         ids.insert(item.at("id").get<std::string>());
-        for (const auto& [book, some] : item.at("numbers").items()) numbers[book].merge(some.get<std::set<std::uint64_t>>());
+        for (const auto& [invariant, some] : item.at("aggregateIds").items())
+          aggregate_ids[invariant].merge(some.get<std::set<std::uint64_t>>());
       }
     }
     if (ids.empty() && !wanted.id.empty()) return done(rejection::not_found("There is no open item '" + wanted.id + "'."));
     const json close{{"step", "close"},        {"ids", ids}, {"writesOff", wanted.writes_off}, {"by", wanted.by}, {"reason", wanted.reason},
                      {"mayRepeat", may_repeat}};
     const json outcome{{"settled", ids}, {"complete", is_complete}};
-    in_all_shards({{"step", "books"}, {"numbers", numbers}, {"writesOff", wanted.writes_off}}, [=](const result<json>& checked) {
-      if (!checked) return done(checked);
-      in_all_shards(close, [=](const result<json>& closed) { done(closed ? result<json>(outcome) : closed); });
-    });
+    in_all_shards({{"step", "invariants"}, {"aggregateIds", aggregate_ids}, {"writesOff", wanted.writes_off}},
+                  [=](const result<json>& checked) {
+                    if (!checked) return done(checked);
+                    in_all_shards(close, [=](const result<json>& closed) { done(closed ? result<json>(outcome) : closed); });
+                  });
   });
 }
 

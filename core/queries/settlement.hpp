@@ -1,14 +1,15 @@
-// An operator settles the open items of a loss (recovery/tables/open_items.hpp). Their numbers count in the books of other shards, so
-// every shard takes three steps, each after all have taken the one before:
+// Lets an operator settle the open items that a loss of records has left (recovery/tables/open_items.hpp). The ids of an item also count in
+// the invariants of other shards. So a settlement has three steps, and all shards finish one step before the next begins:
 //
-//   find:  it waits until the other shards have counted its amounts, and returns its open items.
-//   books: it accepts the differences under the items' numbers. To resolve an item, it refuses if there is one.
-//   close: it replaces its items by settlements.
+// - find: each shard waits until the other shards have counted its amounts, and returns its open items.
+// - invariants: each shard accepts the differences under the items' ids. If the request is to resolve an item and not to write it off, the
+//   shard rejects the request if there is a difference.
+// - close: each shard replaces its open items with settlements.
 //
-// An item stays open until the last step, so the same request completes a settlement that has failed.
+// An item stays open until the last step, so repeating the request completes a settlement that has failed.
 //
-// Closing lifts the item's fences, and the messages that have waited may then change its differences. So an item that is named by its id
-// can be written off again. Pure.
+// Closing an item lifts its fences, and the messages that were waiting may then change its differences. Therefore, an item can be written
+// off again if the request names its id. This code does no I/O; the caller runs the steps.
 #pragma once
 
 #include <functional>
@@ -20,19 +21,21 @@
 namespace crema {
 
 struct settlement_request {
-  std::string id;           ///< of an item; empty: all that the shards list
-  bool writes_off = false;  ///< false: resolves
+  std::string id;           ///< an item's id, or empty for all items that the shards list
+  bool writes_off = false;  ///< true to write off the items, false to resolve them
   std::string reason = {}, by = {};
 };
 
 using settlement_handler = std::function<void(const result<nlohmann::json>&)>;
-/// Has every shard take the step (shard_operations::take_settlement_step). `done` gets the array of their answers, or a rejection.
+/// Runs one step in every shard (shard_operations::run_settlement_step). `done` receives an array of the shards' responses, or a rejection.
 using settlement_step_runner = std::function<void(const nlohmann::json& step, settlement_handler done)>;
 
-/// `done` gets {"settled": the ids, "complete": false if more items are open than the shards list}, on any thread.
+/// `done` is called on any thread. It receives a JSON object: "settled" has the ids of the settled items, and "complete" is false if more
+/// items are open than the shards have listed.
 void settle_open_items(const settlement_request& wanted, const settlement_step_runner& in_all_shards, const settlement_handler& done);
 
-/// Several shards may have entries of one item. Joins them in a report whose lists `open` and `settled` are those of all shards.
+/// Merges the entries that several shards have for the same item. The lists `open` and `settled` in `report` must contain the entries of
+/// all shards.
 void join_open_items(nlohmann::json& report);
 
 }  // namespace crema

@@ -33,7 +33,7 @@ std::optional<virtual_view> virtual_view::of(const system_declaration& system, c
 std::vector<std::string> virtual_view::mistakes_in(const view_declaration& view, const context_declaration& source) {
   const auto lacks = [&](const std::string& what) {
     return "view '" + view.name + "' selects from '" + source.name + "', which has no " + what +
-           "; declare that there, or remove selects_from()";
+           "; declare it in that context, or remove selects_from()";
   };
   if (source.state == nullptr) return {lacks("aggregates")};
   const virtual_view selected(view, source);

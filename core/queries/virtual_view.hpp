@@ -1,4 +1,5 @@
-// A view that stores no rows (view_builder::selects_from): translates its queries to its source, and the rows back. Pure.
+// A virtual view stores no rows, like a view in SQL (view_builder::selects_from). This class translates the view's queries into queries on
+// its source context, and converts the resulting states into the view's rows.
 #pragma once
 
 #include <cstddef>
@@ -13,9 +14,10 @@ namespace crema {
 
 class virtual_view {
  public:
-  /// nullopt: the collection has rows of its own. The system outlives it.
+  /// Returns nullopt if the collection stores its own rows. `system` must outlive the result.
   static std::optional<virtual_view> of(const system_declaration& system, collection_ref from);
-  /// One sentence for each field or finder of the view that its source lacks. The other functions require that there is none.
+  /// Returns an error message for each field or finder of the view that the source does not have. The other functions require that there
+  /// are no such mistakes.
   static std::vector<std::string> mistakes_in(const view_declaration& view, const context_declaration& source);
 
   collection_ref source() const noexcept { return {false, source_.index}; }
@@ -32,7 +34,7 @@ class virtual_view {
 
   const view_declaration& view_;
   const context_declaration& source_;
-  std::vector<std::size_t> positions_;  // of the view's fields in the source's state
+  std::vector<std::size_t> positions_;  // the position of each of the view's fields in the source's state
 };
 
 }  // namespace crema

@@ -1,4 +1,4 @@
-// /actuator/circuitbreakers.
+// The report of /actuator/circuitbreakers. report.hpp explains how reports are written and merged.
 #pragma once
 
 #include <cstdint>
@@ -20,11 +20,11 @@ struct circuit_breaker {
     }
   };
   struct outcome_counts {
-    std::uint64_t passed = 0, refused = 0, timed_out = 0, failed = 0;
+    std::uint64_t passed = 0, rejected = 0, timed_out = 0, failed = 0;
 
     static void fields(auto&& f, auto&... r) {
       f("passed", sum, r.passed...);
-      f("refused", sum, r.refused...);
+      f("rejected", sum, r.rejected...);
       f("timedOut", sum, r.timed_out...);
       f("failed", sum, r.failed...);
     }
@@ -34,8 +34,8 @@ struct circuit_breaker {
   std::int64_t in_flight = 0, queued = 0;
   call_counts window{};
   outcome_counts total{};
-  json limits{};                 ///< its settings, by name
-  std::optional<json> opened{};  ///< when and why
+  json limits{};                 ///< the breaker's settings, by name
+  std::optional<json> opened{};  ///< when and why the breaker opened
   std::optional<std::string> unreachable{};
 
   static void fields(auto&& f, auto&... r) {

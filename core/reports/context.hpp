@@ -1,4 +1,4 @@
-// An entry of /actuator/contexts.
+// The report of one context in /actuator/contexts. report.hpp explains how reports are written and merged.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@ inline constexpr std::string_view context_states[] = {"running", "starting", "st
 inline constexpr std::string_view build_states[] = {"removing", "building", "clearing", "failed"};
 
 struct context {
-  /// What it sends to another context, per second.
+  /// The traffic from this context to another context, per second.
   struct link {
     std::string name{};
     std::optional<bool> asks{};

@@ -1,4 +1,4 @@
-// The status of an external service, in /actuator/calls and in health.
+// The status of an external service, as /actuator/calls and the health report show it.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ struct external_service {
   std::string name{}, state{}, circuit{};
   std::int64_t waiting = 0;
   std::optional<std::int64_t> oldest_age_ms{};
-  std::optional<std::string> missing_setting{}, unauthorized{}, refusal{};
+  std::optional<std::string> missing_setting{}, unauthorized{}, rejection_reason{};
 
   static void fields(auto&& f, auto&... r) {
     f("name", first, r.name...);
@@ -24,7 +24,7 @@ struct external_service {
     f("oldestAgeMs", highest, r.oldest_age_ms...);
     f("missingSetting", first, r.missing_setting...);
     f("unauthorized", first, r.unauthorized...);
-    f("refusal", first, r.refusal...);
+    f("rejection", first, r.rejection_reason...);
   }
 };
 

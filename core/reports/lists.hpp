@@ -1,4 +1,4 @@
-// The reports that list entries of each shard, with a few totals.
+// The reports that list entries from each shard, such as locks or waiting messages, together with a few totals.
 #pragma once
 
 #include <cstdint>
@@ -8,13 +8,13 @@
 
 namespace crema::reports {
 
-/// Why a message or a call waits, in the order of the lists: problems first.
+/// The reasons why a message or a call waits. Lists are sorted in this order, so problems come first.
 inline constexpr std::string_view waiting_states[] = {"failing",      "receiver down", "context stopped", "paused",
                                                       "circuit open", "queued",        "in transit",      "not due"};
 
 struct active_actors {
   struct mailboxes {
-    std::string name{};  ///< of their context
+    std::string name{};  ///< the context's name
     std::int64_t waiting = 0, oldest_age_ms = 0;
 
     static void fields(auto&& f, auto&... r) {
@@ -36,12 +36,12 @@ struct active_actors {
   }
 };
 
-struct holds {
+struct locks {
   rows listed{};
   std::uint64_t more = 0;
 
   static void fields(auto&& f, auto&... r) {
-    f("holds", appended, r.listed...);
+    f("locks", appended, r.listed...);
     f("more", sum, r.more...);
   }
 };

@@ -1,10 +1,10 @@
-// How an operator's report is written as JSON, read back, and merged with the same report of another shard (docs/adr/0172). Pure.
+// Writes a report for operators as JSON, reads it back, and merges it with the same report of another shard (docs/adr/0172).
 //
 // A report is a struct that lists its fields once, each with its name and its merge rule:
 //
 //   static void fields(auto&& f, auto&... r) { f("restarts", sum, r.restarts...); }
 //
-// A field that is an empty optional is left out of the JSON, and takes no part in a merge.
+// A field that is an empty optional is omitted from the JSON, and is ignored in a merge.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +22,7 @@ namespace crema::reports {
 
 using nlohmann::json;
 
-/// Entries that belong to one shard, such as its waiting messages. A merge keeps each as it is.
+/// Entries that each belong to one shard, such as waiting messages. A merge keeps every entry unchanged.
 using rows = std::vector<json>;
 
 template <class T, template <class...> class Template>
@@ -57,8 +57,8 @@ json write(const T& from) {
   }
 }
 
-/// Microservices may run different versions, so an unknown field is skipped, and a missing field keeps its default.
-/// Throws json::exception for a field of another type.
+/// Reads a report from JSON. Microservices may run different versions, so an unknown field is skipped, and a missing field keeps its
+/// default. Throws json::exception if a field has the wrong type.
 template <class T>
 T read(const json& from) {
   if constexpr (is_plain<T>) {
@@ -83,23 +83,23 @@ T read(const json& from) {
   }
 }
 
-// The merge rules. Each takes the field of the report so far, and that of another shard.
+// The merge rules. Each rule merges another shard's value of a field (`other`) into the value that has been merged so far (`into`).
 
 inline constexpr auto sum = [](auto& into, const auto& other) { into += other; };
 inline constexpr auto highest = [](auto& into, const auto& other) { into = std::max(into, other); };
 inline constexpr auto lowest = [](auto& into, const auto& other) { into = std::min(into, other); };
-/// The flag is set if it is set in every shard.
+/// The merged flag is set only if the flag is set in every shard.
 inline constexpr auto everywhere = [](bool& into, bool other) { into = into && other; };
-/// A name, a setting or an explanation. The first shard that has the field speaks for all.
+/// Keeps the value of the first shard that has the field. Use it for names, settings and explanations.
 inline constexpr auto first = [](auto&, const auto&) {};
 inline constexpr auto appended = [](auto& into, const auto& other) { into.insert(into.end(), other.begin(), other.end()); };
 
-/// The worse of two states. An unknown state, of another version, is the worst.
+/// Keeps the worse of two states. An unknown state, which another version may report, counts as the worst.
 struct worst {
-  std::span<const std::string_view> from_well_to_bad;
+  std::span<const std::string_view> from_best_to_worst;
 
   void operator()(std::string& into, std::string_view other) const {
-    if (std::ranges::find(from_well_to_bad, other) > std::ranges::find(from_well_to_bad, std::string_view(into))) into = other;
+    if (std::ranges::find(from_best_to_worst, other) > std::ranges::find(from_best_to_worst, std::string_view(into))) into = other;
   }
 };
 
@@ -119,7 +119,7 @@ struct by_fields {
   }
 };
 
-/// Merges the parts that have the same name, and keeps the others.
+/// Merges the parts that have the same name, and keeps all other parts unchanged.
 struct by_name {
   template <class Part>
   void operator()(std::vector<Part>& into, const std::vector<Part>& other) const {

@@ -1,4 +1,4 @@
-// /actuator/supervisors.
+// The report of /actuator/supervisors. report.hpp explains how reports are written and merged.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@ namespace crema::reports {
 
 inline constexpr std::string_view actor_states[] = {"running", "restarting", "stopped", "unavailable"};
 
-/// An actor, with the actors that it supervises. The root has no state.
+/// An actor, with the actors that it supervises. For the root supervisor, `state` is absent.
 struct supervision_tree {
   struct bulkhead_slots {
     std::int64_t in_flight = 0, concurrent_max = 0, queued = 0;
@@ -26,15 +26,15 @@ struct supervision_tree {
   std::optional<std::string> state{}, lifetime{}, last_failure{};
   std::optional<std::uint64_t> restarts{};
   std::optional<std::int64_t> backoff_ms{};
-  // Of a supervisor
+  // Set only for a supervisor.
   std::optional<std::string> strategy{};
   std::optional<std::int64_t> intensity{}, period_ms{}, restarts_in_period{};
   std::optional<std::vector<supervision_tree>> children{};
-  // Of a context; `active` also of a partition
+  // These members are set only for a context's supervisor. `active` is also set for a partition's supervisor.
   std::optional<bool> running{};
   std::optional<std::int64_t> active{}, mailbox{};
   std::optional<std::uint64_t> entity_and_child_restarts{};
-  // Of a bulkhead
+  // Set only for a bulkhead.
   std::optional<std::string> circuit{};
   std::optional<bulkhead_slots> slots{};
 
@@ -48,7 +48,8 @@ struct supervision_tree {
     f("strategy", first, r.strategy...);
     f("intensity", first, r.intensity...);
     f("periodMs", first, r.period_ms...);
-    f("restartsInPeriod", highest, r.restarts_in_period...);  // each shard compares its own with the intensity
+    // The highest value, not the sum, because the restart limit applies to each shard separately.
+    f("restartsInPeriod", highest, r.restarts_in_period...);
     f("children", by_name(), r.children...);
     f("running", everywhere, r.running...);
     f("active", sum, r.active...);

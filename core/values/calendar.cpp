@@ -13,7 +13,8 @@ namespace crema {
 
 namespace {
 
-// cctz would also accept a file path or "localtime", which may differ between nodes.
+// Whether the text looks like an IANA time zone name. cctz alone would also accept a file path or "localtime", whose meaning may differ
+// between nodes.
 bool is_time_zone_name(std::string_view name) noexcept {
   const auto is_allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '/' || c == '_' || c == '+' || c == '-'; };
   return !name.empty() && name[0] >= 'A' && name[0] <= 'Z' && name.find("//") == std::string_view::npos &&
@@ -24,7 +25,7 @@ cctz::time_zone load_zone(const std::string& name) {
   cctz::time_zone zone;
   if (!is_time_zone_name(name) || !cctz::load_time_zone(name, &zone))
     throw std::invalid_argument("unknown time zone '" + name + "'; use a name of the IANA database, such as Europe/Berlin");
-  note_time_zone_in_use(name);
+  record_time_zone_use(name);
   return zone;
 }
 
@@ -61,7 +62,8 @@ timestamp to_local(timestamp instant, const std::string& zone) {
   return {instant.ms + load_zone(zone).lookup(whole).offset * 1000LL};
 }
 
-// cctz remembers every name that it is asked for. Clients choose these names, so it gets only those that exist.
+// cctz caches every name that it is asked to load. These names come from clients, so only names of existing zones are passed to cctz;
+// otherwise clients could fill the memory.
 bool is_time_zone(std::string_view name) {
   if (name == "UTC") return true;
   if (!is_time_zone_name(name)) return false;
@@ -69,7 +71,7 @@ bool is_time_zone(std::string_view name) {
   cctz::time_zone zone;
   if (!std::filesystem::is_regular_file(time_zone_database() / name, missing) || !cctz::load_time_zone(std::string(name), &zone))
     return false;
-  note_time_zone_in_use(name);
+  record_time_zone_use(name);
   return true;
 }
 

@@ -9,7 +9,7 @@
 
 namespace crema {
 
-/// The name of a type as its author writes it: "bank::order".
+/// The name of a type as it appears in source code, such as "bank::order".
 inline std::string cpp_name(const std::type_info& type) {
   const std::unique_ptr<char, void (*)(void*)> name(abi::__cxa_demangle(type.name(), nullptr, nullptr, nullptr), std::free);
   return name ? name.get() : type.name();

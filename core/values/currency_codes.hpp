@@ -1,12 +1,12 @@
-// The currencies of money: ISO 4217's list of current ones as of 2026, without funds, metals and the codes for tests and
-// for "no currency". The table is fixed, so that all nodes and pages take the same codes, whatever their libraries know.
+// The valid currencies: the current codes of ISO 4217 as of 2026, without funds, metals, and the codes for tests and for "no currency". The
+// list is built in, so that all nodes and web pages accept the same codes, whichever libraries they use.
 #pragma once
 
 #include <string_view>
 
 namespace crema {
 
-/// Separated by spaces.
+/// The codes, separated by spaces.
 inline constexpr std::string_view currency_codes =
     "AED AFN ALL AMD AOA ARS AUD AWG AZN BAM BBD BDT BHD BIF BMD BND BOB BRL BSD BTN BWP BYN BZD CAD CDF CHF CLP CNY COP CRC CUP CVE "
     "CZK DJF DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP GEL GHS GIP GMD GNF GTQ GYD HKD HNL HTG HUF IDR ILS INR IQD IRR ISK JMD JOD JPY "
@@ -14,7 +14,7 @@ inline constexpr std::string_view currency_codes =
     "NOK NPR NZD OMR PAB PEN PGK PHP PKR PLN PYG QAR RON RSD RUB RWF SAR SBD SCR SDG SEK SGD SHP SLE SOS SRD SSP STN SVC SYP SZL THB "
     "TJS TMT TND TOP TRY TTD TWD TZS UAH UGX USD UYU UZS VED VES VND VUV WST XAF XCD XCG XOF XPF YER ZAR ZMW ZWG";
 
-/// The currencies that do not have two decimal places.
+/// The currencies that have zero or three decimal places. All other currencies have two.
 inline constexpr std::string_view currencies_with_0_digits = "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF XXX";
 inline constexpr std::string_view currencies_with_3_digits = "BHD IQD JOD KWD LYD OMR TND";
 

@@ -15,7 +15,7 @@ namespace {
 __extension__ using int128 = __int128;
 
 constexpr int decimal_places = 6;
-constexpr int int128_digits = 38;                   // of any number that is below 10^38
+constexpr int int128_digits = 38;                   // an int128 can hold any number with this many digits
 constexpr std::size_t double_digits = 17;           // enough to distinguish any two doubles
 constexpr std::int64_t exponent_limit = 1'000'000;  // exceeds the digit count of the longest input
 
@@ -27,7 +27,7 @@ std::string_view take_digits(std::string_view& text) noexcept {
   return digits;
 }
 
-// digits × 10^exponent, without a zero at either end of the digits; none at all: zero.
+// The number digits × 10^exponent. `digits` has no leading or trailing zeros, and is empty for the number zero.
 struct parts {
   bool negative = false;
   std::string digits;
@@ -60,32 +60,33 @@ bool split(std::string_view text, parts& out) {
   return true;
 }
 
-// The number in units of 10^-places.
-numeral scale(const parts& p, int places, int128& out) {
+// Converts the number to an integer in units of 10^-places.
+parse_status scale(const parts& p, int places, int128& out) {
   out = 0;
-  if (p.digits.empty()) return numeral::ok;
+  if (p.digits.empty()) return parse_status::ok;
   const auto zeros = p.exponent + places;
-  if (zeros < 0) return numeral::too_fine;
-  if (static_cast<std::int64_t>(p.digits.size()) + zeros > int128_digits) return numeral::out_of_range;
+  if (zeros < 0) return parse_status::too_precise;
+  if (static_cast<std::int64_t>(p.digits.size()) + zeros > int128_digits) return parse_status::out_of_range;
   for (const char c : p.digits) out = out * 10 + (c - '0');
   for (auto i = zeros; i > 0; --i) out *= 10;
   if (p.negative) out = -out;
-  return numeral::ok;
+  return parse_status::ok;
 }
 
-// Rounds to six places if the error is within two ULPs of a double. For example, 0.1 + 0.2 gives 0.30000000000000004.
-numeral without_noise(const parts& p, int128& millionths) {
+// Rounds a number to six decimal places, but only if that changes it by at most two ULPs of a double. This accepts the rounding errors of
+// clients that compute with doubles, where 0.1 + 0.2 gives 0.30000000000000004.
+parse_status without_noise(const parts& p, int128& millionths) {
   std::int64_t first = 0;
   for (std::size_t i = 0; i < double_digits; ++i) first = first * 10 + (i < p.digits.size() ? p.digits[i] - '0' : 0);
   const auto exponent = p.exponent + static_cast<std::int64_t>(p.digits.size()) - static_cast<std::int64_t>(double_digits);
-  const auto beyond = -decimal_places - exponent;  // digits behind the sixth place
-  if (beyond <= 0 || beyond >= static_cast<std::int64_t>(double_digits)) return numeral::too_fine;
+  const auto beyond = -decimal_places - exponent;  // the number of digits after the sixth place
+  if (beyond <= 0 || beyond >= static_cast<std::int64_t>(double_digits)) return parse_status::too_precise;
   std::int64_t unit = 1;
   for (auto i = beyond; i > 0; --i) unit *= 10;
   const auto nearest = (first + unit / 2) / unit;
-  if (std::abs(first - nearest * unit) > first >> 51) return numeral::too_fine;
+  if (std::abs(first - nearest * unit) > first >> 51) return parse_status::too_precise;
   millionths = p.negative ? -nearest : nearest;
-  return numeral::ok;
+  return parse_status::ok;
 }
 
 bool to_decimal(int128 millionths, decimal& out) {
@@ -103,7 +104,7 @@ bool to_decimal(int128 millionths, decimal& out) {
 }  // namespace
 
 decimal operator*(decimal a, std::int64_t times) {
-  // |a| < 2^63 × 10^6 + 10^6, so the product may exceed 128 bits. The integer part is checked first.
+  // The product in millionths could overflow even 128 bits, so the integer part is multiplied and checked first.
   decimal product;
   const auto whole = static_cast<int128>(a.whole) * times;
   const auto parts_of_one = static_cast<int128>(a.millionths) * times;
@@ -126,29 +127,30 @@ void append_text(std::string& out, decimal d) {
   out.append(fraction);
 }
 
-numeral parse_decimal(std::string_view text, decimal& out) {
+parse_status parse_decimal(std::string_view text, decimal& out) {
   parts p;
-  if (!split(text, p)) return numeral::malformed;
+  if (!split(text, p)) return parse_status::malformed;
   int128 millionths = 0;
   auto found = scale(p, decimal_places, millionths);
-  if (found == numeral::too_fine) found = without_noise(p, millionths);
-  if (found != numeral::ok) return found;
-  return to_decimal(millionths, out) ? numeral::ok : numeral::out_of_range;
+  if (found == parse_status::too_precise) found = without_noise(p, millionths);
+  if (found != parse_status::ok) return found;
+  return to_decimal(millionths, out) ? parse_status::ok : parse_status::out_of_range;
 }
 
-numeral parse_whole(std::string_view text, std::int64_t& out) {
+parse_status parse_integer(std::string_view text, std::int64_t& out) {
   parts p;
-  if (!split(text, p)) return numeral::malformed;
+  if (!split(text, p)) return parse_status::malformed;
   int128 v = 0;
-  if (const auto found = scale(p, 0, v); found != numeral::ok) return found;
-  if (!fits_64_bits(v)) return numeral::out_of_range;
+  if (const auto found = scale(p, 0, v); found != parse_status::ok) return found;
+  if (!fits_64_bits(v)) return parse_status::out_of_range;
   out = static_cast<std::int64_t>(v);
-  return numeral::ok;
+  return parse_status::ok;
 }
 
 decimal literals::operator""_dec(const char* text) {
   decimal d;
-  if (parse_decimal(text, d) != numeral::ok) throw std::invalid_argument(std::string(text) + " is not a decimal");
+  if (parse_decimal(text, d) != parse_status::ok)
+    throw std::invalid_argument(std::string(text) + " is not a decimal number that fits in 64 bits with at most six decimal places");
   return d;
 }
 

@@ -11,7 +11,7 @@ namespace {
 
 bool has_code(std::string_view code, std::string_view codes) noexcept { return code.size() == 3 && codes.find(code) % 4 == 0; }
 
-// Null if they differ.
+// The currency of both amounts, or null if their currencies differ. A default-constructed zero matches any currency.
 const std::string* common_currency(const money& a, const money& b) {
   if (a.currency == b.currency || b == money{}) return &a.currency;
   return a == money{} ? &b.currency : nullptr;

@@ -7,7 +7,7 @@ namespace crema {
 
 namespace {
 
-// Counts the values in the order of a walk, so that a second walk finds the same places in a copy.
+// Numbers the values in the order in which they are visited, so that a second walk finds the same positions in a copy.
 template <class Replace>
 void walk_to_replace(const field_place& at, const void* holder, std::size_t& count, const Replace& replace) {
   const auto s = at.field.get(holder);
@@ -24,11 +24,11 @@ void walk_to_replace(const record_type& type, const void* object, const Replace&
 
 struct excess {
   std::size_t items = 0;
-  std::string path;  // of the last list that has too many
+  std::string path;  // the path of the last list that has too many items
   std::size_t bound = 0;
 };
 
-// Runs after each command, so it reads no value that cannot contain a list.
+// This runs after each command, so it skips the values that cannot contain a list.
 void add_excess(const field_place& at, const void* holder, excess& found) {
   const auto s = at.field.get(holder);
   const auto* const parts = std::get_if<nested>(&s);
@@ -74,7 +74,7 @@ bool replace_values(value& v, const std::function<std::optional<replacement>(con
     const auto other = chosen.find(number);
     if (other == chosen.end()) return false;
     const auto& text = other->second.text;
-    at.field.set(const_cast<void*>(holder), text ? scalar(*text) : scalar());  // NOLINT(*-const-cast): it is a part of `copy`
+    at.field.set(const_cast<void*>(holder), text ? scalar(*text) : scalar());  // NOLINT(*-const-cast): `holder` is a part of `copy`
     return true;
   });
   v = value(v.type(), std::move(copy));

@@ -1,5 +1,5 @@
-// Walks through the fields of a record at any depth: through their descriptions, or through the values of one object. Pure and thread-safe.
-// The declaration bounds the depth.
+// Functions that visit the fields of a record at any depth: either the fields' descriptions, or the values in one object. The declaration
+// bounds the depth of the recursion. Pure and thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -13,23 +13,24 @@
 
 namespace crema {
 
-/// Where a value is in its record. It refers to the places around it, so it is valid only during the call that gets it.
+/// The position of a value within its record. It points to the positions of the enclosing values, which are on the stack, so it is valid
+/// only during the call that receives it.
 struct field_place {
   const field_spec& field;
   const field_place* outer = nullptr;
-  std::size_t index = 0;  ///< in `outer`
+  std::size_t index = 0;  ///< the value's index within `outer`
 
-  /// "lines[2].qty"
+  /// The position as text, such as "lines[2].qty".
   std::string path() const;
 };
 
 /// The field that has this name or alias, or nullptr.
 const field_spec* find_field(const field_list& fields, std::string_view name) noexcept;
 
-/// The item of a list, at any depth; any other field is itself.
+/// For a list, the description of its innermost items. For any other field, the field itself.
 inline const field_spec& item_of(const field_spec& f) noexcept { return f.kind == field_kind::list ? item_of(f.parts.front()) : f; }
 
-/// Calls visit(const field_spec&) for each description, outer ones first.
+/// Calls visit(const field_spec&) for each field's description, and then for its nested fields.
 template <class Visit>
 void for_each_field(const field_list& fields, const Visit& visit) {
   for (const auto& f : fields) {
@@ -38,7 +39,7 @@ void for_each_field(const field_list& fields, const Visit& visit) {
   }
 }
 
-/// Calls visit(const field_place&, const scalar&) for the value, and then for all that it contains.
+/// Calls visit(const field_place&, const scalar&) for the value, and then for every value that it contains.
 template <class Visit>
 void for_each_value(const field_place& at, const scalar& s, const Visit& visit) {
   visit(at, s);
@@ -55,12 +56,12 @@ void for_each_value(const value& v, const Visit& visit) {
 struct replacement {
   std::optional<std::string> text;
 };
-/// Makes `v` a copy with the replacements that `choose` returns. The parts of a replaced value are not visited. Returns whether any value
-/// was replaced.
+/// Calls `choose` for each value in `v`, and replaces `v` with a copy that has the returned replacements. The parts of a replaced value are
+/// not visited. Returns whether any value was replaced.
 bool replace_values(value& v, const std::function<std::optional<replacement>(const field_place&, const scalar&)>& choose);
 
-/// A conflict that names the list, if `after` has more items beyond the bounds of its lists than `before`. So data that were stored
-/// under a higher bound can still shrink. Both are of one type.
+/// Checks the length limits of the lists in a state. Returns a conflict that names the list if `after` has more items beyond the limits
+/// than `before`. So a list that was stored under a higher limit can still shrink. Both values must have the same type.
 std::optional<rejection> exceeds_bounds(const value& before, const value& after);
 
 }  // namespace crema

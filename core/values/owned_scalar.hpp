@@ -14,7 +14,7 @@ class owned_scalar {
   explicit owned_scalar(const scalar& s) : value_(s) {
     if (auto* const text = std::get_if<std::string_view>(&value_)) text_ = std::exchange(*text, {});
   }
-  /// A text in it is valid until this object is moved or destroyed.
+  /// The value. If it is a text, the view is valid until this object is moved or destroyed.
   scalar view() const { return std::holds_alternative<std::string_view>(value_) ? scalar(std::string_view(text_)) : value_; }
 
  private:

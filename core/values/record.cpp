@@ -13,16 +13,16 @@ namespace crema {
 namespace {
 
 // Compares the values, ignoring hidden parts.
-bool looks_the_same(const scalar& a, const scalar& b) {
+bool are_visibly_equal(const scalar& a, const scalar& b) {
   const auto *x = std::get_if<nested>(&a), *y = std::get_if<nested>(&b);
   if (x == nullptr || y == nullptr) return a == b;
   if (x->size() != y->size()) return false;
   for (std::size_t i = 0; i < x->size(); ++i)
-    if (const auto& f = x->field_at(i); !f.hidden && !looks_the_same(f.get(x->holder_at(i)), f.get(y->holder_at(i)))) return false;
+    if (const auto& f = x->field_at(i); !f.hidden && !are_visibly_equal(f.get(x->holder_at(i)), f.get(y->holder_at(i)))) return false;
   return true;
 }
 
-// Throws if the list leaves out a member of the struct, or of a base of which it has another member.
+// Returns the field list. Throws if the list omits a member of the struct, or lists only some of the members of a base class.
 field_list checked_fields(field_list (*list)(), const detail::struct_info& of) {
   auto fields = list();
   std::map<const std::type_info*, std::set<std::size_t>> offsets;
@@ -34,7 +34,8 @@ field_list checked_fields(field_list (*list)(), const detail::struct_info& of) {
                              std::to_string(s.members) + " members; add a field<…> for each of the others, or it is never stored");
   };
   require(of);
-  if (const auto& own = offsets[of.type]; of.members > 0 && offsets.size() == 1 && *own.begin() > 0)  // bases come first in memory
+  // Base classes come first in memory, so a gap before the first listed member is an unlisted base.
+  if (const auto& own = offsets[of.type]; of.members > 0 && offsets.size() == 1 && *own.begin() > 0)
     throw std::logic_error("fields() of '" + cpp_name(*of.type) +
                            "' lists no member of its base class; add a field<…> for each, or it is never stored");
   for (const auto& f : fields)
@@ -91,7 +92,7 @@ field_spec&& field_spec::items(std::size_t fewest, std::size_t most) && {
     return std::move(*this);
   }
   list->min_items = fewest;
-  if (list == this && fewest > 0 && !nullable) required = true;  // a list that is left out would be empty
+  if (list == this && fewest > 0 && !nullable) required = true;  // an omitted list would be empty, and so too short
   return with(list->max_items, most);
 }
 
@@ -113,7 +114,7 @@ field_spec& field_spec::limited(std::string_view method, bool is_for_text) {
   return *part;
 }
 
-// A limit never widens the range of the member's type, which would truncate a value.
+// A limit is clamped to the range of the member's type. A wider limit would accept values that the member then truncates.
 field_spec&& field_spec::at_least(std::int64_t v) && {
   auto& part = limited("at_least", false);
   return with(part.min, std::max(v, part.member_min));
@@ -133,7 +134,7 @@ field_spec&& field_spec::with_format(const text_format& f) && { return with(limi
 
 field_spec&& field_spec::sanitized_by(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) && {
   auto& part = limited("sanitized_by", true);
-  return with(part.keep, f).with(part.sanitize_rule, rule).with(part.sanitized_pattern, form);
+  return with(part.sanitize, f).with(part.sanitize_rule, rule).with(part.sanitized_pattern, form);
 }
 
 field_spec&& field_spec::alias(std::string_view other) && {
@@ -156,14 +157,14 @@ void detail::describe_record(field_spec& spec, field_list (*fields)(), const str
   thread_local const call* innermost = nullptr;
   for (const auto* c = innermost; c != nullptr; c = c->outer)
     if (c->fields == fields)
-      throw std::logic_error("field '" + std::string(spec.name) + "' is a record that contains itself: refer to the other one by a number");
+      throw std::logic_error("field '" + std::string(spec.name) + "' is a record that contains itself: refer to the other one by an id");
   const call this_call{fields, innermost};
   const std::unique_ptr<const call, void (*)(const call*)> leave(innermost = &this_call, [](const call* c) { innermost = c->outer; });
   spec.kind = field_kind::record;
   spec.parts = checked_fields(fields, of);
   spec.removed_parts = take_removed(spec.parts);
   summarize_parts(spec);
-}  // NOLINT(clang-analyzer-core.StackAddressEscape): `leave` resets it
+}  // NOLINT(clang-analyzer-core.StackAddressEscape): `leave` resets `innermost`
 
 void detail::copy_nested(const field_spec& f, void* member, const nested& from) {
   void* const to = f.renew(member);
@@ -191,14 +192,14 @@ field_spec&& field_spec::stored_as(std::string_view first_name) && {
 
 namespace {
 
-// Whether `f` can be set to every value of `from`.
-bool takes_values_of(const field_spec& f, const field_spec& from) {
+// Whether the field `f` can hold every value of the field `from`.
+bool can_hold_values_of(const field_spec& f, const field_spec& from) {
   return f.kind == from.kind && (f.nullable || !from.nullable) && f.literals == from.literals &&
-         std::ranges::equal(f.parts, from.parts, takes_values_of);
+         std::ranges::equal(f.parts, from.parts, can_hold_values_of);
 }
 
-bool takes_value(const field_spec& f, const scalar& s) {
-  if (const auto* const n = std::get_if<nested>(&s)) return takes_values_of(f, *n->field);
+bool can_hold_value(const field_spec& f, const scalar& s) {
+  if (const auto* const n = std::get_if<nested>(&s)) return can_hold_values_of(f, *n->field);
   if (const auto* const i = std::get_if<std::int64_t>(&s)) {
     if (f.kind == field_kind::literal) return *i >= 0 && *i < std::ssize(f.literals);
     return f.kind == field_kind::integer || f.kind == field_kind::time || f.kind == field_kind::date;
@@ -210,9 +211,10 @@ bool takes_value(const field_spec& f, const scalar& s) {
 
 }  // namespace
 
-// Old records left the old default out, so the stored default is what that converts to.
+// Registers a type that the field had earlier. An old record omits the field if its value was the default of that former type. So the
+// field's stored default must become that former default, converted to the new type.
 void field_spec::add_former_type(former_type former, const field_spec& converted) {
-  if (!takes_values_of(*this, converted)) return report("needs a function in upcast_from that returns the type of the member");
+  if (!can_hold_values_of(*this, converted)) return report("needs a function in upcast_from that returns the type of the member");
   if (former_types.empty() && !has_declared_default) {
     const auto [s, owner] = former.convert(former.make().get());
     set_former_default(s, owner);
@@ -226,7 +228,7 @@ void field_spec::set_former_default(const scalar& former, std::shared_ptr<const 
   auto wanted = former;
   if (const auto* const text = std::get_if<std::string_view>(&former); text != nullptr && kind == field_kind::literal)
     wanted = std::int64_t{std::ranges::find(literals, *text) - literals.begin()};
-  if (!takes_value(*this, wanted)) return report("needs a value of the member in formerly_defaulted_to");
+  if (!can_hold_value(*this, wanted)) return report("needs a value of the member's type in formerly_defaulted_to");
   stored_default = wanted;
   default_owner = std::move(owner);
   has_former_default = has_declared_default = true;
@@ -256,7 +258,7 @@ void detail::describe_literals(field_spec& spec, std::span<const literal> declar
 void detail::describe_default(field_spec& spec, void* member, void (*release)(void*), std::span<const literal> declared) {
   struct described_member {
     std::unique_ptr<void, void (*)(void*)> member;
-    field_spec field;  // a nested default refers to it
+    field_spec field;  // the default of a record or a list points to this description
   };
   const std::shared_ptr<const described_member> owner(new described_member{{member, release}, spec});
   if (spec.kind == field_kind::record && !spec.nullable)
@@ -274,7 +276,8 @@ void detail::describe_default(field_spec& spec, void* member, void (*release)(vo
 
 record_type::record_type(const record_traits& traits) : record_type(traits, checked_fields(traits.list_fields, traits.info)) {}
 
-// Every field is set, as a struct may give the members of its bases other defaults than they have by themselves.
+// Sets every field to its stored default, because a struct may give the members of its base classes different defaults than the base
+// classes do.
 record_type::record_type(const record_traits& traits, field_list declared)
     : record_traits(traits),
       fields(std::move(declared)),
@@ -295,9 +298,9 @@ object_ptr record_type::copy(const void* original) const {
 
 const field_spec* record_type::find(std::string_view field_name) const noexcept { return find_field(fields, field_name); }
 
-const field_spec* changed_since(const as_read& sent, const void* present) {
+const field_spec* changed_since(const echoed_fields& sent, const void* present) {
   for (const auto at : sent.fields)
-    if (const auto& f = sent.row.type().fields[at]; !looks_the_same(f.get(sent.row.data()), f.get(present))) return &f;
+    if (const auto& f = sent.row.type().fields[at]; !are_visibly_equal(f.get(sent.row.data()), f.get(present))) return &f;
   return nullptr;
 }
 

@@ -18,14 +18,15 @@ bool is_email_address(std::string_view text) noexcept {
 std::string in_quotes(std::string_view text) {
   if (text.size() <= in_quotes_bytes_max) return "'" + visible(text) + "'";
   auto cut = in_quotes_bytes_max;
-  while (cut > 0 && (static_cast<unsigned char>(text[cut]) & 0xC0U) == 0x80U) --cut;  // not inside a character
+  while (cut > 0 && (static_cast<unsigned char>(text[cut]) & 0xC0U) == 0x80U) --cut;  // do not cut inside a character
   return "'" + visible(text.substr(0, cut)) + "…'";
 }
 
 std::string_view nearest(std::string_view name, const std::vector<std::string_view>& known) {
   if (name.empty() || name.size() > nearest_length_max) return {};
   std::string_view best;
-  std::size_t best_distance = std::max<std::size_t>(1, name.size() / 3) + 1;  // beyond a third of its letters it is another word
+  // If more than a third of the letters differ, it is not a typo.
+  std::size_t best_distance = std::max<std::size_t>(1, name.size() / 3) + 1;
   for (const auto candidate : known) {
     if (candidate.empty() || candidate.size() > nearest_length_max) continue;
     const auto distance = edit_distance(name, candidate);

@@ -13,7 +13,7 @@ namespace {
 
 struct zones_in_use {
   crema::mutex mutex;
-  std::map<std::string, std::size_t, std::less<>> digests GUARDED_BY(mutex);  // of their files when they were loaded
+  std::map<std::string, std::size_t, std::less<>> digests GUARDED_BY(mutex);  // a hash of each zone's file at the time of loading
   time_zone_rules rules GUARDED_BY(mutex);
 };
 
@@ -41,8 +41,8 @@ std::filesystem::path time_zone_database() {
   return named != nullptr && *named != '\0' ? named : "/usr/share/zoneinfo";
 }
 
-void note_time_zone_in_use(std::string_view name) {
-  thread_local std::string last;  // a decision may ask several times
+void record_time_zone_use(std::string_view name) {
+  thread_local std::string last;  // avoids the lock when a rule uses the same zone repeatedly
   if (name == "UTC" || name == last) return;
   last = name;
   auto& all = in_use();

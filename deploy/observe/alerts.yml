@@ -1,7 +1,8 @@
-# Alert rules for Prometheus. The nodes decide what is wrong, and export it as conditions (docs/conditions.md). An alert has its condition's
-# labels `type`, `subject` and `severity`, however many nodes report it. `runbook_url` is a page of this source tree.
+# Alert rules for Prometheus. The nodes detect problems themselves, and export them as conditions (docs/conditions.md). Each condition
+# raises one alert, however many nodes report it, with the labels `type`, `subject` and `severity`. `runbook_url` is a page of this source
+# tree.
 #
-# To scrape nodes, give their job a name with "crema" in it. Each system needs its own job, or namespace.
+# The Prometheus job that scrapes the nodes must have "crema" in its name. Each system needs its own job or namespace.
 groups:
   - name: crema
     rules:
@@ -10,10 +11,10 @@ groups:
         for: 1m
         annotations: &condition
           summary: "{{ $labels.summary }}"
-          description: "`crema health` at any node has the details, what waits, and the remedy."
+          description: "Run `crema health` at any node. It shows the details, the work that is delayed, and the remedy."
           runbook_url: docs/conditions.md
 
-      # Longer than the chart's cluster.removeAfterMs, so a node that was scaled away raises no alert.
+      # The delay is longer than the chart's cluster.removeAfterMs, so that a node that was removed by scaling down raises no alert.
       - alert: CremaCondition
         expr: min by (namespace, job, system, type, subject, severity, summary) (crema_condition_since_timestamp_seconds{severity="warning"})
         for: 3m
@@ -24,7 +25,7 @@ groups:
         for: 15m
         annotations: *condition
 
-      # Only if no other node says so.
+      # Fires only if no other node reports the outage as a condition, so that one outage raises one alert.
       - alert: CremaNodeDown
         expr: up{job=~".*crema.*"} == 0 unless on (namespace, job) crema_condition_since_timestamp_seconds{type=~"MicroserviceDown|NodeDown"}
         for: 1m

@@ -56,7 +56,7 @@ DASHBOARDS = {
         OUTBOX,
         COMMIT_TIME,
         ("Disk sync, p99", "s", {"{{instance}}": SYNC_P99}),
-        ("Unfit nodes, by reason", "short", {"{{reason}}": gauge("crema_cluster_unfit", "reason"), "rebuilt": increase("crema_cluster_rebuilds_total")}),
+        ("Degraded nodes, by reason", "short", {"{{reason}}": gauge("crema_cluster_degraded", "reason"), "rebuilt": increase("crema_cluster_rebuilds_total")}),
     ]),
     "http": ("Crema: HTTP", {}, [
         STATUS,
@@ -71,8 +71,8 @@ DASHBOARDS = {
             "event streams": "sum(crema_http_event_streams)",
         }),
         ("Rejected or timed out", "reqps", {
-            "over a budget": rate("crema_http_budget_exceeded_total"),
-            "connection limit": rate("crema_http_connections_refused_total"),
+            "over a quota": rate("crema_http_quota_exceeded_total"),
+            "connection limit": rate("crema_http_connections_rejected_total"),
             "malformed request": rate("crema_http_bad_requests_total"),
             "timeout: {{what}}": rate("crema_http_timeouts_total", "what"),
         }),
@@ -81,11 +81,11 @@ DASHBOARDS = {
         OUTBOX,
         ("Messages in mailboxes", "short", {CONTEXT: gauge("crema_mailbox_depth", *BY_CONTEXT)}),
         ("Circuit breakers", "short", {CONTEXT: "max by (system, context) (crema_bulkhead_state)"}, STATES),
-        ("Asks refused, timed out or failed", "reqps", {CONTEXT: rate('crema_bulkhead_calls_total{result!="answered"}', *BY_CONTEXT)}),
+        ("Asks rejected, timed out or failed", "reqps", {CONTEXT: rate('crema_bulkhead_calls_total{result!="answered"}', *BY_CONTEXT)}),
         ("Asks queued in the bulkhead", "short", {CONTEXT: gauge("crema_bulkhead_queued", *BY_CONTEXT)}),
-        ("Commands that waited for another chain", "ops", {CONTEXT: rate("crema_conflicts_total", *BY_CONTEXT)}),
-        ("Aborted chains", "ops", {
-            "repeated attempts": rate("crema_chain_repeats_total"),
+        ("Commands that waited for another transaction", "ops", {CONTEXT: rate("crema_conflicts_total", *BY_CONTEXT)}),
+        ("Aborted transactions", "ops", {
+            "repeated attempts": rate("crema_transaction_repeats_total"),
             "dropped steps": rate("crema_steps_dropped_total"),
         }),
         ("Restarts", "short", {CONTEXT: increase("crema_restarts_total", *BY_CONTEXT)}),

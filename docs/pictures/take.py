@@ -56,7 +56,7 @@ GUEST_KEY = "5f" * 16
 
 
 def open_a_cafe(node, blank_page):
-    """Sells for some weeks, and leaves a few orders on the board. Returns the number of a guest's order."""
+    """Sells for some weeks, and leaves a few orders on the board. Returns the id of a guest's order."""
     node.post("/shops", json=SHOP).raise_for_status()
     for (category, name, price), colours in zip(MENU, COLOURS):
         picture = id_of(node.post("/pictures", json={"dataUrl": blank_page.evaluate(DRAW_A_CUP, list(colours))}).headers["Location"])
@@ -66,9 +66,9 @@ def open_a_cafe(node, blank_page):
 
     def sell(steps, note=None):
         lines, amt = [], 0
-        for number, (category, _, price) in chance.sample(list(enumerate(MENU, 1)), chance.randint(1, 2)):
+        for product_id, (category, _, price) in chance.sample(list(enumerate(MENU, 1)), chance.randint(1, 2)):
             options = chance.sample(list(OPTIONS), chance.randint(1, 2)) if category == "Coffee" else []
-            lines.append({"productId": number, "qty": chance.choice([1, 1, 2]), "options": options})
+            lines.append({"productId": product_id, "qty": chance.choice([1, 1, 2]), "options": options})
             amt += lines[-1]["qty"] * (price + sum(map(OPTIONS.get, options)))
         body = {"lines": lines, "amt": won(amt), "dining": chance.choice(["EatIn", "TakeAway"]), **({"note": note} if note else {})}
         order = id_of(node.post("/orders", json=body, headers={"Crema-Guest-Key": GUEST_KEY}).headers["Location"])
@@ -92,14 +92,14 @@ def open_a_cafe(node, blank_page):
 def crash_a_payment(page):
     page.get_by_role("button", name="Crash “payment”").click()
     page.get_by_text("message sent").wait_for()
-    page.get_by_text("Done. It has the number").wait_for(state="hidden")
+    page.get_by_text("Done. It has the id").wait_for(state="hidden")
 
 
 # Each page's URL, and the actions to perform before the screenshot.
 PICTURES = {
     "barista": ("barista", lambda page: page.get_by_text("Green tea").wait_for()),
     "welcome": ("", crash_a_payment),
-    "books": ("console/books", lambda page: page.get_by_text("All books balance.").wait_for()),
+    "invariants": ("console/invariants", lambda page: page.get_by_text("All invariants hold.").wait_for()),
 }
 STAFF = {
     "barista": ("barista", lambda page: page.get_by_text("Extra hot").wait_for()),
@@ -161,8 +161,8 @@ def main():
         with without_a_barista() as system:
             overview = ("console", lambda page: page.get_by_text(f"{len(PRODUCTS)} waiting").wait_for())
             take(browser, system.gateway, {"overview": overview}, ("light", "dark"), size={**SIZE, "width": 1280})
-        with new_node("cafe", {**SETTABLE_CLOCK, "http.budget.enabled": "false"}) as node:  # one guest places all orders
-            order = f"order?number={open_a_cafe(node, browser.new_page())}#{GUEST_KEY}"
+        with new_node("cafe", {**SETTABLE_CLOCK, "http.quota.enabled": "false"}) as node:  # one guest places all orders
+            order = f"order?id={open_a_cafe(node, browser.new_page())}#{GUEST_KEY}"
             guest = {"shop": ("shop", choose_an_iced_latte), "order": (order, lambda page: page.locator(".is-ready").wait_for())}
             take(browser, node, STAFF, time=TODAY)
             take(browser, node, guest, size=PHONE, time=TODAY)

@@ -16,7 +16,7 @@ target_link_libraries(tickets PRIVATE tickets_domain)
 add_executable(tickets_tests tests/tests.cpp)
 target_compile_options(tickets_tests PRIVATE -O0)
 target_link_libraries(tickets_tests PRIVATE tickets_domain Crema::testing)
-find_program(MOLD mold)  # a faster linker. The program would keep unused libraries with it
+find_program(MOLD mold)  # a faster linker, only for the tests: with it, the program would depend on libraries that it does not use
 if(MOLD)
   target_link_options(tickets_tests PRIVATE -fuse-ld=mold)
 endif()

@@ -5,7 +5,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends /tmp/crema-dev_
 WORKDIR /src
 COPY . .
 RUN cmake -B build -G Ninja && cmake --build build --target tickets && strip build/tickets
-# The packages of the shared libraries that the program loads.
+# Find the Debian packages of the shared libraries that the program loads, so that the final image can install them.
 RUN mkdir -p debian && touch debian/control && dpkg-shlibdeps -O build/tickets >shlibs && cut -d = -f 2- shlibs >/depends
 
 FROM debian:bookworm-slim

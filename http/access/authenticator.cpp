@@ -15,18 +15,18 @@ namespace crema::http {
 
 namespace {
 
-// Without `lasts_s`, the cookie lasts until the browser exits.
+// Without `lifetime_s`, the cookie lasts until the browser exits.
 std::optional<std::string> cookie_line(std::string_view name, std::string_view value, std::string_view path, std::string_view same_site,
-                                       std::optional<std::int64_t> lasts_s) {
+                                       std::optional<std::int64_t> lifetime_s) {
   if (name.size() + 1 + value.size() > cookie_bytes_max) return std::nullopt;
   std::string line = "Set-Cookie: ";
   line.append(name).append("=").append(value).append("; Path=").append(path.empty() ? "/" : path);
   line.append("; Secure; HttpOnly; SameSite=").append(same_site);
-  if (lasts_s) line.append("; Max-Age=").append(std::to_string(*lasts_s));
+  if (lifetime_s) line.append("; Max-Age=").append(std::to_string(*lifetime_s));
   return line.append("\r\n");
 }
 
-// "https://app.example:81/api" → "app.example:81"; empty: there is none.
+// Returns the host and port of a URL, or an empty string: "https://app.example:81/api" → "app.example:81".
 std::string_view authority_in(std::string_view url) noexcept {
   const auto scheme_end = url.find("://");
   if (scheme_end == std::string_view::npos) return {};
@@ -34,7 +34,7 @@ std::string_view authority_in(std::string_view url) noexcept {
   return url.substr(0, url.find('/'));
 }
 
-// No page can leave out or choose Origin and Sec-Fetch-Site.
+// The browser sets Origin and Sec-Fetch-Site itself. A web page can neither omit nor forge these headers.
 bool is_from_foreign_page(const request& r) {
   if (!r.sec_fetch_site.empty() && r.sec_fetch_site != "same-origin" && r.sec_fetch_site != "none") return true;
   return !r.origin.empty() && !equal_ignoring_case(authority_in(r.origin), authority_in(base_url(r, {})));
@@ -44,10 +44,10 @@ constexpr std::string_view cors_methods = "GET, HEAD, POST, PUT, PATCH, DELETE";
 constexpr std::string_view cors_request_headers =
     "Accept, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Prefer, traceparent, tracestate";
 constexpr std::string_view cors_answer_headers =
-    "Accept-Patch, Allow, Crema-From, Crema-History, Crema-Receipt, ETag, Idempotency-Replayed, Link, Location, Preference-Applied, "
+    "Accept-Patch, Allow, Crema-From, Crema-Receipt, Crema-Timeline, ETag, Idempotency-Replayed, Link, Location, Preference-Applied, "
     "Retry-After, traceparent, Crema-Pending-Shards, Crema-Missing-Shards, Crema-Stale-Shards";
 
-// Takes the same time for every wrong token of one length.
+// Compares in constant time, so that the response time does not reveal how much of a guessed token is correct.
 bool same_secret(std::string_view a, std::string_view b) noexcept {
   if (a.size() != b.size()) return false;
   unsigned char difference = 0;
@@ -55,7 +55,7 @@ bool same_secret(std::string_view a, std::string_view b) noexcept {
   return difference == 0;
 }
 
-bool brings(const request& r, std::string_view token) noexcept {
+bool has_bearer_token(const request& r, std::string_view token) noexcept {
   const auto sent = bearer_token(r);
   return !sent.empty() && same_secret(sent, token);
 }
@@ -64,7 +64,7 @@ bool is_loopback_address(std::string_view address) noexcept {
   return address.starts_with("127.") || address == "::1" || address.starts_with("::ffff:127.");
 }
 
-// Of "localhost:8080", "127.0.0.1" or "[::1]:80". A name that merely begins like an address ("127.0.0.1.example") is none.
+// Accepts "localhost:8080", "127.0.0.1" or "[::1]:80". Rejects a name that only begins like an address, such as "127.0.0.1.example".
 bool is_loopback_host(std::string_view authority) noexcept {
   if (authority.starts_with("[::1]")) return authority.size() == 5 || authority[5] == ':';
   const auto name = authority.substr(0, authority.find(':'));
@@ -77,7 +77,8 @@ bool matches_host(std::string_view pattern, std::string_view host) noexcept {
   return pattern == "*" || equal_ignoring_case(pattern, host);
 }
 
-// Browsers always send a Host, and only a name can be rebound. Probes and scrapers use addresses.
+// DNS rebinding needs a host name, and browsers always send Host. So a request without Host is safe, and so is a request for a numeric
+// address, which is what health probes and metrics scrapers send.
 bool is_allowed_host(std::string_view authority, const server_settings& settings) {
   if (authority.empty() || is_loopback_host(authority)) return true;
   const auto host = host_in(authority);
@@ -86,17 +87,17 @@ bool is_allowed_host(std::string_view authority, const server_settings& settings
 }
 
 problem needs_sign_in(std::string_view why, std::string_view alternative) {
-  return not_allowed("This node has no sign-in, and " + std::string(why) + ". Set up sign-in (docs/access.md), or " +
-                     std::string(alternative) + ".");
+  return not_allowed("The request was rejected, because this node has no sign-in, and " + std::string(why) +
+                     ". Set up sign-in (docs/access.md), or " + std::string(alternative) + ".");
 }
 
 problem forbidden(std::string_view why) {
   return not_allowed("Without http.managementToken only a program on this machine may manage the node, and " + std::string(why) + ".");
 }
 
-std::variant<principal_ptr, problem> admitted(identity::verdict v) {
+std::variant<principal_ptr, problem> admitted(identity::verification_result v) {
   if (v.requester) return std::move(v.requester);
-  return unauthorized(std::move(v.refused), " error=\"invalid_token\"");
+  return unauthorized(std::move(v.rejected), " error=\"invalid_token\"");
 }
 
 }  // namespace
@@ -132,22 +133,26 @@ std::optional<std::string> begin_session(std::string_view token, std::string_vie
   return cookie_line(session_cookie, token, path, "Strict", {});
 }
 
-std::string begin_lasting_session(std::string_view token, std::string_view path) {
-  constexpr std::int64_t longest_kept_s = std::int64_t{400} * 86400;  // by browsers
+std::string begin_persistent_session(std::string_view token, std::string_view path) {
+  constexpr std::int64_t longest_kept_s = std::int64_t{400} * 86400;  // the longest cookie lifetime that browsers accept
   return *cookie_line(session_cookie, token, path, "Strict", longest_kept_s);
 }
 
 std::string end_session(std::string_view path) { return *cookie_line(session_cookie, {}, path, "Strict", 0); }
 
-std::optional<std::string> attempt_line(std::string_view text, std::string_view path, std::int64_t lasts_s) {
-  return cookie_line(attempt_cookie, text, std::string(path) + "/session/callback", "Lax", lasts_s);
+std::optional<std::string> attempt_cookie_line(std::string_view text, std::string_view path, std::int64_t lifetime_s) {
+  return cookie_line(attempt_cookie, text, std::string(path) + "/session/callback", "Lax", lifetime_s);
 }
 
 std::optional<problem> check_csrf(const request& r) {
   if (is_reading(r.verb) || r.verb == method::options) return std::nullopt;
-  if (is_from_foreign_page(r)) return not_allowed("This change comes from a web page of another origin.");
+  if (is_from_foreign_page(r))
+    return not_allowed(
+        "The change was rejected as a possible cross-site request forgery, because it comes from a web page of another origin.");
   if (r.crema_page == "1") return std::nullopt;
-  return not_allowed("To make a change, a page must send the header 'Crema-Page: 1'. A program sends a token: 'Authorization: Bearer …'.");
+  return not_allowed(
+      "To prevent cross-site request forgery, a change from a web page must have the header 'Crema-Page: 1'. A program should send a token "
+      "instead of a cookie: 'Authorization: Bearer …'.");
 }
 
 cross_origin::cross_origin(const server_settings& settings)
@@ -171,7 +176,9 @@ std::optional<response> cross_origin::preflight(const request& r) const {
 
 void cross_origin::append_lines(std::string& head, const request& r) const {
   if (settings_.cors_origins.empty()) return;
-  if (!any_) append_header(head, "Vary", "Origin");  // also where there was none: a cache must not give that answer to a page
+  // The response needs "Vary: Origin" even if the request has no Origin header. Otherwise a cache could store this response, which lacks
+  // the CORS headers, and serve it to a web page that needs them.
+  if (!any_) append_header(head, "Vary", "Origin");
   if (!allows(r.origin)) return;
   append_header(head, "Access-Control-Allow-Origin", any_ ? "*" : r.origin);
   if (settings_.cors_credentials && !any_) append_header(head, "Access-Control-Allow-Credentials", "true");
@@ -180,10 +187,10 @@ void cross_origin::append_lines(std::string& head, const request& r) const {
 
 std::optional<problem> reject_form(const request& r) {
   if (r.verb != method::post || is_json(r.content_type)) return std::nullopt;
-  return problem{problem_code::unsupported_media_type, "Content-Type: application/json is expected, also without a body."};
+  return problem{problem_code::unsupported_media_type, "Content-Type: application/json is expected, even if the request has no body."};
 }
 
-std::optional<problem> refuse_foreign_request(const request& r, const server_settings& settings) {
+std::optional<problem> reject_foreign_request(const request& r, const server_settings& settings) {
   if (!settings.insecure) {
     constexpr std::string_view alternative = "set security.insecure=true if a proxy controls access";
     if (!is_loopback_address(r.remote_address)) return needs_sign_in("this request comes from another machine", alternative);
@@ -204,16 +211,16 @@ std::shared_ptr<const std::string> management_guard::token() const {
   return token_;
 }
 
-bool management_guard::knows(const request& r) const {
+bool management_guard::carries_token(const request& r) const {
   const auto required = token();
-  return !required->empty() && brings(r, *required);
+  return !required->empty() && has_bearer_token(r, *required);
 }
 
-std::optional<problem> management_guard::refuse(const request& r) const {
+std::optional<problem> management_guard::reject(const request& r) const {
   if (r.from_node) return std::nullopt;
   if (const auto required = token(); !required->empty()) {
-    if (brings(r, *required)) return std::nullopt;
-    return unauthorized("A valid bearer token is needed.");
+    if (has_bearer_token(r, *required)) return std::nullopt;
+    return unauthorized("A valid bearer token is needed. Send the value of http.managementToken in the Authorization header.");
   }
   if (!is_loopback_address(r.remote_address)) return forbidden("this request comes from another machine");
   if (was_forwarded(r)) return forbidden("this request was forwarded by a proxy");
@@ -231,13 +238,13 @@ authenticator::authenticator(const server_settings& s, issuer_transport to_issue
       issuer_(verifier_ && to_issuer ? std::make_shared<const issuer_client>(s.tokens.issuer, s.sign_in, std::move(to_issuer)) : nullptr) {}
 
 std::variant<principal_ptr, problem> authenticator::admit(const request& r) const {
-  if (!asks()) return principal_ptr();
+  if (!requires_credentials()) return principal_ptr();
   const auto sent = token_of(r);
   if (!sent.empty() && bearer_token(r).empty())
-    if (auto refused = check_csrf(r)) return std::move(*refused);
+    if (auto rejected = check_csrf(r)) return std::move(*rejected);
   if (r.session_principal) return r.session_principal;
   if (sessions_ && sessions_->parse(sent)) return admitted({nullptr, sessions_->signed_out_text()});
-  // A gateway's certificate does not identify the clients behind it.
+  // Ignore the certificate of a forwarded request: it identifies the proxy, and not the client behind the proxy.
   const bool shows_own = machines_ && !r.certificate_name.empty() && !was_forwarded(r);
   if (sent.empty() && !shows_own) return unauthorized("Send a token or an API key: 'Authorization: Bearer …'.");
   return sent.empty() ? admitted(machines_->verify_client_certificate(r.certificate_name, r.now.ms / 1000)) : admit(sent, r.now);
@@ -246,24 +253,26 @@ std::variant<principal_ptr, problem> authenticator::admit(const request& r) cons
 std::variant<principal_ptr, problem> authenticator::admit(std::string_view token, timestamp now) const {
   const auto now_s = now.ms / 1000;
   if (machines_ && identity::is_api_key(token)) return admitted(machines_->verify_api_key(token, now_s));
-  if (!verifier_) return admitted({nullptr, "It is not an API key."});
+  if (!verifier_) return admitted({nullptr, "The credential is not an API key, and this node is not configured to accept signed tokens."});
   auto v = verifier_->verify_credential(std::string(token), now_s);
-  if (!v.requester && lacks_key_of(token)) refresh_keys([] {});  // for the next attempt of a client that could not wait for it
+  // The token names an unknown signing key. Fetch the issuer's keys in the background, so that the client's next attempt can succeed.
+  if (!v.requester && lacks_key_of(token)) refresh_keys([] {});
   return admitted(std::move(v));
 }
 
-std::variant<authenticator::issued, problem> authenticator::choose(const issuer_client::tokens& given,
-                                                                   const identity::sign_in_attempt& attempt, timestamp now) const {
+std::variant<authenticator::issued, problem> authenticator::choose_session_token(const issuer_client::tokens& given,
+                                                                                 const identity::sign_in_attempt& attempt,
+                                                                                 timestamp now) const {
   const auto now_s = now.ms / 1000;
   auto signed_in = verifier_->verify_id_token(given.id, issuer_->client_id(), attempt.nonce(), now_s);
-  if (!signed_in.requester) return unauthorized(std::move(signed_in.refused));
+  if (!signed_in.requester) return unauthorized(std::move(signed_in.rejected));
   if (auto v = verifier_->verify_credential(given.access, now_s); v.requester) return issued{given.access, std::move(v.requester)};
   auto v = verifier_->verify_credential(given.id, now_s);
   if (v.requester) return issued{given.id, std::move(v.requester)};
-  return not_allowed("You have signed in, but the issuer's tokens are not accepted here: " + v.refused);
+  return not_allowed("You have signed in, but the issuer's tokens are not accepted here: " + v.rejected);
 }
 
-// An invalid file does not prevent the others from being reloaded.
+// Reloads the token signing keys and the list of machine clients. If one of the two files is invalid, the other is still reloaded.
 void authenticator::reload() {
   std::exception_ptr failure;
   const auto read = [&](auto& part) {
@@ -277,7 +286,7 @@ void authenticator::reload() {
 }
 
 std::string authenticator::name_of_caller(const request& r) const {
-  if (management.knows(r)) return "http.managementToken";
+  if (management.carries_token(r)) return "http.managementToken";
   const auto admitted = admit(r);
   const auto* const requester = std::get_if<principal_ptr>(&admitted);
   return requester == nullptr || *requester == nullptr ? std::string() : identity::name_of(**requester);

@@ -1,5 +1,7 @@
-// Authentication: users by token, machines by API key or certificate, operators by the management token. Also browser security: the session
-// cookie, CSRF check and CORS. docs/access.md. Thread-safe.
+// Authenticates requests: users by token, machines by API key or client certificate, and operators by the management token. This file also
+// has the protections for browsers: the session cookie, the CSRF check and CORS. See docs/access.md.
+//
+// HTTP sessions, handlers and the Kafka listener call it, on any thread.
 #pragma once
 
 #include <cstdint>
@@ -23,34 +25,38 @@ namespace crema::http {
 
 /// The sign-in cookies. The session cookie carries the token itself, so any node can verify it and none stores sessions (docs/adr/0059).
 inline constexpr std::string_view session_cookie = "crema-session", attempt_cookie = "crema-sign-in";
-inline constexpr std::size_t cookie_bytes_max = 4096;  ///< name and value: a browser silently drops longer ones
+/// The size limit for a cookie's name and value together. Browsers silently drop larger cookies.
+inline constexpr std::size_t cookie_bytes_max = 4096;
 
 inline constexpr std::string_view too_long_for_a_cookie =
-    "it exceeds a browser's cookie limit (4 KiB). Request a token with fewer claims; programs can send it unchanged.";
+    "the token exceeds a browser's cookie limit (4 KiB). Request a token with fewer claims; programs can send it unchanged.";
 
-/// The value of a cookie that was sent; empty: there is none.
+/// Returns the value of the request's cookie `name`, or an empty string if the request has no such cookie.
 std::string_view cookie_value(const request& r, std::string_view name) noexcept;
 
 /// The request's token: from the Authorization header, or else from the session cookie. Empty if there is none.
 std::string_view token_of(const request& r) noexcept;
-/// The token from the Authorization header only.
+/// Returns the token in the Authorization header, or an empty string. Ignores the session cookie.
 std::string_view bearer_token(const request& r) noexcept;
-/// Whether the request carries credentials or signs in.
+/// Whether the request carries credentials, or is part of a sign-in (a request for /session or /session/callback).
 bool presents_credentials(const request& r) noexcept;
 
-/// The Set-Cookie line that starts a session, or nullopt if the token is too long for a cookie. `path`: the cookie's Path.
+/// Returns the Set-Cookie line that starts a session, or nullopt if the token is too long for a cookie. `path` is the cookie's Path.
 std::optional<std::string> begin_session(std::string_view token, std::string_view path);
-/// The same for a stored session, whose cookie outlasts the browser's process.
-std::string begin_lasting_session(std::string_view token, std::string_view path);
+/// Returns the Set-Cookie line that starts a stored session. The cookie is persistent: it survives a restart of the browser.
+std::string begin_persistent_session(std::string_view token, std::string_view path);
+/// Returns the Set-Cookie line that deletes the session cookie.
 std::string end_session(std::string_view path);
-/// The Set-Cookie line for a sign-in attempt at the issuer. A lifetime of 0 deletes the cookie. Returns nullopt if it is too long.
-std::optional<std::string> attempt_line(std::string_view text, std::string_view path, std::int64_t lasts_s);
+/// Returns the Set-Cookie line that stores a sign-in attempt in the browser while the user is at the issuer's page. A lifetime of 0 deletes
+/// the cookie. Returns nullopt if `text` is too long for a cookie.
+std::optional<std::string> attempt_cookie_line(std::string_view text, std::string_view path, std::int64_t lifetime_s);
 
 /// CSRF check. Browsers attach the session cookie automatically, so a change also needs the header `Crema-Page: 1`, which other origins can
 /// send only if CORS allows it. Returns nullopt if the header is present or the request is read-only.
 std::optional<problem> check_csrf(const request& r);
 
-/// Cross-origin resource sharing (CORS): which web pages of other origins may read this server's answers. Off where no origin is listed.
+/// Cross-origin resource sharing (CORS): decides which web pages of other origins may read this server's responses. CORS is off if
+/// http.corsOrigins is empty.
 class cross_origin {
  public:
   /// `settings` must outlive this object.
@@ -69,30 +75,31 @@ class cross_origin {
   bool any_;
 };
 
-/// Management requests must declare a JSON content type, even without a body. HTML forms cannot, and scripts need a preflight.
+/// Rejects a POST that does not declare a JSON content type, even if it has no body. This protects against CSRF: an HTML form cannot send
+/// that content type, and a script of another origin can send it only after a CORS preflight.
 std::optional<problem> reject_form(const request& r);
 
-/// For a node without sign-in, where every client is a manager: refuses a request from another machine, through a proxy, or for a foreign
-/// host name (DNS rebinding), unless the settings allow it.
-std::optional<problem> refuse_foreign_request(const request& r, const server_settings& settings);
+/// Protects a node that has no authentication, and therefore gives every client the role "manager" (full access). Rejects a request that
+/// comes from another machine, through a proxy, or with a foreign host name (DNS rebinding), unless the settings allow it.
+std::optional<problem> reject_foreign_request(const request& r, const server_settings& settings);
 
-/// Authorizes management requests. If a token is set, admits any client that sends it. Otherwise admits local programs, but not web pages
-/// open on this machine.
+/// Authorizes management requests. If http.managementToken is set, the guard admits every client that sends the token. Otherwise it admits
+/// programs on this machine, but not web pages that are open in a browser on this machine.
 ///
 /// A browser sends a page's requests to any address, so a local peer address proves nothing. Cross-origin pages are detected by Origin and
 /// Sec-Fetch-Site, which a page cannot omit or forge. DNS rebinding is detected by the Host header.
 class management_guard {
  public:
-  /// An empty token: there is none.
+  /// An empty `token` means that no management token is set.
   explicit management_guard(std::string token) : token_(std::make_shared<const std::string>(std::move(token))) {}
 
   /// Replaces the token for all later requests. Thread-safe.
   void set_token(std::string token);
 
-  /// Whether the request carries the token; false if none is set.
-  bool knows(const request& r) const;
+  /// Whether the request carries the management token. Always false if no management token is set.
+  bool carries_token(const request& r) const;
   /// The reason to deny management access, or nullopt to allow it.
-  std::optional<problem> refuse(const request& r) const;
+  std::optional<problem> reject(const request& r) const;
 
  private:
   std::shared_ptr<const std::string> token() const;
@@ -101,37 +108,44 @@ class management_guard {
   std::shared_ptr<const std::string> token_ GUARDED_BY(mutex_);
 };
 
-using principal_ptr = std::shared_ptr<const identity::principal>;  ///< null: authentication is off
+/// An authenticated client. The pointer is null if authentication is off.
+using principal_ptr = std::shared_ptr<const identity::principal>;
 
-/// The authenticator, shared by all systems of a server.
+/// Verifies the credentials of requests. All systems of a server share one authenticator.
 class authenticator {
  public:
-  /// Throws std::invalid_argument, which names the setting.
+  /// Throws std::invalid_argument if a setting is invalid. The exception's message names the setting.
   explicit authenticator(const server_settings& settings, issuer_transport to_issuer = {});
 
-  bool asks() const noexcept { return verifier_ != nullptr || machines_ != nullptr || sessions_ != nullptr; }
+  /// Whether authentication is on, that is, whether tokens, machines or stored sessions are configured.
+  bool requires_credentials() const noexcept { return verifier_ != nullptr || machines_ != nullptr || sessions_ != nullptr; }
   /// Returns the request's principal, or why authentication failed.
   std::variant<principal_ptr, problem> admit(const request& r) const;
   /// Returns the principal of a non-empty token or API key, or why it is invalid. Requires authentication to be on.
   std::variant<principal_ptr, problem> admit(std::string_view token, timestamp now) const;
-  /// Whether the issuer may have published the token's key since the keys were fetched.
+  /// Whether the token names an unknown signing key, and this node can fetch the token issuer's keys again. The issuer may have published
+  /// the unknown key since the last fetch.
   bool lacks_key_of(std::string_view token) const { return refresh_keys && verifier_->lacks_key_of(std::string(token)); }
-  /// Null if tokens are not accepted.
+  /// Returns the verifier of tokens, or null if this node does not accept tokens.
   const std::shared_ptr<identity::token_verifier>& tokens() const noexcept { return verifier_; }
 
-  /// The issuer for browser sign-in, or null.
+  /// Returns the client for the OpenID Connect issuer at which browsers sign in. Null if browser sign-in is not configured.
   const std::shared_ptr<const issuer_client>& issuer() const noexcept { return issuer_; }
-  /// True once for each attempt.
-  bool use(const identity::sign_in_attempt& attempt, timestamp now) { return used_.add(attempt.text(), attempt.until_s(), now.ms / 1000); }
+  /// Marks the sign-in attempt as used. Returns false if it was used before, so that a callback cannot be replayed at this node.
+  bool consume_attempt(const identity::sign_in_attempt& attempt, timestamp now) {
+    return used_.add(attempt.text(), attempt.until_s(), now.ms / 1000);
+  }
   struct issued {
     std::string token;
     principal_ptr requester;
   };
   /// Selects the session token from the issuer's response: the access token if it is valid here, since most issuers put the roles there;
   /// otherwise the ID token.
-  std::variant<issued, problem> choose(const issuer_client::tokens& given, const identity::sign_in_attempt& attempt, timestamp now) const;
+  std::variant<issued, problem> choose_session_token(const issuer_client::tokens& given, const identity::sign_in_attempt& attempt,
+                                                     timestamp now) const;
 
-  /// Reads keys and machines again. Throws as the constructor does; then the old ones stay.
+  /// Reloads the file of token signing keys and the file of machine clients (security.machinesFile). If a file is invalid, throws
+  /// std::invalid_argument and keeps using that file's previous contents.
   void reload();
   /// The caller's name from its token, for the audit log. Empty if unknown.
   std::string name_of_caller(const request& r) const;
@@ -141,10 +155,10 @@ class authenticator {
 
  private:
   const std::shared_ptr<const session_store> sessions_;
-  const std::shared_ptr<identity::token_verifier> verifier_;  // null: tokens are not accepted
-  const std::unique_ptr<identity::machine_list> machines_;    // null: there are none
+  const std::shared_ptr<identity::token_verifier> verifier_;  // null if tokens are not accepted
+  const std::unique_ptr<identity::machine_list> machines_;    // null if security.machinesFile is not set
   const std::shared_ptr<const issuer_client> issuer_;
-  identity::revocation_list used_;  // attempts to sign in
+  identity::revocation_list used_;  // the sign-in attempts that have been used
 };
 
 }  // namespace crema::http

@@ -7,29 +7,34 @@ namespace crema::http {
 
 namespace {
 
-// Uses fade with these time constants. So a steady use of writes settles at its rate per minute.
+// Recorded usage decays exponentially with these time constants. With a constant of one minute, the recorded writes of a steady client
+// converge to its rate per minute.
 constexpr double processor_memory_ms = 10'000, minute_ms = 60'000;
 constexpr std::int64_t decay_every_ms = 1000, on_site_ms = 3'600'000;
-// Of recent processor time: 0.5 % of a core for a client, and 2 % for a network.
+// A client is heavy if its recent processor time exceeds these values. They equal a steady 0.5 % of a core for a client, and 2 % for a
+// network.
 constexpr double light_client_ms = 50, light_network_ms = 200;
-// Heavy clients may be so far ahead of their pace. A turn counts at once, since its cost is known too late to hold back the next ones.
+// Clients that use much processor time may exceed their common limit by heavy_burst_ms. Each piece of work is charged turn_cost_ms when it
+// starts, because its real cost is known too late to hold back the work that follows.
 constexpr double heavy_burst_ms = 3, turn_cost_ms = 0.1;
-constexpr std::size_t memory_unit = 16384;  // so that the buffer of one small request does not make its client the heaviest
+// A connection's memory is rounded down to this unit, so that the buffer of one small request does not make its client the biggest user of
+// memory, which is evicted first.
+constexpr std::size_t memory_unit = 16384;
 
 constexpr std::size_t index_of(auto e) { return static_cast<std::size_t>(e); }
 
-std::int64_t ms_to_fade(double factor, double time_constant_ms) {
+std::int64_t ms_to_decay(double factor, double time_constant_ms) {
   return static_cast<std::int64_t>(time_constant_ms * std::log(std::max(factor, 1.0))) + decay_every_ms;
 }
 
 }  // namespace
 
-void fair_shares::account::add(budget b, double amount) noexcept {
+void fair_shares::account::add(quota b, double amount) noexcept {
   for (auto* a = this; a != nullptr; a = a->parent) a->uses[index_of(b)] += amount;
 }
 
 fair_shares::account& fair_shares::account_of(const client_id& client, std::int64_t now_ms) {
-  pass_time(now_ms);
+  advance_clock(now_ms);
   auto* at = &all_;
   for (std::uint64_t above = 0; const auto group : client.groups) {
     if (group == 0) break;
@@ -48,8 +53,8 @@ const fair_shares::account* fair_shares::find(const client_id& client) const {
   return own == accounts_.end() ? nullptr : &own->second;
 }
 
-// Threads read the clock before they get the lock, so the time may be slightly behind.
-void fair_shares::pass_time(std::int64_t now_ms) {
+// Threads read the clock before they get the lock, so `now_ms` may be slightly earlier than the time of the previous call.
+void fair_shares::advance_clock(std::int64_t now_ms) {
   if (now_ms <= now_ms_) return;
   heavy_debt_ms_ = std::max(0.0, heavy_debt_ms_ - limits_.heavy_cores * static_cast<double>(now_ms - now_ms_));
   if (const auto periods = now_ms / seat_ms - now_ms_ / seat_ms; periods > 0) request_seats_ = {0, periods == 1 ? request_seats_[0] : 0};
@@ -60,19 +65,20 @@ void fair_shares::pass_time(std::int64_t now_ms) {
   std::erase_if(accounts_, [](const auto& entry) { return entry.second.parent == nullptr; });
 }
 
-// Returns whether the account has nothing left to remember.
+// Decays the usage of the account and of all accounts below it. Returns true if the account is now unused and can be deleted.
 bool fair_shares::decay(account& a, double processor_factor, double minute_factor) {
   std::erase_if(a.children, [&](account* child) REQUIRES(mutex_) { return decay(*child, processor_factor, minute_factor); });
-  a.uses[index_of(budget::processor_ms)] *= processor_factor;
-  for (const auto b : {budget::writes, budget::audit_lines}) a.uses[index_of(b)] *= minute_factor;
+  a.uses[index_of(quota::processor_ms)] *= processor_factor;
+  for (const auto b : {quota::writes, quota::audit_lines}) a.uses[index_of(b)] *= minute_factor;
   if (a.on_site_until_ms <= now_ms_) a.on_site_until_ms = 0;
   if (!a.children.empty() || a.on_site_until_ms != 0 || a.waiting != decltype(a.waiting){} || std::ranges::max(a.uses) >= 0.1) return false;
   a.parent = nullptr;
   return true;
 }
 
-// Among equals, the least recently used.
-const fair_shares::account& fair_shares::heaviest(budget b) const {
+// Finds the client that uses most of this quota, by choosing the heaviest account at each level. A tie goes to the least recently used
+// account.
+const fair_shares::account& fair_shares::heaviest(quota b) const {
   const auto* at = &all_;
   while (!at->children.empty())
     at = *std::ranges::max_element(at->children, {}, [b](const account* a) { return std::pair(a->use(b) / a->shares(), ~a->last_use); });
@@ -86,14 +92,14 @@ void fair_shares::hold(holder& h, const client_id& client, std::size_t bytes, st
   h.position_ = own.holders.insert(own.holders.end(), &h);
   h.account_ = &own;
   h.bytes_ = bytes - bytes % memory_unit;
-  own.add(budget::connections, 1);
-  own.add(budget::memory_bytes, static_cast<double>(h.bytes_));
+  own.add(quota::connections, 1);
+  own.add(quota::memory_bytes, static_cast<double>(h.bytes_));
   ++uses_;
   for (auto* a = &own; a != nullptr; a = a->parent) a->last_use = uses_;
-  for (const auto& [b, most] : {std::pair(budget::memory_bytes, limits_.memory_bytes), std::pair(budget::connections, limits_.connections)})
+  for (const auto& [b, most] : {std::pair(quota::memory_bytes, limits_.memory_bytes), std::pair(quota::connections, limits_.connections)})
     while (all_.use(b) > static_cast<double>(most)) {
       const auto& from = heaviest(b).holders;
-      auto* const victim = b == budget::connections ? from.front() : *std::ranges::max_element(from, {}, &holder::bytes_);
+      auto* const victim = b == quota::connections ? from.front() : *std::ranges::max_element(from, {}, &holder::bytes_);
       unlink(*victim);
       victim->on_evicted_(b);
     }
@@ -103,16 +109,17 @@ void fair_shares::unlink(holder& h) {
   auto* const from = std::exchange(h.account_, nullptr);
   if (from == nullptr) return;
   from->holders.erase(h.position_);
-  from->add(budget::connections, -1);
-  from->add(budget::memory_bytes, -static_cast<double>(h.bytes_));
+  from->add(quota::connections, -1);
+  from->add(quota::memory_bytes, -static_cast<double>(h.bytes_));
 }
 
 void fair_shares::remove(holder& h, std::int64_t now_ms) {
-  std::function<void(refusal)> dropped;  // it may own the holder
+  // Destroyed after the lock is released, because the callback may own the holder.
+  std::function<void(retry_delay)> dropped;
   unique_lock lock(mutex_);
-  pass_time(now_ms);
+  advance_clock(now_ms);
   unlink(h);
-  if (h.waiter_ != nullptr) dropped = take_out(*h.waiter_);
+  if (h.waiter_ != nullptr) dropped = dequeue(*h.waiter_);
   free_seats(h);
   serve(lock);
 }
@@ -122,20 +129,20 @@ bool fair_shares::contains(const holder& h) const {
   return h.account_ != nullptr;
 }
 
-std::optional<budget> fair_shares::lacks_room(const client_id& client, std::size_t bytes) const {
+std::optional<quota> fair_shares::scarce_quota(const client_id& client, std::size_t bytes) const {
   const lock_guard lock(mutex_);
-  const auto is_scarce = [&](budget b, std::size_t more, std::size_t most) REQUIRES(mutex_) {
+  const auto is_scarce = [&](quota b, std::size_t more, std::size_t most) REQUIRES(mutex_) {
     return all_.use(b) + static_cast<double>(more) > static_cast<double>(most) && &heaviest(b) == find(client);
   };
-  if (is_scarce(budget::connections, 1, limits_.connections)) return budget::connections;
-  return is_scarce(budget::memory_bytes, bytes, limits_.memory_bytes) ? std::optional(budget::memory_bytes) : std::nullopt;
+  if (is_scarce(quota::connections, 1, limits_.connections)) return quota::connections;
+  return is_scarce(quota::memory_bytes, bytes, limits_.memory_bytes) ? std::optional(quota::memory_bytes) : std::nullopt;
 }
 
-// Above 1, the client is heavy.
+// Returns the highest ratio of recent processor time to its threshold, among the client and its networks. Above 1, the client is heavy.
 double fair_shares::heaviness(const account& client) {
   double most = 0;
   for (const auto* a = &client; a->parent->parent != nullptr; a = a->parent)
-    most = std::max(most, a->use(budget::processor_ms) / (a == &client ? light_client_ms : light_network_ms));
+    most = std::max(most, a->use(quota::processor_ms) / (a == &client ? light_client_ms : light_network_ms));
   return most;
 }
 
@@ -145,14 +152,16 @@ bool fair_shares::is_heavy(const client_id& client) const {
   return own == nullptr ? accounts_.size() >= accounts_max : heaviness(*own) > 1;
 }
 
-bool fair_shares::is_paced(const account& client) const { return now_ms_ < staff_until_ms_ && heaviness(client) > 1; }
+bool fair_shares::is_throttled(const account& client) const { return now_ms_ < staff_until_ms_ && heaviness(client) > 1; }
 
 void fair_shares::charge(const client_id& client, double ms, std::int64_t now_ms) {
   const lock_guard lock(mutex_);
   auto& own = account_of(client, now_ms);
-  own.add(budget::processor_ms, ms);
-  constexpr double debt_ms_max = 250;  // work that takes no turn, such as a slow upload, must not shut out the others for long
-  if (is_paced(own)) heavy_debt_ms_ = std::min(heavy_debt_ms_ + ms, debt_ms_max);
+  own.add(quota::processor_ms, ms);
+  // Cap the processor time that the throttled clients owe together. Otherwise work that bypasses the queues, such as a slow upload, could
+  // build up a debt that blocks all throttled clients for a long time.
+  constexpr double debt_ms_max = 250;
+  if (is_throttled(own)) heavy_debt_ms_ = std::min(heavy_debt_ms_ + ms, debt_ms_max);
 }
 
 bool fair_shares::has_seats(const turn& t) const {
@@ -161,7 +170,7 @@ bool fair_shares::has_seats(const turn& t) const {
 }
 
 void fair_shares::take_seats(holder& h, const account& client, const turn& t) {
-  if (is_paced(client)) heavy_debt_ms_ += turn_cost_ms;
+  if (is_throttled(client)) heavy_debt_ms_ += turn_cost_ms;
   if (t.in != queue::requests) return void(++query_seats_[index_of(t.in)]);
   free_seats(h);
   request_seats_[0] += h.seats_ = t.width;
@@ -176,25 +185,25 @@ void fair_shares::free_seats(holder& h) {
 bool fair_shares::try_enter(holder& h, const client_id& client, const turn& t, std::int64_t now_ms) {
   const lock_guard lock(mutex_);
   const auto& own = account_of(client, now_ms);
-  if (!has_seats(t) || (is_paced(own) && (heavy_debt_ms_ > heavy_burst_ms || all_.waiting[index_of(t.in)] > 0))) return false;
+  if (!has_seats(t) || (is_throttled(own) && (heavy_debt_ms_ > heavy_burst_ms || all_.waiting[index_of(t.in)] > 0))) return false;
   take_seats(h, own, t);
   return true;
 }
 
-void fair_shares::enter(holder& h, const client_id& client, const turn& t, std::int64_t now_ms, std::function<void(refusal)> then) {
-  std::function<void(refusal)> replaced;
+void fair_shares::enter(holder& h, const client_id& client, const turn& t, std::int64_t now_ms, std::function<void(retry_delay)> then) {
+  std::function<void(retry_delay)> replaced;
   unique_lock lock(mutex_);
   auto& own = account_of(client, now_ms);
-  if (h.waiter_ != nullptr) replaced = take_out(*h.waiter_);
+  if (h.waiter_ != nullptr) replaced = dequeue(*h.waiter_);
   auto& line = own.waiters[index_of(t.in)];
-  const auto refused_at_ms = t.wait_ms ? now_ms_ + *t.wait_ms : INT64_MAX;
+  const auto rejected_at_ms = t.wait_ms ? now_ms_ + *t.wait_ms : INT64_MAX;
   const auto is_new = [](const waiter& w) { return w.wanted.wait_ms.has_value(); };
-  h.waiter_ = &*line.insert(t.wait_ms ? line.end() : std::ranges::find_if(line, is_new), {&h, &own, t, refused_at_ms, std::move(then)});
+  h.waiter_ = &*line.insert(t.wait_ms ? line.end() : std::ranges::find_if(line, is_new), {&h, &own, t, rejected_at_ms, std::move(then)});
   for (auto* a = &own; a != nullptr; a = a->parent) ++a->waiting[index_of(t.in)];
   serve(lock);
 }
 
-std::function<void(fair_shares::refusal)> fair_shares::take_out(waiter& w) {
+std::function<void(fair_shares::retry_delay)> fair_shares::dequeue(waiter& w) {
   const auto in = index_of(w.wanted.in);
   for (auto* a = w.at; a != nullptr; a = a->parent) --a->waiting[in];
   w.of->waiter_ = nullptr;
@@ -206,67 +215,71 @@ std::function<void(fair_shares::refusal)> fair_shares::take_out(waiter& w) {
 
 void fair_shares::leave_requests(holder& h, std::int64_t now_ms) {
   unique_lock lock(mutex_);
-  pass_time(now_ms);
+  advance_clock(now_ms);
   free_seats(h);
   serve(lock);
 }
 
 void fair_shares::leave_queries(std::int64_t now_ms, queue in) {
   unique_lock lock(mutex_);
-  pass_time(now_ms);
+  advance_clock(now_ms);
   --query_seats_[index_of(in)];
   serve(lock);
 }
 
-// Gives the free seats to those who wait, and unlocks. Queries come first: their requests have waited once already.
+// Gives the free seats (concurrency slots) to queued work, releases the lock, and runs the callbacks. Queries are served first, because
+// each query belongs to a request that has already waited in the queue of requests.
 void fair_shares::serve(unique_lock& lock, decided_turns decided) {
   for (const auto in : {index_of(queue::queries), index_of(queue::remote_queries), index_of(queue::requests)})
     while (all_.waiting[in] > 0 && has_seats({static_cast<queue>(in)})) {
       auto* next = &all_;
-      const auto rank = [in](const account* a) { return std::pair(a->waiting[in] == 0, a->use(budget::processor_ms) / a->shares()); };
+      const auto rank = [in](const account* a) { return std::pair(a->waiting[in] == 0, a->use(quota::processor_ms) / a->shares()); };
       while (!next->children.empty()) next = *std::ranges::min_element(next->children, {}, rank);
       auto& first = next->waiters[in].front();
-      if (!has_seats(first.wanted) || (heavy_debt_ms_ > heavy_burst_ms && is_paced(*next))) break;
+      if (!has_seats(first.wanted) || (heavy_debt_ms_ > heavy_burst_ms && is_throttled(*next))) break;
       take_seats(*first.of, *next, first.wanted);
-      next->add(budget::processor_ms, turn_cost_ms);  // or it would get all free seats
-      decided.emplace_back(take_out(first), std::nullopt);
+      // Charge the client an estimate now, before its work runs. Otherwise this loop would give all free seats to one client.
+      next->add(quota::processor_ms, turn_cost_ms);
+      decided.emplace_back(dequeue(first), std::nullopt);
     }
   const bool begins_ticks = all_.waiting != decltype(all_.waiting){} && !std::exchange(ticks_, true);
   lock.unlock(mutex_);
   if (begins_ticks) begin_ticks_();
-  for (const auto& [then, refused] : decided) then(refused);
+  for (const auto& [then, rejected] : decided) then(rejected);
 }
 
-// A light client is not paced, and goes before the others.
-void fair_shares::refuse_overdue(account& below, decided_turns& into) {
+// Rejects queued work that has waited too long. The client is told to retry when its recorded processor time will have decayed enough that
+// it is no longer throttled.
+void fair_shares::reject_overdue(account& below, decided_turns& into) {
   for (auto* const child : below.children)
-    if (child->waiting != decltype(child->waiting){}) refuse_overdue(*child, into);
+    if (child->waiting != decltype(child->waiting){}) reject_overdue(*child, into);
   for (auto& line : below.waiters)
     for (auto next = line.begin(); next != line.end();)
-      if (auto& w = *next++; w.refused_at_ms <= now_ms_) {
-        const auto retry_after_ms = std::max(w.wanted.wait_ms.value_or(0), ms_to_fade(heaviness(below), processor_memory_ms));
-        into.emplace_back(take_out(w), retry_after_ms);
+      if (auto& w = *next++; w.rejected_at_ms <= now_ms_) {
+        const auto retry_after_ms = std::max(w.wanted.wait_ms.value_or(0), ms_to_decay(heaviness(below), processor_memory_ms));
+        into.emplace_back(dequeue(w), retry_after_ms);
       }
 }
 
 bool fair_shares::tick(std::int64_t now_ms) {
   unique_lock lock(mutex_);
-  pass_time(now_ms);
-  decided_turns refused;
-  if (std::exchange(swept_in_, now_ms / seat_ms) != now_ms / seat_ms) refuse_overdue(all_, refused);
+  advance_clock(now_ms);
+  decided_turns rejected;
+  if (std::exchange(expiry_checked_in_, now_ms / seat_ms) != now_ms / seat_ms) reject_overdue(all_, rejected);
   const bool goes_on = ticks_ = all_.waiting != decltype(all_.waiting){};
-  serve(lock, std::move(refused));
+  serve(lock, std::move(rejected));
   return goes_on;
 }
 
-// A group is within its share if there would be room had none of its siblings used more than it.
-fair_shares::refusal fair_shares::spend(const client_id& client, budget b, std::int64_t now_ms) {
+// Applies max-min fairness at each level of the account tree, from the root down to the client. A group is within its share if the total
+// limit would hold when no sibling group used more than this group does.
+fair_shares::retry_delay fair_shares::spend(const client_id& client, quota b, std::int64_t now_ms) {
   const lock_guard lock(mutex_);
   auto& own = account_of(client, now_ms);
   std::vector<const account*> path;
   for (const auto* a = &own; a != nullptr; a = a->parent) path.insert(path.begin(), a);
-  auto room = b == budget::writes ? limits_.writes_per_minute : limits_.audit_lines_per_minute;
-  refusal refused;
+  auto room = b == quota::writes ? limits_.writes_per_minute : limits_.audit_lines_per_minute;
+  retry_delay rejected;
   for (const auto* const group : path) {
     const auto wanted = group->use(b) + 1;
     double others = 0, shares = group->shares();
@@ -281,9 +294,9 @@ fair_shares::refusal fair_shares::spend(const client_id& client, budget b, std::
       own.add(b, 1);
       return std::nullopt;
     }
-    if (room > 1) refused = ms_to_fade(group->use(b) / (room - 1), minute_ms);
+    if (room > 1) rejected = ms_to_decay(group->use(b) / (room - 1), minute_ms);
   }
-  return refused;
+  return rejected;
 }
 
 void fair_shares::note_staff(const std::optional<client_id>& address, std::int64_t now_ms) {

@@ -28,14 +28,15 @@ std::string form_of(const std::vector<std::pair<const char*, std::string>>& fiel
   return form;
 }
 
-// It goes into a header.
+// The URL will be copied into a Location header, so it must contain only visible ASCII characters.
 bool is_plain_url(std::string_view text) {
   return (text.starts_with("https://") || text.starts_with("http://")) &&
          std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c < '\x7f'; });
 }
 
 problem no_answer(const std::string& url, const std::string& why) {
-  telemetry::log(telemetry::level::warn, "sign-in at the issuer is unavailable", {{"url", url}, {"why", why}});
+  telemetry::log(telemetry::level::warn, "a user cannot sign in, because the token issuer gave no usable response",
+                 {{"url", url}, {"why", why}});
   return {problem_code::issuer_unavailable, {}, {}, 5000};
 }
 
@@ -46,17 +47,19 @@ void issuer_client::find_endpoint(const char* name, const result_callback<std::s
   const auto url = std::string(base) + "/.well-known/openid-configuration";
   to_issuer_({url}, [self = shared_from_this(), name, url, done](const issuer_response& a) {
     if (!a.failure_reason.empty()) return done(no_answer(url, a.failure_reason));
-    const auto said = json_or_discarded(a.body);
-    if (a.status != 200 || !said.is_object()) return done(no_answer(url, "status " + std::to_string(a.status) + ", or no JSON"));
-    if (identity::text_at(said, "issuer") != self->url_) return done(no_answer(url, "its issuer differs from security.issuer"));
-    auto endpoint = identity::text_at(said, name);
-    if (!is_plain_url(endpoint)) return done(no_answer(url, std::string("it has no ") + name));
+    const auto document = json_or_discarded(a.body);
+    if (a.status != 200 || !document.is_object())
+      return done(no_answer(url, "status " + std::to_string(a.status) + ", or a body that is not a JSON object"));
+    if (identity::text_at(document, "issuer") != self->url_)
+      return done(no_answer(url, "the issuer named in the OpenID Connect discovery document differs from security.issuer"));
+    auto endpoint = identity::text_at(document, name);
+    if (!is_plain_url(endpoint)) return done(no_answer(url, std::string("the OpenID Connect discovery document has no valid ") + name));
     done(std::move(endpoint));
   });
 }
 
-void issuer_client::find_page(const identity::sign_in_attempt& attempt, const std::string& back,
-                              const result_callback<std::string>& done) const {
+void issuer_client::find_sign_in_url(const identity::sign_in_attempt& attempt, const std::string& back,
+                                     const result_callback<std::string>& done) const {
   auto asked = form_of({{"response_type", "code"},
                         {"client_id", settings_.client_id},
                         {"redirect_uri", back},
@@ -78,7 +81,7 @@ void issuer_client::redeem(const std::string& code, const identity::sign_in_atte
   issuer_request r;
   if (settings_.client_secret.empty())
     fields.emplace_back("client_id", settings_.client_id);
-  else  // RFC 6749, 2.3.1
+  else  // a client with a secret uses HTTP Basic authentication (RFC 6749, 2.3.1)
     r.authorization = "Basic " + identity::to_base64(encoded(settings_.client_id) + ":" + encoded(settings_.client_secret));
   r.form = form_of(fields);
   find_endpoint("token_endpoint", [self = shared_from_this(), r = std::move(r), done](std::variant<std::string, problem> found) mutable {
@@ -88,14 +91,15 @@ void issuer_client::redeem(const std::string& code, const identity::sign_in_atte
     self->to_issuer_(std::move(r), [url, done](const issuer_response& a) {
       if (!a.failure_reason.empty() || a.status >= 500)
         return done(no_answer(url, a.failure_reason.empty() ? std::to_string(a.status) : a.failure_reason));
-      const auto said = json_or_discarded(a.body);
-      if (a.status != 200 || !said.is_object()) {
-        const auto why = said.is_object() ? identity::text_at(said, "error") : std::string();
-        telemetry::log(telemetry::level::warn, "the issuer refused a code",
+      const auto document = json_or_discarded(a.body);
+      if (a.status != 200 || !document.is_object()) {
+        const auto why = document.is_object() ? identity::text_at(document, "error") : std::string();
+        telemetry::log(telemetry::level::warn, "a sign-in failed, because the token issuer rejected its authorization code",
                        {{"url", url}, {"status", std::to_string(a.status)}, {"why", why}});
-        return done(unauthorized("The issuer does not accept this code, which is valid only once. Sign in again."));
+        return done(
+            unauthorized("The token issuer rejected the authorization code of this sign-in. A code is valid only once. Sign in again."));
       }
-      done(tokens{identity::text_at(said, "id_token"), identity::text_at(said, "access_token")});
+      done(tokens{identity::text_at(document, "id_token"), identity::text_at(document, "access_token")});
     });
   });
 }

@@ -1,7 +1,8 @@
-// Browser sign-in at the token issuer: OpenID Connect's authorization code flow with PKCE. All I/O goes through a port, which
-// app/commands/issuer.* implements.
+// Browser sign-in at the token issuer: OpenID Connect's authorization code flow with PKCE. The handlers in handlers/sign_in.cpp call it.
+// All I/O goes through an issuer_transport, which app/commands/issuer.* implements.
 //
-// The issuer's discovery document is fetched each time. So no cache needs refreshing, and no browser is sent to an issuer that is down.
+// The issuer's discovery document is fetched for every sign-in. So there is no cache to refresh, and a browser is not redirected to an
+// issuer that is down.
 #pragma once
 
 #include <functional>
@@ -18,32 +19,33 @@ namespace crema::http {
 
 struct issuer_request {
   std::string url;
-  std::string form = {};           ///< what is posted; empty: it is a GET
-  std::string authorization = {};  ///< the header's value; empty: none
+  std::string form = {};           ///< the form data of a POST; empty for a GET
+  std::string authorization = {};  ///< the value of the Authorization header; empty to omit the header
 };
 struct issuer_response {
   unsigned status = 0;
-  std::string failure_reason;  ///< why there is no response; empty if there is one
+  std::string failure_reason;  ///< why no response arrived; empty if a response arrived
   std::string body;
 };
-/// Carries out a request without waiting for it. `done` is called once, on any thread, and must not throw.
+/// Sends a request to the issuer, and returns without waiting. `done` is called once, on any thread, and must not throw.
 using issuer_transport = std::function<void(issuer_request, std::function<void(const issuer_response&)> done)>;
 
 class issuer_client : public std::enable_shared_from_this<issuer_client> {
  public:
   template <class T>
-  using result_callback = std::function<void(std::variant<T, problem>)>;  ///< on any thread; must not throw
+  using result_callback = std::function<void(std::variant<T, problem>)>;  ///< called on any thread; must not throw
 
   issuer_client(std::string url, identity::sign_in_settings settings, issuer_transport to_issuer)
       : url_(std::move(url)), settings_(std::move(settings)), to_issuer_(std::move(to_issuer)) {}
 
   const std::string& client_id() const noexcept { return settings_.client_id; }
-  /// Finds the URL of the sign-in page. `back`: the redirect URI.
-  void find_page(const identity::sign_in_attempt& attempt, const std::string& back, const result_callback<std::string>& done) const;
+  /// Finds the URL of the issuer's sign-in page for this attempt. `back` is the redirect URI, to which the issuer sends the browser
+  /// afterwards.
+  void find_sign_in_url(const identity::sign_in_attempt& attempt, const std::string& back, const result_callback<std::string>& done) const;
   struct tokens {
-    std::string id, access;  ///< as they came; nothing is checked
+    std::string id, access;  ///< the ID token and the access token, not yet verified
   };
-  /// Exchanges the single-use authorization code for tokens. `back`: the redirect URI.
+  /// Exchanges the single-use authorization code for tokens. `back` must be the redirect URI that was passed to find_sign_in_url().
   void redeem(const std::string& code, const identity::sign_in_attempt& attempt, const std::string& back,
               const result_callback<tokens>& done) const;
 

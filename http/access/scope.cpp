@@ -45,7 +45,7 @@ std::optional<scalar> own_value(const identity::principal& requester, const fiel
   const auto claim = requester.claims.find(std::string(field.name));
   if (claim == requester.claims.end() || !(claim->is_string() || claim->is_number_integer())) return std::nullopt;
   text = claim->is_string() ? claim->get<std::string>() : dump_json(*claim);
-  if (text.empty()) return std::nullopt;  // it would match every row without an owner
+  if (text.empty()) return std::nullopt;  // an empty claim would match every row that has no owner
   const auto value = from_text(field, text);
   return value ? std::optional(*value) : std::nullopt;
 }
@@ -58,7 +58,7 @@ std::optional<owner_claim> matching_claim(const identity::principal& requester, 
   const auto actual = field->get(object);
   const auto own = own_value(requester, *field, claim.text);
   if (!own || !formats.same(*field, actual, *own)) return std::nullopt;
-  // With the stored spelling, the aggregate need not parse the text.
+  // Use the text exactly as the object stores it, so that the aggregate can compare the claim without parsing it.
   if (const auto* const stored = std::get_if<std::string_view>(&actual)) claim.text = *stored;
   return claim;
 }

@@ -1,8 +1,8 @@
-// State shared by a server's sessions: threads, router, limits and counters. Used only by http/ and the Kafka listener.
+// The state that all sessions of a server share: threads, router, limits and counters. Only http/ and the Kafka listener use it.
 //
-// Each I/O thread has its own loop, and each connection belongs to one loop, so connections need no locks. The server and every session own
-// the engine, so that a late response still finds its loop; only the server stops it. Handlers outside this folder hold only weak pointers
-// to sessions.
+// Each I/O thread runs its own event loop, and each connection belongs to one loop, so a connection's state needs no locks. The server and
+// all sessions share ownership of the engine, so the loop still exists when a response arrives late. Only the server stops the engine. Code
+// outside this folder holds only weak pointers to sessions.
 #pragma once
 
 #include <atomic>
@@ -27,9 +27,9 @@
 #include "core/base/process/mutex.hpp"
 #include "core/ports/system_facade.hpp"
 #include "http/access/authenticator.hpp"
-#include "http/access/budget_report.hpp"
 #include "http/access/fair_shares.hpp"
 #include "http/access/issuer.hpp"
+#include "http/access/quota_report.hpp"
 #include "http/connection/query_pool.hpp"
 #include "http/connection/reader_pool.hpp"
 #include "http/connection/request_telemetry.hpp"
@@ -54,9 +54,8 @@ class session;
 
 /// Splits a listen address. Removes the brackets of "[::1]:8080", and replaces localhost by its address.
 std::pair<std::string, std::uint16_t> host_and_port(const std::string& listen);
-/// The current time, for response timestamps.
 
-/// Adds one to a bounded count. False: it is at its limit.
+/// Increments `count` and returns true. If `count` has reached `limit`, leaves it unchanged and returns false.
 inline bool try_enter(std::atomic<std::size_t>& count, std::size_t limit) noexcept {
   if (count.fetch_add(1, std::memory_order_relaxed) < limit) return true;
   count.fetch_sub(1, std::memory_order_relaxed);
@@ -69,11 +68,12 @@ class io_loop {
   executor get_executor() noexcept { return ioc_.get_executor(); }
   void start();
   bool runs() const noexcept { return thread_.joinable(); }
-  /// Returns once nothing is left to do.
+  /// Lets the loop finish its remaining work, and joins its thread.
   void end();
 
-  /// As post(), but one wake-up serves all that the calling thread hands over in a round. `owner` keeps this alive. Any thread.
-  void hand_over(const std::shared_ptr<engine>& owner, std::function<void()> work);
+  /// Runs `work` on this loop, like asio's post(). If the calling thread posts several pieces of work within one process::wake_batch, the
+  /// loop is woken only once. `owner` keeps the loop alive until it is woken. Callable on any thread.
+  void post_batched(const std::shared_ptr<engine>& owner, std::function<void()> work);
 
  private:
   void run();
@@ -84,7 +84,7 @@ class io_loop {
   std::thread thread_;
   mutex mutex_;
   std::vector<std::function<void()>> inbox_ GUARDED_BY(mutex_);
-  bool is_woken_ GUARDED_BY(mutex_) = false;  // run_inbox() will be called
+  bool is_woken_ GUARDED_BY(mutex_) = false;  // true while a call of run_inbox() is scheduled
 };
 
 class engine : public std::enable_shared_from_this<engine> {
@@ -92,39 +92,42 @@ class engine : public std::enable_shared_from_this<engine> {
   engine(server_settings s, const std::vector<mounted>& systems, telemetry::metrics& m, issuer_transport to_issuer);
 
   void start(bool listens, std::optional<int> inherited_socket);
-  void announce_end();
+  void announce_shutdown();
   void drain(std::function<void()> done);
   void stop();
   std::uint16_t port() const noexcept { return port_; }
 
   bool draining() const noexcept { return draining_.load(std::memory_order_acquire); }
-  void leave(session* s);
+  void remove_session(session* s);
   std::uint64_t next_seed();
   /// The TLS context for new connections; null for plain text.
   std::shared_ptr<net::ssl::context> tls() const;
   void reload_files();
 
   const server_settings settings;
-  budget_report budgets;
+  quota_report quotas;
   router systems;
   address_list trusted;
   http::cross_origin cross_origin;
-  mutable fair_shares shares;  ///< of this port, and of Kafka's
+  mutable fair_shares shares;  ///< the quotas, shared by the HTTP port and the Kafka port
   pending_rows pending;
-  const std::unique_ptr<identity::audit_log> audit;  ///< null: there is none
+  const std::unique_ptr<identity::audit_log> audit;  ///< null if the audit log is off
   request_telemetry recorder;
-  std::optional<query_pool> slow{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
-  /// For clients with a budget, so that staff never wait behind them.
-  std::optional<query_pool> budgeted{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
-  net::thread_pool handshakes{1};  ///< of strangers
+  /// Runs slow queries and other blocking work, which must not run on an I/O thread.
+  std::optional<query_pool> slow_pool{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
+  /// Runs the slow work of clients that have a quota (all clients except staff), so that staff never wait behind those clients.
+  std::optional<query_pool> quota_pool{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
+  net::thread_pool handshakes{1};  ///< computes the TLS handshakes of anonymous clients and proxies
   reader_pool readers;
   /// The pool for queries that must not run on an I/O thread. Queries that wait for other nodes have a separate pool.
   query_pool& pool_for(const query_port& facade);
-  /// Likewise for clients with a budget.
-  query_pool& budgeted_pool_for(const query_port& facade);
-  /// The fair queue in front of a pool of those; nullopt for any other pool.
-  std::optional<fair_shares::queue> queue_before(const query_pool& pool) const noexcept;
-  /// As pool_for(), for scans and exports. Local ones have a thread with a low priority, so that they delay no other work.
+  /// Returns the pool for slow queries of clients that have a quota (all clients except staff). Queries that wait for other nodes have a
+  /// separate pool.
+  query_pool& quota_pool_for(const query_port& facade);
+  /// Returns the queue of fair_shares in which work waits before it enters `pool`. Returns nullopt if `pool` is not for clients with a
+  /// quota.
+  std::optional<fair_shares::queue> fair_queue_of(const query_pool& pool) const noexcept;
+  /// Returns the pool for scans and exports. Scans of local data run on a thread with a low priority, so that they do not delay other work.
   query_pool& scan_pool_for(const query_port& facade) { return facade.queries_wait({}) ? pool_for(facade) : *scans_; }
 
   std::atomic<std::size_t> in_flight{0}, streams{0}, connections{0};
@@ -134,8 +137,8 @@ class engine : public std::enable_shared_from_this<engine> {
 
   void listen(std::optional<int> inherited_socket);
   void accept();
-  void take(io_loop& loop, tcp_socket socket);
-  void refuse(tcp_socket socket);
+  void start_session(io_loop& loop, tcp_socket socket);
+  void reject(tcp_socket socket);
   void close_listener();
   void finish_drain();
   void tick_shares(const std::shared_ptr<timer>& next);
@@ -146,21 +149,22 @@ class engine : public std::enable_shared_from_this<engine> {
   std::uint16_t port_ = 0;
   bool inherited_ = false;
   std::deque<io_loop> loops_;
-  std::size_t next_loop_ = 0;  // these are used on the first loop only, once started
+  // The loop that gets the next connection. After start(), only the first loop may use this index, the acceptor and the timers.
+  std::size_t next_loop_ = 0;
   std::optional<listener> acceptor_;
   std::optional<timer> accept_pause_, drain_timer_, revocations_timer_;
   std::atomic<bool> draining_ = false;
   bool stopped_ GUARDED_BY(mutex_) = false;  // set by stop()
-  bool stopping_ = false;                    // on the first loop
+  bool stopping_ = false;                    // used only on the first loop
   std::atomic<std::uint64_t> seed_;
-  std::atomic<std::size_t> refusing_{0};
+  std::atomic<std::size_t> rejecting_{0};
 
-  std::once_flag budgeted_began_to_wait_;
-  std::optional<query_pool> budgeted_waiting_;
-  std::atomic<bool> has_budgeted_waiting_{false};
+  std::once_flag remote_quota_pool_created_;
+  std::optional<query_pool> remote_quota_pool_;
+  std::atomic<bool> has_remote_quota_pool_{false};
   std::optional<query_pool> scans_{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
-  std::once_flag began_to_wait_;
-  std::optional<query_pool> waiting_;  // for queries that wait for other nodes; created on first use
+  std::once_flag remote_pool_created_;
+  std::optional<query_pool> remote_pool_;  // for queries that wait for other nodes; created on first use
 
   mutable mutex tls_mutex_;
   std::shared_ptr<net::ssl::context> tls_ GUARDED_BY(tls_mutex_);

@@ -32,7 +32,7 @@ struct named_field {
   std::string request::*member;
 };
 
-// Headers that Beast has no number for, at least in some of its versions.
+// Headers that are missing from Beast's enum `field`, at least in some versions of Beast.
 constexpr named_field named_fields[] = {{"idempotency-key", &request::idempotency_key},
                                         {"traceparent", &request::traceparent},
                                         {"tracestate", &request::tracestate},
@@ -87,26 +87,27 @@ std::optional<problem> check_framing(const request& r, bool chunked) {
     if (!equal_ignoring_case(coding, "chunked"))
       return problem{problem_code::not_implemented, "Transfer-Encoding: only chunked is supported."};
   }
-  if (codings != 1 || !chunked) return bad_request("Transfer-Encoding: chunked is expected, once.");
+  if (codings != 1 || !chunked) return bad_request("Transfer-Encoding: the value must be 'chunked', exactly once.");
   return std::nullopt;
 }
 
-// Wider than is_authority(): a name that is allowed but cannot stand in a link is not refused, only not used.
+// Whether HTTP allows `text` as a host. This is more tolerant than is_authority(): it also accepts a name that is unsafe in a link. For
+// such a name, the links in responses use the node's own address instead.
 bool could_be_host(std::string_view text) noexcept {
   constexpr std::string_view never = "\"<>\\^`{|}/?#@";
   return std::all_of(text.begin(), text.end(), [&](char c) { return c > 0x20 && c < 0x7f && never.find(c) == std::string_view::npos; });
 }
 
 std::optional<problem> check_host(const request& r) {
-  if (r.host_count > 1) return bad_request("There is more than one Host.");
-  if (r.host_count == 0 && r.version >= 11) return bad_request("There is no Host, which HTTP/1.1 requires.");
+  if (r.host_count > 1) return bad_request("The request has more than one Host header.");
+  if (r.host_count == 0 && r.version >= 11) return bad_request("The request has no Host header, which HTTP/1.1 requires.");
   if (!r.host.empty() && !is_authority(r.host) && !could_be_host(r.host))
     return bad_request("Host: a host, with an optional port, is expected.");
   return std::nullopt;
 }
 
-// "http://app.example:81/orders?page=1" → its path and query; the authority goes into `host`.
-std::optional<problem> take_authority(request& r) {
+// Converts a target in absolute form, such as "http://app.example:81/orders?page=1", to its path and query. Stores the authority in `host`.
+std::optional<problem> extract_authority(request& r) {
   const auto scheme_end = r.target.find("://");
   const auto scheme = std::string_view(r.target).substr(0, scheme_end);
   if (scheme_end == std::string::npos || !(equal_ignoring_case(scheme, "http") || equal_ignoring_case(scheme, "https")))
@@ -121,7 +122,8 @@ std::optional<problem> take_authority(request& r) {
   return std::nullopt;
 }
 
-// "/%63afe/a%2fb" → "/cafe/a%2Fb" (RFC 3986, 6.2.2). A bad escape stays, for parse_target() to refuse.
+// Normalizes the path: "/%63afe/a%2fb" → "/cafe/a%2Fb" (RFC 3986, 6.2.2). An invalid escape is left in place, and parse_target() rejects it
+// later.
 void decode_unreserved(std::string& target) {
   const auto path_end = std::min(target.find('?'), target.size());
   auto at = target.find('%');
@@ -186,7 +188,7 @@ void request_parser::on_field_impl(beast::http::field f, string_view name, strin
   if (f == beast::http::field::host) ++r_.host_count;
   if (f == beast::http::field::transfer_encoding) r_.has_transfer_encoding = true;
   if (member == &request::idempotency_key) r_.idempotency_key_repeats = std::exchange(r_.has_idempotency_key, true);
-  if (repeats) into.append(", ");  // RFC 9110, 5.3: a list
+  if (repeats) into.append(", ");  // a repeated header is one comma-separated list (RFC 9110, 5.3)
   into.append(text.data(), text.size());
 }
 
@@ -197,7 +199,7 @@ void request_parser::on_header_impl(error_code& ec) {
 
 void request_parser::on_body_init_impl(const boost::optional<std::uint64_t>& length, error_code& ec) {
   ec = {};
-  if (length) r_.body.reserve(*length);  // Beast has already checked it against the body limit
+  if (length) r_.body.reserve(*length);  // safe, because Beast has already checked the length against the body limit
 }
 
 std::size_t request_parser::on_body_impl(string_view bytes, error_code& ec) {
@@ -211,7 +213,7 @@ std::optional<problem> check_header(request& r, bool chunked) {
   if (auto p = check_host(r)) return p;
   if (r.target == "*" && r.verb == method::options) return std::nullopt;
   if (!r.target.starts_with('/'))
-    if (auto p = take_authority(r)) return p;
+    if (auto p = extract_authority(r)) return p;
   decode_unreserved(r.target);
   return std::nullopt;
 }

@@ -25,7 +25,7 @@ class request_parser final : public boost::beast::http::basic_parser<true> {
   void on_request_impl(boost::beast::http::verb v, string_view name, string_view target, int version, error_code& ec) override;
   void on_response_impl(int, string_view, int, error_code& ec) override { ec = {}; }
   void on_field_impl(boost::beast::http::field f, string_view name, string_view text, error_code& ec) override;
-#if BOOST_BEAST_VERSION >= 359  // before Boost 1.90, trailers were fields like others
+#if BOOST_BEAST_VERSION >= 359  // before Boost 1.90, trailers were passed to on_field_impl()
   void on_trailer_field_impl(boost::beast::http::field, string_view, string_view, error_code& ec) override { ec = {}; }
 #endif
   void on_header_impl(error_code& ec) override;
@@ -39,16 +39,18 @@ class request_parser final : public boost::beast::http::basic_parser<true> {
   const server_settings& limits_;
   bool is_for_webhook_ = false;
   bool uri_too_long_ = false;
-  bool header_done_ = false;  // later fields are trailers: ignored, so that they cannot alter earlier decisions
+  // Whether the header section has been parsed. Later fields are trailers, and are ignored so that they cannot change a decision that was
+  // based on the headers.
+  bool header_done_ = false;
 };
 
 /// Validates a request's framing, Host and target by RFC 9112, and normalizes it, so that routes, limits, problems and fingerprints see the
 /// same path.
 ///
-/// Called once, when the header is complete. If it returns a problem, the connection must be closed, because the end of the body is unknown
-/// or untrustworthy. Otherwise the target is in origin form ("*" for OPTIONS) with needless percent-encoding removed, and `host` is the
-/// target's authority if it had one (RFC 9112, 3.2.2), else the Host header.
-/// `chunked`: the framing according to the parser.
+/// Call it once, when the header is complete. If it returns a problem, the connection must be closed, because the end of the body is
+/// unknown or untrustworthy. Otherwise the target is now in origin form ("*" for OPTIONS), without needless percent-encoding. `host` is the
+/// target's authority if the target had one (RFC 9112, 3.2.2), and otherwise the Host header.
+/// `chunked` says whether the parser reads the body as chunked.
 std::optional<problem> check_header(request& r, bool chunked);
 
 }  // namespace crema::http

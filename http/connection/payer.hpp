@@ -7,13 +7,13 @@
 
 namespace crema::http {
 
-/// The memory of an idle connection.
+/// The estimated memory that an idle connection uses, in bytes.
 constexpr std::size_t connection_bytes(bool is_encrypted) noexcept { return std::size_t{is_encrypted ? 80U : 16U} << 10U; }
-/// A TLS handshake is computed where no meter runs, so its cost is estimated.
+/// The estimated processor time of a TLS handshake. No processor_meter runs during a handshake, so the time cannot be measured.
 inline constexpr double handshake_ms = 3;
 inline constexpr std::size_t handshake_seats = 8;
 
-/// The client whose share pays for some work. Empty for staff.
+/// The client whose quota is charged for some work. An empty payer (`shares` is null) is charged nothing; staff have an empty payer.
 struct payer {
   fair_shares* shares = nullptr;
   client_id client = {};

@@ -9,12 +9,17 @@
 
 namespace crema::http {
 
-/// Measures this thread's processor time during a scope. Charges it to the value that `who` has at the end, so a client that has
-/// authenticated as staff meanwhile pays nothing. Does nothing if `who` is empty at the start, or another meter is running.
+/// Measures this thread's processor time during a scope, and charges it to the quota of the client `who`. The meter does nothing if `who`
+/// is empty at the start, or if another meter is already running on this thread.
+///
+/// `who` is a reference, and is read again at the end of the scope. So a client that has meanwhile authenticated as staff, who have no
+/// quota, is charged nothing.
 class processor_meter {
  public:
-  /// Work on an I/O thread is brief and never waits. So elapsed time stands for it, which takes no system call. Remote work is
-  /// done by another node while this thread waits, so elapsed time stands for it, too.
+  /// Selects the clock.
+  /// - brief: work on an I/O thread. It never waits, so elapsed time is a good estimate, and reading that clock needs no system call.
+  /// - lengthy: work on a background thread, measured by the thread's CPU clock.
+  /// - remote: another node does the work while this thread waits, so elapsed time is the estimate.
   enum class work : std::uint8_t { brief, lengthy, remote };
 
   explicit processor_meter(const payer& who, work kind = work::brief)
@@ -24,8 +29,8 @@ class processor_meter {
   ~processor_meter() {
     if (!measures_) return;
     is_running_ = false;
-    constexpr double brief_ms_max = 2;     // beyond it, the thread was probably preempted
-    constexpr double remote_ms_max = 100;  // beyond it, the other node was probably unavailable
+    constexpr double brief_ms_max = 2;     // if brief work took longer, the thread was probably preempted
+    constexpr double remote_ms_max = 100;  // if remote work took longer, the other node was probably unavailable
     const auto ms = used_ms() - start_ms_;
     who_.charge(kind_ == work::lengthy ? ms : std::min(ms, kind_ == work::brief ? brief_ms_max : remote_ms_max));
   }

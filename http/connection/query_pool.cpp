@@ -16,7 +16,8 @@ std::int64_t steady_now_us() { return std::chrono::steady_clock::now().time_sinc
 
 query_pool::query_pool(std::size_t threads, std::chrono::milliseconds wait_max)
     : thread_count_(threads), wait_max_(wait_max), admission_(wait_max_.count()), threads_(threads) {
-  const auto all_named = std::make_shared<std::latch>(threads);  // so that each thread takes one
+  // The latch makes each thread run exactly one of the naming tasks.
+  const auto all_named = std::make_shared<std::latch>(threads);
   for (std::size_t i = 0; i < threads; ++i)
     boost::asio::post(threads_, [all_named] {
       process::name_thread("queries");
@@ -34,7 +35,7 @@ bool query_pool::try_post(std::function<void(bool)> query) {
   const lock_guard lock(mutex_);
   const bool must_wait = unfinished_ >= thread_count_;
   if (must_wait && unfinished_ - thread_count_ >= admission_.room_for_new_work(now_us, wait_max_.count(), thread_count_)) {
-    admission_.on_refused(now_us, unfinished_ - thread_count_);
+    admission_.on_rejected(now_us, unfinished_ - thread_count_);
     return false;
   }
   enqueue(new_, [run = std::move(query), must_wait] { run(must_wait); });

@@ -1,6 +1,6 @@
-// Threads for work that must not run on an I/O thread, and their queue. A new query that would wait too long is refused at once
-// (core/messages/admission_control.hpp). Work that continues a request does not wait behind new queries: the two kinds take turns, so that
-// long exports cannot starve queries either. Thread-safe.
+// A thread pool for work that must not run on an I/O thread. A new query that would wait too long is rejected at once
+// (core/messages/admission_control.hpp). Work that continues an earlier request, such as the next chunk of an export, has a separate queue.
+// The pool alternates between the two queues, so neither kind of work can starve the other. Thread-safe.
 #pragma once
 
 #include <boost/asio/thread_pool.hpp>
@@ -19,11 +19,12 @@ class query_pool {
   /// `wait_max`: how long a new query may expect to wait for a thread.
   query_pool(std::size_t threads, std::chrono::milliseconds wait_max);
 
-  /// Queues work that continues a request. It is never refused.
+  /// Queues work that continues a request. It is never rejected.
   void post(std::function<void()> work);
-  /// Queues a new query, or returns false and drops it. The query's argument says whether it had to wait for a thread.
+  /// Queues a new query. If the query would wait too long, drops it and returns false. `has_waited` tells the query whether it had to wait
+  /// for a thread.
   bool try_post(std::function<void(bool has_waited)> query);
-  /// Returns when all queued work is done. Later work never runs.
+  /// Waits until all queued work is done. Work that is posted afterwards never runs.
   void join() { threads_.join(); }
 
  private:
@@ -37,8 +38,8 @@ class query_pool {
   admission_control admission_ GUARDED_BY(mutex_);
   std::deque<task> continued_ GUARDED_BY(mutex_), new_ GUARDED_BY(mutex_);
   bool continued_last_ GUARDED_BY(mutex_) = false;
-  std::size_t unfinished_ GUARDED_BY(mutex_) = 0;  // queued or running
-  boost::asio::thread_pool threads_;               // last: its threads end first
+  std::size_t unfinished_ GUARDED_BY(mutex_) = 0;  // the number of tasks that are queued or running
+  boost::asio::thread_pool threads_;               // declared last, so that its threads end before the other members are destroyed
 };
 
 }  // namespace crema::http

@@ -1,4 +1,5 @@
-// Runs the readers of webhooks. They are an author's code, so they must not run on an I/O thread. Thread-safe.
+// Runs the functions that read (parse and verify) webhook requests. They are application code, which may be slow or hang, so they must not
+// run on an I/O thread. Thread-safe.
 #pragma once
 
 #include <functional>
@@ -15,16 +16,16 @@ namespace crema::http {
 class reader_pool final : private process::worker_pool {
  public:
   struct task {
-    std::function<result<webhook_verdict>()> read;
-    std::function<void(result<webhook_verdict>)> done;  ///< called once, also if `read` does not return
+    std::function<result<webhook_result>()> read;
+    std::function<void(result<webhook_result>)> done;  ///< called exactly once, even if `read` hangs
   };
 
   reader_pool() : worker_pool("webhooks") { add_group("slow"); }
   ~reader_pool() override { stop(); }
-  /// Later tasks never run.
+  /// Stops the pool. Tasks that are posted afterwards never run.
   using worker_pool::stop;
 
-  /// The first task starts the thread.
+  /// Queues the task. The pool's thread is started by the first call.
   void post(task t) {
     std::call_once(started_, [this] { start(1); });
     submit(new task(std::move(t)));  // run() deletes it
@@ -40,7 +41,8 @@ class reader_pool final : private process::worker_pool {
     return false;
   }
   void on_abandoned(job j, const std::string& /*report*/) override {
-    std::exchange(static_cast<task*>(j)->done, nullptr)(rejection::failed("The reader of this request did not return."));
+    std::exchange(static_cast<task*>(j)->done, nullptr)(
+        rejection::failed("The function that reads this webhook did not return within the time limit. Nothing was recorded."));
   }
 
   std::once_flag started_;

@@ -10,9 +10,10 @@ namespace crema::http {
 namespace {
 
 constexpr std::size_t audited_target_max = 512;
-constexpr std::size_t span_text_max = 256;  // any client can have its spans kept in memory
+// Spans stay in memory and any client can cause them, so their texts are truncated.
+constexpr std::size_t span_text_max = 256;
 
-// splitmix64, advancing `state`.
+// Returns the next number of the pseudo-random generator SplitMix64, and advances `state`.
 std::uint64_t next_random(std::uint64_t& state) noexcept {
   std::uint64_t z = (state += 0x9e3779b97f4a7c15);
   z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9;
@@ -22,13 +23,13 @@ std::uint64_t next_random(std::uint64_t& state) noexcept {
 
 std::int64_t micros(std::chrono::steady_clock::duration d) { return std::chrono::duration_cast<std::chrono::microseconds>(d).count(); }
 
-bool changes_sessions(const answered_request& a) {
+bool changes_sessions(const completed_request& a) {
   if (a.at == nullptr || !a.at->settings.sessions || (a.r.verb != method::post && a.r.verb != method::remove)) return false;
   const auto& entry = *a.at->table.find(resource_of(a.at->facade.system(), a.at->settings.sessions->rows()).collection);
   return a.route == a.at->first_route + entry.collection_route || a.route == a.at->first_route + entry.item_route;
 }
 
-std::string audited_sender(const answered_request& a) {
+std::string audited_sender(const completed_request& a) {
   if (a.at == nullptr) return {};
   return a.at->is_anonymous(a.r) ? anonymous_role : a.at->auth.name_of_caller(a.r);
 }
@@ -49,8 +50,8 @@ trace_context new_trace(std::uint64_t& state) noexcept {
   return t;
 }
 
-bool trace_sampler::take(std::uint64_t dice, std::uint32_t now_s) noexcept {
-  if (dice % 100 >= percent_) return false;
+bool trace_sampler::should_sample(std::uint64_t random_value, std::uint32_t now_s) noexcept {
+  if (random_value % 100 >= percent_) return false;
   if (per_second_ == 0) return true;
   const auto this_second = static_cast<std::uint64_t>(now_s) << 32U;
   auto taken = taken_.load(std::memory_order_relaxed);
@@ -66,12 +67,18 @@ request_telemetry::request_telemetry(const server_settings& settings, const rout
     : connections(metrics.make_gauge("crema_http_connections", "Open connections")),
       in_flight(metrics.make_gauge("crema_http_requests_in_flight", "Requests in flight")),
       streams(metrics.make_gauge("crema_http_event_streams", "Open event streams")),
-      timeouts_read(metrics.make_counter("crema_http_timeouts_total", "Timeouts", {{"what", "read"}})),
-      timeouts_write(metrics.make_counter("crema_http_timeouts_total", "Timeouts", {{"what", "write"}})),
-      timeouts_answer(metrics.make_counter("crema_http_timeouts_total", "Timeouts", {{"what", "answer"}})),
+      timeouts_read(metrics.make_counter("crema_http_timeouts_total",
+                                         "HTTP timeouts, by what timed out: reading a request, writing a response, or waiting for a result",
+                                         {{"what", "read"}})),
+      timeouts_write(metrics.make_counter(
+          "crema_http_timeouts_total", "HTTP timeouts, by what timed out: reading a request, writing a response, or waiting for a result",
+          {{"what", "write"}})),
+      timeouts_answer(metrics.make_counter(
+          "crema_http_timeouts_total", "HTTP timeouts, by what timed out: reading a request, writing a response, or waiting for a result",
+          {{"what", "answer"}})),
       bad_requests(
           metrics.make_counter("crema_http_bad_requests_total", "Malformed requests, and requests that exceeded a protocol limit")),
-      refused_connections(metrics.make_counter("crema_http_connections_refused_total", "Connections refused by the connection limit")),
+      rejected_connections(metrics.make_counter("crema_http_connections_rejected_total", "Connections rejected by the connection limit")),
       systems_(systems),
       trusted_(trusted),
       audit_(audit),
@@ -83,17 +90,17 @@ request_telemetry::span_id request_telemetry::begin_trace(request& r, std::uint6
   auto sent = parse_traceparent(r.traceparent);
   if (!sent) {
     r.trace = new_trace(id_state);
-    r.trace.sampled = sampler_.take(next_random(id_state), static_cast<std::uint32_t>(r.ticks_ms / 1000));
+    r.trace.sampled = sampler_.should_sample(next_random(id_state), static_cast<std::uint32_t>(r.ticks_ms / 1000));
     return {};
   }
   const auto caller = sent->span_id;
   r.trace = std::move(*sent);
   r.trace.state = parse_tracestate(r.tracestate);
-  fill_id(r.trace.span_id, id_state);  // the trace goes on with a step of ours
+  fill_id(r.trace.span_id, id_state);  // continue the caller's trace with a new span
   return caller;
 }
 
-void request_telemetry::record_span(const answered_request& a, const span_id& caller) const {
+void request_telemetry::record_span(const completed_request& a, const span_id& caller) const {
   auto* ring = a.at != nullptr ? a.at->traces : nullptr;
   if (ring == nullptr) return;
   const auto took_us = micros(std::chrono::steady_clock::now() - a.started);
@@ -114,7 +121,7 @@ void request_telemetry::record_span(const answered_request& a, const span_id& ca
   ring->record(std::move(s));
 }
 
-http_exchange request_telemetry::exchange_of(const answered_request& a) const {
+http_exchange request_telemetry::exchange_of(const completed_request& a) const {
   http_exchange h;
   h.method = name_of(a.r.verb);
   h.status = a.status;
@@ -122,7 +129,7 @@ http_exchange request_telemetry::exchange_of(const answered_request& a) const {
   const auto path = a.r.path();
   h.path = path.substr(0, span_text_max);
   std::string room;
-  if (const auto target = without_searched_values(a.r.target, room); path.size() < target.size())
+  if (const auto target = redact_target(a.r.target, room); path.size() < target.size())
     h.query = target.substr(path.size() + 1, span_text_max);
   const auto at = address_of(a.r);
   h.scheme = at.scheme;
@@ -135,12 +142,13 @@ http_exchange request_telemetry::exchange_of(const answered_request& a) const {
   return h;
 }
 
-void request_telemetry::record_answer(const answered_request& a, std::uint64_t bytes, const std::optional<std::string>& signed_in_or_out) {
+void request_telemetry::record_response(const completed_request& a, std::uint64_t bytes,
+                                        const std::optional<std::string>& signed_in_or_out) {
   const auto took_us = micros(std::chrono::steady_clock::now() - a.started);
   count(a.route, a.r.verb, a.status, static_cast<double>(took_us) / 1e6);
   if (audit_ != nullptr) record_for_audit(a, signed_in_or_out);
   std::string room;
-  const auto target = without_searched_values(a.r.target, room);
+  const auto target = redact_target(a.r.target, room);
   const auto network = a.r.is_staff ? std::string() : anonymized(a.r.remote_address);
   const auto& remote = a.r.is_staff ? a.r.remote_address : network;
   telemetry::log_access({remote, name_of(a.r.verb), target, a.status, bytes, took_us, traceparent_text(a.r.trace).trace_id()});
@@ -157,15 +165,16 @@ void request_telemetry::count(route_id route, method m, unsigned status, double 
   auto& c = r.cells[static_cast<std::size_t>(m) * std::size(statuses) + index_of_status(status)];
   std::call_once(c.once, [&] {
     c.counter = metrics_.make_counter(
-        "crema_http_requests_total", "Answered requests",
+        "crema_http_requests_total", "Completed HTTP requests, by route, method and status",
         {{"route", systems_.templates()[route]}, {"method", std::string(name_of(m))}, {"status", std::to_string(status)}});
   });
   c.counter.add();
   r.seconds.observe(seconds);
 }
 
-// Audits changes to the node or its stored sessions, sign-ins, sign-outs and denied requests.
-void request_telemetry::record_for_audit(const answered_request& a, const std::optional<std::string>& signed_in_or_out) const {
+// Writes the request to the audit log if it changes the node or a stored sign-in session, signs a user in or out, or was denied (401 or
+// 403).
+void request_telemetry::record_for_audit(const completed_request& a, const std::optional<std::string>& signed_in_or_out) const {
   const auto traits = systems_.traits_of(a.route);
   const bool changes_node = has(traits, path_trait::changes_by_get) ||
                             (has(traits, path_trait::is_operation) && !is_reading(a.r.verb) && a.r.verb != method::options);
@@ -173,7 +182,7 @@ void request_telemetry::record_for_audit(const answered_request& a, const std::o
   const auto trace = trace_id_text(a.r.trace);
   const auto requester = signed_in_or_out ? *signed_in_or_out : audited_sender(a);
   std::string room;
-  const auto target = without_searched_values(a.r.target, room).substr(0, audited_target_max);
+  const auto target = redact_target(a.r.target, room).substr(0, audited_target_max);
   const identity::audit_entry entry{a.r.now.ms, requester, client_address(a.r, trusted_), name_of(a.r.verb), target, a.status, trace};
   if (!audit_->note(entry)) telemetry::log(telemetry::level::error, "the audit log cannot be written; check the disk", {});
 }

@@ -1,5 +1,5 @@
-// Per-request telemetry: its trace and span, the metrics, the access log and the audit log. Any thread. Handles for a route's metrics are
-// made on first use, and updated without a lock afterwards.
+// Records the telemetry of each request: its trace and span, the metrics, the access log and the audit log. Sessions call it, on any
+// thread. The metrics of a route are registered on first use, and are then updated without a lock.
 #pragma once
 
 #include <atomic>
@@ -20,28 +20,30 @@
 
 namespace crema::http {
 
-/// Trace and span ids come from a generator whose `state` its owner seeds (one per connection: no thread shares it).
+/// Fills `bytes` with a pseudo-random trace id or span id, and advances the generator's `state`. Each connection has its own state, so no
+/// lock is needed.
 void fill_id(std::span<std::uint8_t> bytes, std::uint64_t& state) noexcept;
 trace_context new_trace(std::uint64_t& state) noexcept;
 
-/// Samples the requests that arrive without a trace: a percentage, capped per second. So tracing costs a busy node no more than an idle
-/// one, and the span ring covers several seconds.
+/// Decides which requests are traced, among those that arrive without a trace context. It samples a percentage, up to a limit per second.
+/// The limit bounds the cost of tracing on a busy node, and ensures that the ring buffer of spans covers several seconds.
 class trace_sampler {
  public:
-  /// `per_second` 0: no limit.
+  /// A `per_second` of 0 means no limit.
   trace_sampler(std::uint32_t percent, std::uint32_t per_second) : percent_(percent), per_second_(per_second) {}
 
-  /// `dice`: a uniformly distributed number. `now_s`: seconds of a monotonic clock.
-  bool take(std::uint64_t dice, std::uint32_t now_s) noexcept;
+  /// `random_value` must be uniformly distributed. `now_s` is the time of a monotonic clock, in seconds.
+  bool should_sample(std::uint64_t random_value, std::uint32_t now_s) noexcept;
 
  private:
   const std::uint32_t percent_, per_second_;
-  std::atomic<std::uint64_t> taken_{0};  // a second, and how many in it: 32 bits each
+  // The current second (high 32 bits), and the number of requests sampled in that second (low 32 bits).
+  std::atomic<std::uint64_t> taken_{0};
 };
 
-struct answered_request {
+struct completed_request {
   const request& r;
-  const site* at;  ///< nullptr: above the systems
+  const site* at;  ///< the system that served the request; nullptr for a server-wide path
   route_id route;
   std::chrono::steady_clock::time_point started;
   unsigned status;
@@ -51,19 +53,21 @@ class request_telemetry {
  public:
   using span_id = decltype(trace_context::span_id);
 
-  /// All of them outlive this. `audit`: nullptr: there is no audit log.
+  /// All arguments must outlive this object. `audit` is nullptr if the audit log is off.
   request_telemetry(const server_settings& settings, const router& systems, const address_list& trusted, identity::audit_log* audit,
                     telemetry::metrics& metrics);
 
-  /// Continues the request's trace, or starts one. Returns the caller's span id; all zero if there is none.
+  /// Continues the request's trace, or starts a new trace. Returns the caller's span id, which is all zero if the request had no trace
+  /// context.
   span_id begin_trace(request& r, std::uint64_t& id_state);
   /// The span lasts from the request's last byte until the response goes to the socket. It excludes the client's read time.
-  void record_span(const answered_request& a, const span_id& caller) const;
-  /// Once the answer is written, or given up. `signed_in_or_out`: as in the response.
-  void record_answer(const answered_request& a, std::uint64_t bytes, const std::optional<std::string>& signed_in_or_out);
+  void record_span(const completed_request& a, const span_id& caller) const;
+  /// Updates the metrics, the access log and the audit log. Call it when the response has been written or abandoned. `signed_in_or_out`
+  /// names the principal that the response signs in or out, if any.
+  void record_response(const completed_request& a, std::uint64_t bytes, const std::optional<std::string>& signed_in_or_out);
 
   telemetry::gauge connections, in_flight, streams;
-  telemetry::counter timeouts_read, timeouts_write, timeouts_answer, bad_requests, refused_connections;
+  telemetry::counter timeouts_read, timeouts_write, timeouts_answer, bad_requests, rejected_connections;
 
  private:
   struct cell {
@@ -73,12 +77,12 @@ class request_telemetry {
   struct route_cells {
     std::once_flag once;
     telemetry::histogram seconds;
-    std::unique_ptr<cell[]> cells;  // by method and status
+    std::unique_ptr<cell[]> cells;  // one counter for each combination of method and status
   };
 
   void count(route_id route, method m, unsigned status, double seconds);
-  void record_for_audit(const answered_request& a, const std::optional<std::string>& signed_in_or_out) const;
-  http_exchange exchange_of(const answered_request& a) const;
+  void record_for_audit(const completed_request& a, const std::optional<std::string>& signed_in_or_out) const;
+  http_exchange exchange_of(const completed_request& a) const;
 
   const router& systems_;
   const address_list& trusted_;

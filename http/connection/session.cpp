@@ -18,11 +18,13 @@ namespace {
 namespace beast = boost::beast;
 
 constexpr std::uint32_t linger_ms = 2000;
-// Advertises less than the real timeout, because middleboxes may silently drop a connection after a few minutes.
-constexpr std::uint32_t keep_alive_told_s_max = 60;
-constexpr std::size_t idle_bytes_max = 4096;  // of each text that a silent client keeps
+// The longest idle timeout that the Keep-Alive header advertises. The real timeout may be longer, but middleboxes may silently drop an idle
+// connection after a few minutes.
+constexpr std::uint32_t keep_alive_advertised_s_max = 60;
+// An idle connection frees each buffer that is larger than this.
+constexpr std::size_t idle_bytes_max = 4096;
 
-// "Date: Tue, 15 Nov 1994 08:12:31 GMT\r\n", formatted once a second and thread.
+// Returns "Date: Tue, 15 Nov 1994 08:12:31 GMT\r\n". Each thread formats the line at most once per second.
 const std::string& date_line(timestamp now) {
   thread_local std::int64_t second = -1;
   thread_local std::string line;
@@ -64,7 +66,7 @@ session::~session() {
   leave_stream();
   engine_->connections.fetch_sub(1, std::memory_order_relaxed);
   engine_->recorder.connections.add(-1);
-  engine_->leave(this);
+  engine_->remove_session(this);
 }
 
 void session::start() {
@@ -73,7 +75,7 @@ void session::start() {
     auto& socket = self->socket_.socket();
     socket.set_option(tcp::no_delay(true), ec);
     const auto remote = socket.remote_endpoint(ec);
-    if (ec) return self->hard_close();  // gone already
+    if (ec) return self->hard_close();  // the client has already disconnected
     self->request_.remote_address = address_text(remote, false);
     self->request_.local_authority = address_text(socket.local_endpoint(ec), true);
     self->request_.trusted_peer = self->engine_->trusted.contains(self->request_.remote_address);
@@ -88,7 +90,7 @@ void session::drain() {
     if (self->phase_ == phase::stream_idle) return self->stream_end();
     if (self->wait_) return self->end_wait_early();
     if (self->phase_ != phase::idle) return;
-    // A request may be on its way on this very connection: it gets its answer if it comes soon.
+    // A request may already be on its way on this idle connection. Wait briefly, so that the request still gets a response.
     self->set_deadline(std::min(self->deadline_, steady::now() + std::chrono::milliseconds(self->engine_->settings.drain_idle_ms)));
   });
 }
@@ -99,37 +101,38 @@ void session::close() {
 
 // Plain HTTP on a TLS port is redirected to https, so that no second port is needed.
 void session::begin_handshake(std::shared_ptr<net::ssl::context> tls) {
-  phase_ = phase::greeting;
+  phase_ = phase::handshake;
   set_deadline_ms(engine_->settings.request_read_timeout_ms);
   socket_.socket().async_wait(tcp::socket::wait_read, [self = shared_from_this(), tls = std::move(tls)](error_code ec) mutable {
     constexpr char handshake_record = 0x16;
     char first = 0;
     if (!ec) self->socket_.socket().receive(net::buffer(&first, 1), tcp::socket::message_peek, ec);
-    if (ec || self->phase_ != phase::greeting) return self->hard_close();
-    self->is_sent_to_https_ = first != handshake_record;
+    if (ec || self->phase_ != phase::handshake) return self->hard_close();
+    self->redirects_to_https_ = first != handshake_record;
     self->request_.over_tls = true;
-    if (self->is_sent_to_https_) return self->next_request();
+    if (self->redirects_to_https_) return self->next_request();
     const fair_shares::turn turn{.width = handshake_seats, .wait_ms = self->engine_->settings.request_read_timeout_ms};
-    if (self->try_enter_turn(turn)) return self->shake_hands(std::move(tls));
-    self->await_turn(turn, [s = self.get(), tls](const fair_shares::refusal& refused) {
-      if (refused) s->report(budget::processor_ms);
-      refused || s->socket_.peer()->has_gone() ? s->hard_close() : s->shake_hands(tls);
+    if (self->try_enter_turn(turn)) return self->perform_handshake(std::move(tls));
+    self->await_turn(turn, [s = self.get(), tls](const fair_shares::retry_delay& rejected) {
+      if (rejected) s->report(quota::processor_ms);
+      rejected || s->socket_.peer()->has_disconnected() ? s->hard_close() : s->perform_handshake(tls);
     });
   });
 }
 
-void session::shake_hands(std::shared_ptr<net::ssl::context> tls) {
+void session::perform_handshake(std::shared_ptr<net::ssl::context> tls) {
   payer_.charge(handshake_ms);
   hold_buffers(0);
-  phase_ = phase::greeting;
+  phase_ = phase::handshake;
   set_deadline_ms(engine_->settings.request_read_timeout_ms);
   auto opened = [self = shared_from_this()](const error_code& failed) {
-    if (failed || self->phase_ != phase::greeting) return self->hard_close();
+    if (failed || self->phase_ != phase::handshake) return self->hard_close();
     self->leave_turn();
     self->request_.certificate_name = self->socket_.name_of_peer();
     self->next_request();
   };
-  if (request_.trusted_peer || (payer_ && !payer_.shares->is_on_site(payer_.client)))  // staff must not queue behind a burst of handshakes
+  // Handshakes of proxies and unknown clients run in a separate pool, so that a burst of them does not delay the requests of staff.
+  if (request_.trusted_peer || (payer_ && !payer_.shares->is_on_site(payer_.client)))
     return socket_.async_open_in(engine_->handshakes, std::move(tls), std::move(opened));
   socket_.async_open(std::move(tls), std::move(opened));
 }
@@ -147,12 +150,12 @@ void session::on_bytes(const error_code& ec, std::size_t bytes) {
   const processor_meter meter(payer_);
   read_pending_ = false;
   if (phase_ == phase::lingering) return ec ? hard_close() : linger();
-  if (phase_ != phase::idle && phase_ != phase::reading) {  // timed out meanwhile: an answer is being written
+  if (phase_ != phase::idle && phase_ != phase::reading) {  // the read timed out, and a response is being written
     input_ended_ = input_ended_ || ec == net::error::eof;
     return;
   }
   if (ec == net::error::eof) return on_end_of_input();
-  if (ec || !may_read_on()) return hard_close();
+  if (ec || !may_keep_reading()) return hard_close();
   buffer_.commit(bytes);
   parse();
 }
@@ -160,7 +163,7 @@ void session::on_bytes(const error_code& ec, std::size_t bytes) {
 void session::on_end_of_input() {
   input_ended_ = true;
   if (phase_ == phase::idle) return finish();
-  protocol_error({problem_code::bad_request, "The request ended before it was complete."});
+  protocol_error({problem_code::bad_request, "The request ended before it was complete. Check its Content-Length, and send it again."});
 }
 
 void session::next_request() {
@@ -231,7 +234,7 @@ bool session::parse_step() {
     return false;
   }
   if (phase_ != phase::reading) {
-    phase_ = phase::reading;  // one deadline for the whole request, however slowly its bytes come
+    phase_ = phase::reading;  // one deadline covers the whole request, so a client cannot gain time by sending slowly
     set_deadline_ms(limits.request_read_timeout_ms);
   }
   hold_buffers(0);
@@ -250,7 +253,8 @@ bool session::header_complete() {
     return false;
   }
   if (request_.trusted_peer && !parser_->is_done() && parser_->content_length().value_or(SIZE_MAX) > buffer_.size()) {
-    read_forwarded(request_, engine_->trusted);  // the proxy may pass on a slow upload as it arrives
+    // Charge the quota of the client behind the proxy before the body is read, because the proxy may relay a slow upload as it arrives.
+    read_forwarded(request_, engine_->trusted);
     set_payer(payer_without_credentials());
   }
   if (request_.expect.empty()) return true;
@@ -280,7 +284,7 @@ void session::on_parse_error(const error_code& ec) {
     return protocol_error(
         {problem_code::body_too_large, "The body is larger than " + std::to_string(parser_->body_bytes_max()) + " bytes."});
   if (ec == beast::http::error::header_limit) {
-    // Which of the two limits: has the request line come to its end?
+    // If the request line is still incomplete, the URI is too long (414). Otherwise the headers are too large (431).
     const std::string_view seen(static_cast<const char*>(buffer_.data().data()), buffer_.size());
     const bool line_open = message_bytes_ == 0 && seen.find('\n') == std::string_view::npos;
     return protocol_error({line_open ? problem_code::uri_too_long : problem_code::headers_too_large, {}});
@@ -312,66 +316,72 @@ void session::begin_request() {
 void session::handle() {
   begin_request();
   keep_alive_ = parser_->keep_alive();
-  if (is_sent_to_https_) {
+  if (redirects_to_https_) {
     response there{308, {}, {}, {}, true};
     return write(std::move(there.header("Location", base_url(request_, {}) + request_.target)));
   }
   at_ = engine_->systems.find(request_.target);
-  if (!engine_->systems.auth.asks() && (at_ == nullptr || !at_->is_webhook(request_)))  // a webhook is public on every node
-    if (const auto refused = refuse_foreign_request(request_, engine_->settings)) return write(render(*refused, request_));
+  if (!engine_->systems.auth.requires_credentials() && (at_ == nullptr || !at_->is_webhook(request_)))  // a webhook is public on every node
+    if (const auto rejected = reject_foreign_request(request_, engine_->settings)) return write(render(*rejected, request_));
   if (at_ != nullptr && at_->is_anonymous(request_)) request_.network = client_at(client_address(request_, engine_->trusted));
   if (const auto key = at_ != nullptr ? at_->stored_session_in(request_) : std::nullopt) return look_up_session(*key);
   const auto& auth = engine_->systems.auth;
-  auth.refresh_keys&& auth.lacks_key_of(token_of(request_)) ? await_issuer_keys() : apply_budget();
+  auth.refresh_keys&& auth.lacks_key_of(token_of(request_)) ? await_issuer_keys() : apply_quota();
 }
 
-// An issuer may sign with a new key as soon as it has published it.
+// The token names an unknown signing key. An issuer may sign with a new key as soon as it has published it, so fetch the keys before
+// rejecting the token.
 void session::await_issuer_keys() {
   begin_waiting();
-  no_deadline();  // the fetch has a time limit
-  engine_->systems.auth.refresh_keys([this, on_loop = on_loop_afterwards()] { on_loop([this] { apply_budget(); }); });
+  no_deadline();  // the fetch has its own time limit
+  engine_->systems.auth.refresh_keys([this, on_loop = on_loop_afterwards()] { on_loop([this] { apply_quota(); }); });
 }
 
-// A linearizable read, also with Crema-Read: local.
+// Looks up the client's sign-in session in the aggregate that stores it. The read is linearizable even if the request accepts stale data
+// (Crema-Read: local), so that a revoked session is never accepted.
 void session::look_up_session(const stored_session& key) {
   begin_waiting();
   set_deadline_ms(engine_->settings.request_time_limit_ms);
   if (at_->missing_for_sessions().any()) return look_up_copied_session(key);
   const auto fall_back = [this, key](const rejection& why) {
-    at_->shards.empty() ? answer_waiting(render(why, request_)) : look_up_copied_session(key);  // only another shard has a copy
+    // The shard that stores the sign-in session is unavailable. Other shards keep copies of the session, so use those if there are other
+    // shards.
+    at_->shards.empty() ? end_wait_with(render(why, request_)) : look_up_copied_session(key);
   };
   if (at_->facade.queries_wait(at_->reads_of(key)))
     return at_->facade.fetch(at_->settings.sessions->rows(), key.id,
                              back_on_loop([this, key, fall_back](const result<std::optional<stored_row>>& row, shard_mask) {
-                               row ? take_session(find_session([&] { return at_->settings.sessions->principal_of(*at_, key, *row); }))
+                               row ? on_session_found(find_session([&] { return at_->settings.sessions->principal_of(*at_, key, *row); }))
                                    : fall_back(row.why());
                              }));
   at_->facade.await_linearizable_of(at_->reads_of(key), back_on_loop([this, key, fall_back](const std::optional<rejection>& why) {
-                                      why ? fall_back(*why) : take_session(find_session([&] { return at_->principal_of(key); }));
+                                      why ? fall_back(*why) : on_session_found(find_session([&] { return at_->principal_of(key); }));
                                     }));
 }
 
-// A revocation is acknowledged once the other shards have stored it, so the newest of their copies has it.
+// Looks up a sign-in session while its own shard is unavailable, in the copies that the other shards keep. The newest copy includes every
+// acknowledged revocation, because a revocation is acknowledged only when the other shards have stored it.
 void session::look_up_copied_session(const stored_session& key) {
   const auto read_copies = [this, key](const result<shard_mask>& missing) {
-    if (!missing) return answer_waiting(render(missing.why(), request_));
-    if (request_.trusted_peer && payer_) set_payer(payer_without_credentials());  // the proxy's last client must not pay for this one
+    if (!missing) return end_wait_with(render(missing.why(), request_));
+    // A proxy sends the requests of many clients over one connection. Do not charge this request to the client of the previous request.
+    if (request_.trusted_peer && payer_) set_payer(payer_without_credentials());
     no_deadline();
     const auto work = [this, key, without = *missing] { return find_session([&] { return at_->principal_of(key, without); }); };
-    start_off_loop(pool_for(false), work, [this](found_session found) { take_session(std::move(found)); });
+    start_off_loop(pool_for(false), work, [this](found_session found) { on_session_found(std::move(found)); });
   };
   at_->facade.await_available_shards(at_->reads_of(key), back_on_loop(read_copies));
 }
 
 session::found_session session::find_session(const std::function<principal_ptr()>& find) const {
-  if (at_->facade.history().empty()) return render(rejection::stopped("This node is starting; try again."), request_);
+  if (at_->facade.timeline().empty()) return render(rejection::stopped("This node is starting; try again."), request_);
   return guarded([&] { return found_session(find()); });
 }
 
-void session::take_session(found_session found) {
-  if (auto* const refusal = std::get_if<response>(&found)) return answer_waiting(std::move(*refusal));
+void session::on_session_found(found_session found) {
+  if (auto* const error_response = std::get_if<response>(&found)) return end_wait_with(std::move(*error_response));
   request_.session_principal = std::get<principal_ptr>(std::move(found));
-  apply_budget();
+  apply_quota();
 }
 
 void session::dispatch() {
@@ -379,16 +389,18 @@ void session::dispatch() {
   if (at_ == nullptr || !at_->facade.may_lag() || !reads_rows()) return execute_action(find_route());
   if (request_.crema_read != "local") return await_linearizable();
   local_read_lag_ms_ = at_->facade.lag_ms();
-  if (at_->fallback_for(request_) != site::fallback::refusal) {
+  if (at_->fallback_for(request_) != site::fallback::rejection) {
     const auto shards = at_->facade.shards();
     for (std::size_t s = 0; s < shards.size(); ++s)
       request_.missing_shards[s] = shards[s]->queries_wait({}) && !shards[s]->others()->has_leader();
   }
-  route_reader();
+  route_read_request();
 }
 
-// The leader decides commands, but this node checks the row's visibility and preconditions. The leader itself finds the key of
-// a numbered aggregate in its row, which a committed transaction of another shard may still have to create.
+// Whether this node reads rows to handle the request, and so must first be up to date. This is true for reads, and for two kinds of writes:
+// - a write for which this node checks a precondition, or the client's permission to see the row
+// - a write to an aggregate with a key, because the key is read from the row, and a transaction that has committed in another shard may not
+//   have created that row yet
 bool session::reads_rows() const {
   const auto is_keyed = [this] {
     const auto named = at_->shards.empty() || is_reading(request_.verb) ? std::nullopt : at_->item_in(request_);
@@ -408,22 +420,22 @@ void session::await_linearizable() {
   begin_waiting();
   set_deadline_ms(engine_->settings.request_time_limit_ms);
   const auto reads = at_->reads_of(request_);
-  const bool may_be_partial = at_->fallback_for(request_) != site::fallback::refusal;
+  const bool may_be_partial = at_->fallback_for(request_) != site::fallback::rejection;
   const auto named = may_be_partial ? std::nullopt : at_->item_in(request_);
-  if (named && named->is_all && is_reading(request_.verb) && at_->facade.queries_wait(reads)) {
-    auto take_row = back_on_loop([this](result<std::optional<stored_row>> row, shard_mask pending) {
-      if (!row) return refuse_read(row.why());
+  if (named && named->is_whole_path && is_reading(request_.verb) && at_->facade.queries_wait(reads)) {
+    auto on_row_read = back_on_loop([this](result<std::optional<stored_row>> row, shard_mask pending) {
+      if (!row) return reject_read(row.why());
       request_.fetched.emplace(std::move(*row));
       request_.pending_shards = pending;
       execute_action(find_route());
     });
-    return at_->facade.fetch(named->of, named->id, std::move(take_row));
+    return at_->facade.fetch(named->of, named->id, std::move(on_row_read));
   }
   auto go = back_on_loop([this](const result<shard_mask>& missing, shard_mask pending) {
-    if (!missing) return refuse_read(missing.why());
+    if (!missing) return reject_read(missing.why());
     request_.missing_shards = *missing;
     request_.pending_shards = pending;
-    route_reader();
+    route_read_request();
   });
   auto await_steps = [&facade = at_->facade, reads, go = std::move(go),
                       awaits = !at_->shards.empty() && at_->awaits_steps(request_)](const result<shard_mask>& missing) {
@@ -435,19 +447,22 @@ void session::await_linearizable() {
       reads, [next = std::move(await_steps)](const std::optional<rejection>& why) { why ? next(*why) : next(shard_mask()); });
 }
 
-void session::refuse_read(const rejection& why) {
+void session::reject_read(const rejection& why) {
   request_.missing_shards = at_->unavailable_for(at_->reads_of(request_));
-  answer_waiting(render(why, request_));
+  end_wait_with(render(why, request_));
 }
 
-// Of a request whose handler may read rows.
-void session::route_reader() {
+// Routes a request whose handler may read rows. If those reads may wait for another node, the handler runs in a pool.
+void session::route_read_request() {
   const processor_meter meter(payer_);
-  if (request_.missing_shards.any()) request_.if_none_match.clear();  // a partial list confirms nothing that a cache has
-  const auto named = request_.missing_shards.any() ? std::nullopt : at_->item_in(request_);  // a copy may be in any shard
+  // Some shards are unavailable, so the result may be incomplete. It cannot prove that the client's cached response is current, so never
+  // respond with 304.
+  if (request_.missing_shards.any()) request_.if_none_match.clear();
+  // If shards are unavailable, the row may be read from a copy in any other shard. So consider all shards, and not only the row's own.
+  const auto named = request_.missing_shards.any() ? std::nullopt : at_->item_in(request_);
   if (!at_->facade.queries_wait(named ? query_scope{named->of, named->id} : query_scope{})) return execute_action(find_route());
   begin_waiting();
-  no_deadline();  // the request stays as it is meanwhile
+  no_deadline();  // the pool reads request_, so no timeout may start the next request
   const auto work = [this] { return find_route(); };
   start_off_loop(pool_for(false), work, [this](action todo) { execute_action(std::move(todo)); });
 }
@@ -457,8 +472,9 @@ action session::find_route() const {
 }
 
 response session::failed(const std::exception& why) const {
-  if (const auto* const refused = dynamic_cast<const query_rejected*>(&why)) return render(refused->why(), request_);
-  telemetry::log(telemetry::level::error, "a request failed", {{"what", why.what()}, {"trace", trace_id_text(request_.trace)}});
+  if (const auto* const rejected = dynamic_cast<const query_rejected*>(&why)) return render(rejected->why(), request_);
+  telemetry::log(telemetry::level::error, "a request failed with an unexpected exception",
+                 {{"what", why.what()}, {"trace", trace_id_text(request_.trace)}});
   return render(problem{problem_code::internal, {}}, request_);
 }
 
@@ -469,7 +485,9 @@ void session::execute_action(action a) {
   if (!pay_for_write(a)) return;
   if (auto* stream = std::get_if<stream_plan>(&a.what)) return start_stream(std::move(*stream));
   if (!try_enter(engine_->in_flight, engine_->settings.in_flight_max))
-    return write(render(problem{problem_code::overloaded, "Too many requests are in flight.", {}, 1000}, request_));
+    return write(
+        render(problem{problem_code::overloaded, "The node is overloaded: too many requests are in flight. Try again later.", {}, 1000},
+               request_));
   counted_ = true;
   engine_->recorder.in_flight.add(1);
   begin_waiting();
@@ -488,61 +506,63 @@ void session::ask(ask_plan plan) {
   plan_.emplace(std::move(plan));
   try {
     at_->facade.ask(std::move(command), back_on_loop([this](const command_response& answer) { on_answer(answer); }));
-  } catch (const std::exception& e) { answer_waiting(failed(e)); }
+  } catch (const std::exception& e) { end_wait_with(failed(e)); }
 }
 
 void session::on_answer(const command_response& answer) {
-  if (answer.refused && plan_->command.id &&
-      at_->facade.queries_wait({collection_ref{false, plan_->command.context}, plan_->command.id})) {  // to say why, its row may be read
+  if (answer.rejected && plan_->command.id &&
+      // Explaining the rejection may read the aggregate's row. If that read would wait for another node, do it in a pool.
+      at_->facade.queries_wait({collection_ref{false, plan_->command.context}, plan_->command.id})) {
     no_deadline();
-    const auto work = [this, answer] { return guarded([&] { return answered(*at_, request_, *plan_, answer); }); };
-    return off_loop(pool_for(false), work, [this](response r) { answer_waiting(std::move(r)); });
+    const auto work = [this, answer] { return guarded([&] { return render_command_response(*at_, request_, *plan_, answer); }); };
+    return off_loop(pool_for(false), work, [this](response r) { end_wait_with(std::move(r)); });
   }
   if (plan_->wait_s > 0)
     if (auto wait = wait_after(*at_, request_, *plan_, answer)) return await_result(std::move(*wait));
-  answer_waiting(guarded([&] { return answered(*at_, request_, *plan_, answer); }));
+  end_wait_with(guarded([&] { return render_command_response(*at_, request_, *plan_, answer); }));
 }
 
 void session::await_result(wait_plan plan) {
-  const auto respond_now = [&] { answer_waiting(guarded([&] { return plan.respond(plan.row); })); };
+  const auto respond_now = [&] { end_wait_with(guarded([&] { return plan.respond(plan.row); })); };
   if (engine_->draining()) return respond_now();
   const auto run = [weak = std::weak_ptr(engine_), &loop = loop_, &facade = at_->facade](std::function<void()> work, bool may_block) {
-    if (const auto e = weak.lock()) may_block ? e->pool_for(facade).post(std::move(work)) : loop.hand_over(e, std::move(work));
+    if (const auto e = weak.lock()) may_block ? e->pool_for(facade).post(std::move(work)) : loop.post_batched(e, std::move(work));
   };
   const auto done =
-      back_on_loop([this](const std::optional<stored_row>& row) { answer_waiting(guarded([&] { return wait_->respond(row); })); });
+      back_on_loop([this](const std::optional<stored_row>& row) { end_wait_with(guarded([&] { return wait_->respond(row); })); });
   try {
     auto waiter = engine_->pending.wait(at_->facade, *plan.context, plan.row, !plan_, run, done);
     wait_ = std::make_unique<result_wait>(result_wait{std::move(plan.respond), std::move(waiter)});
-  } catch (const std::exception&) { return respond_now(); }  // its shard cannot be found now, and waiting is only a preference
+    // The row's shard cannot be found now. The client only prefers to wait (Prefer: wait), so respond at once with the row as it is.
+  } catch (const std::exception&) { return respond_now(); }
   set_deadline(started_ + std::chrono::seconds(plan.wait_s));
 }
 
 void session::end_wait_early() {
-  answer_waiting(guarded([&] { return wait_->respond(wait_->waiter->latest()); }));
+  end_wait_with(guarded([&] { return wait_->respond(wait_->waiter->latest()); }));
 }
 
 void session::run_in_background(background_plan plan) {
   auto work = [this, run = std::move(plan.run)] { return guarded(run); };
-  start_off_loop(pool_for(plan.is_scan), std::move(work), [this](response r) { answer_waiting(std::move(r)); });
+  start_off_loop(pool_for(plan.is_scan), std::move(work), [this](response r) { end_wait_with(std::move(r)); });
 }
 
 void session::run_reader(reader_plan plan) {
   begin_waiting();
-  no_deadline();  // the step timeout applies
+  no_deadline();  // runtime.stepTimeoutMs already limits the function that reads the webhook
   auto read = [who = payer_, unmetered = std::move(plan.read)] {
     const processor_meter meter(who, processor_meter::work::lengthy);
     return unmetered();
   };
-  engine_->readers.post({std::move(read), back_on_loop([this, then = std::move(plan.then)](result<webhook_verdict> verdict) {
-                           execute_action(guarded([&] { return then(request_, std::move(verdict)); }));
+  engine_->readers.post({std::move(read), back_on_loop([this, then = std::move(plan.then)](result<webhook_result> webhook) {
+                           execute_action(guarded([&] { return then(request_, std::move(webhook)); }));
                          })});
 }
 
 void session::operate(operation_plan plan) {
   auto answer = back_on_loop([this](const make_response& make) {
-    request_.client_has_gone = socket_.peer()->has_gone();
-    answer_waiting(guarded([&] { return make(request_); }));
+    request_.client_has_gone = socket_.peer()->has_disconnected();
+    end_wait_with(guarded([&] { return make(request_); }));
   });
   auto try_start = [start = std::move(plan.start), answer = std::move(answer)]() -> std::exception_ptr {
     try {
@@ -551,9 +571,9 @@ void session::operate(operation_plan plan) {
     } catch (const std::exception&) { return std::current_exception(); }
   };
   const auto on_started = [this](const std::exception_ptr& error) {
-    if (error) answer_waiting(guarded([&]() -> response { std::rethrow_exception(error); }));
+    if (error) end_wait_with(guarded([&]() -> response { std::rethrow_exception(error); }));
   };
-  plan.starts_slowly ? start_off_loop(pool_for(false), std::move(try_start), on_started) : on_started(try_start());
+  plan.start_may_block ? start_off_loop(pool_for(false), std::move(try_start), on_started) : on_started(try_start());
 }
 
 std::function<void(std::function<void()>)> session::on_loop_afterwards() {
@@ -578,7 +598,7 @@ void session::stop_waiting() {
   ++turn_;
 }
 
-void session::answer_waiting(response r) {
+void session::end_wait_with(response r) {
   stop_waiting();
   write(std::move(r));
 }
@@ -587,20 +607,24 @@ void session::write(response r, framing f) {
   const processor_meter meter(payer_);
   leave_turn();
   if (payer_ && is_reading(request_.verb) && r.body.size() > payer_.shares->response_bytes_max()) {
-    report(budget::memory_bytes);
-    r = render(bad_parameter("size", "the response would take more than half of http.budget.memoryBytes; ask for fewer rows."), request_);
+    report(quota::memory_bytes);
+    r = render(bad_parameter("size", "the response would take more than half of http.quota.memoryBytes; ask for fewer rows."), request_);
   }
   if (f == framing::length) {
     const auto bytes_min = engine_->settings.compress_bytes_min;
     const auto as = coding_for(r, request_, bytes_min);
-    if (request_.pending_shards.any()) request_.if_none_match.clear();  // a row that may lack a step confirms nothing that a cache has
+    // A committed transaction may not have been applied to this row yet. So the row cannot prove that the client's cached response is
+    // current: never respond with 304.
+    if (request_.pending_shards.any()) request_.if_none_match.clear();
     validate(r, request_, engine_->systems.cache_policy_of(route_) != cache_policy::no_store, as, r.scope);
-    if (as != coding::identity && r.body.size() >= bytes_min) return encode(std::move(r), as);  // 304 and 412 have left it
+    // If validate() has turned the response into 304 or 412, the original body is gone, so check the size again.
+    if (as != coding::identity && r.body.size() >= bytes_min) return encode(std::move(r), as);
   }
   send(std::move(r), f);
 }
 
-// Compresses a page of rows inline. Work of a millisecond or more goes to the pool.
+// Compresses the body. A small body, such as a page of rows, is compressed on the I/O thread. A body that takes a millisecond or more is
+// compressed in a pool.
 void session::encode(response r, coding as) {
   constexpr std::size_t at_once_bytes_max = 65536;
   const auto encoded = [as](response plain) {
@@ -613,7 +637,7 @@ void session::encode(response r, coding as) {
   no_deadline();
   hold_buffers(r.body.size());
   auto work = [this, encoded, plain = std::move(r)]() mutable { return guarded([&] { return encoded(std::move(plain)); }); };
-  off_loop(payer_ ? *engine_->budgeted : *engine_->slow, std::move(work),
+  off_loop(payer_ ? *engine_->quota_pool : *engine_->slow_pool, std::move(work),
            [this](response made) { send(std::move(made), framing::length); });
 }
 
@@ -622,7 +646,8 @@ void session::send(response r, framing f) {
   status_ = r.status;
   signed_in_or_out_ = std::move(r.signed_in_or_out);
   engine_->recorder.record_span({request_, at_, route_, started_, status_}, caller_span_);
-  // While the server drains, a request that has arrived behind this one still gets its answer.
+  // While the server drains, keep the connection open if another request has already arrived on it, so that this request also gets a
+  // response.
   closing_ = r.close || !keep_alive_ || (engine_->draining() && buffer_.size() == 0 && !socket_.has_input());
   head_.clear();
   append_head(r, f);
@@ -664,12 +689,12 @@ void session::append_head(const response& r, framing f) {
   engine_->cross_origin.append_lines(head_, request_);
   // HSTS covers all ports of a host, so on localhost it would break a developer's other servers.
   if (const auto hsts_s = engine_->settings.hsts_s;
-      hsts_s > 0 && is_https(request_) && !is_sent_to_https_ && host_in(request_.host) != "localhost")
+      hsts_s > 0 && is_https(request_) && !redirects_to_https_ && host_in(request_.host) != "localhost")
     head_.append("Strict-Transport-Security: max-age=").append(std::to_string(hsts_s)).append("\r\n");
   head_.append(r.headers);
   head_.append(closing_ ? "Connection: close\r\n" : "Connection: keep-alive\r\n");
   // Advertises the idle timeout, so that the client does not send a request on a connection that is about to close.
-  if (const auto idle_s = std::min(idle_ms_max() / 1000, keep_alive_told_s_max); !closing_ && idle_s > 0)
+  if (const auto idle_s = std::min(idle_ms_max() / 1000, keep_alive_advertised_s_max); !closing_ && idle_s > 0)
     head_.append("Keep-Alive: timeout=").append(std::to_string(idle_s)).append("\r\n");
   head_.append("\r\n");
 }
@@ -677,14 +702,14 @@ void session::append_head(const response& r, framing f) {
 void session::on_written(const error_code& ec) {
   if (phase_ != phase::writing) return;
   const processor_meter meter(payer_);
-  account(body_bytes_);
+  record_completion(body_bytes_);
   if (ec) return hard_close();
   if (closing_) return finish();
   next_request();
 }
 
-void session::account(std::uint64_t bytes) {
-  engine_->recorder.record_answer({request_, at_, route_, started_, status_}, bytes, signed_in_or_out_);
+void session::record_completion(std::uint64_t bytes) {
+  engine_->recorder.record_response({request_, at_, route_, started_, status_}, bytes, signed_in_or_out_);
 }
 
 void session::finish() {
@@ -697,14 +722,17 @@ void session::finish() {
   });
 }
 
-// Closing with unread bytes would reset the connection, and the client would lose the answer that is still on its way.
+// Reads and discards input until the client closes. Closing a socket with unread input would reset the connection, and the client could
+// lose the response that is still on its way.
 void session::linger() {
-  if (read_pending_) return;  // on_bytes goes on: of two reads at once the second would not be told of the end
+  // If a read is already in progress, its handler will call linger() again. Do not start a second read, which would never see the end of
+  // input.
+  if (read_pending_) return;
   body_.resize(4096);
   socket_.socket().async_read_some(net::buffer(body_), [self = shared_from_this()](const error_code& ec, std::size_t) {
     if (self->phase_ != phase::lingering) return;
     const processor_meter meter(self->payer_);
-    if (ec || !self->may_read_on()) return self->hard_close();
+    if (ec || !self->may_keep_reading()) return self->hard_close();
     self->linger();
   });
 }
@@ -719,7 +747,8 @@ void session::hard_close() {
   timer_.cancel();
 }
 
-// How long the connection may be idle from now on. Many idle connections must not keep others out.
+// How long the connection may be idle from now on. The limit is shorter when the server is near http.connectionsMax, so that idle
+// connections do not lock out new clients.
 std::uint32_t session::idle_ms_max() const noexcept {
   const auto& settings = engine_->settings;
   if (engine_->draining()) return settings.drain_idle_ms;
@@ -734,7 +763,8 @@ void session::set_deadline(steady::time_point at) {
 
 void session::arm(steady::time_point at) {
   armed_ = true;
-  armed_until_ = std::min(at, steady::now() + std::chrono::hours(1));  // also without a deadline something has to own the session
+  // The timer runs even without a deadline, because its handler keeps the session alive.
+  armed_until_ = std::min(at, steady::now() + std::chrono::hours(1));
   timer_.expires_at(armed_until_);
   timer_.async_wait([self = shared_from_this(), turn = ++timer_turn_](const error_code&) {
     if (turn != self->timer_turn_ || self->phase_ == phase::closed) return;
@@ -747,27 +777,32 @@ void session::arm(steady::time_point at) {
 void session::expired() {
   const processor_meter meter(payer_);
   switch (phase_) {
-    case phase::greeting: engine_->recorder.timeouts_read.add(); return hard_close();
+    case phase::handshake: engine_->recorder.timeouts_read.add(); return hard_close();
     case phase::idle:
-      // Input has just arrived, and the read will report it. Wait only once, since a partial TLS record may never complete.
+      // If input has just arrived, extend the idle timeout so that the pending read can deliver it. Extend it only once, because a partial
+      // TLS record may never complete.
       if (!std::exchange(has_grace_, true) && socket_.has_input()) return set_deadline_ms(linger_ms);
-      return hard_close();  // no answer is on its way that lingering would save
+      return hard_close();  // no response is in transit, so there is no need to linger
     case phase::reading: engine_->recorder.timeouts_read.add(); return protocol_error({problem_code::request_timeout, {}});
     case phase::waiting: {
       if (wait_) return end_wait_early();
       engine_->recorder.timeouts_answer.add();
       if (plan_ && plan_->respond)
-        return answer_waiting(plan_->respond(request_, {rejection::outcome_unknown("The node did not answer in time"), {}, false}));
+        return end_wait_with(plan_->respond(request_, {rejection::outcome_unknown("The node did not answer in time"), {}, false}));
       problem p{problem_code::outcome_unknown, {}, {}, 1000};
-      if (!plan_) p = {problem_code::overloaded, "Nothing was done: no majority of the nodes answers.", {}, 1000};
+      if (!plan_)
+        p = {problem_code::overloaded,
+             "Nothing was done, because a majority of the cluster's nodes did not answer in time. Try again later.",
+             {},
+             1000};
       p.close = true;
-      return answer_waiting(render(p, request_));
+      return end_wait_with(render(p, request_));
     }
     case phase::stream_idle: return stream_step();
     case phase::writing:
     case phase::streaming:
       engine_->recorder.timeouts_write.add();
-      if (phase_ == phase::writing) account(body_bytes_);  // it was carried out
+      if (phase_ == phase::writing) record_completion(body_bytes_);  // the request was executed, so it must be logged
       return hard_close();
     case phase::lingering: return hard_close();
     case phase::paused:

@@ -1,11 +1,14 @@
 // One HTTP connection: reads a request, executes it, writes the response, and repeats. Internal to http/.
 //
-// Must cope with slow, broken or hostile clients, with results that arrive from other threads or never, and with a shutdown that loses no
-// response. So a connection handles one request at a time; pipelined requests wait in the socket, which gives ordering and backpressure.
-// One deadline covers the current activity. The timer is reset only if that deadline is earlier than its expiry, so a busy keep-alive
-// connection never touches it.
+// A session must cope with slow, broken or hostile clients, with results that arrive from other threads or never arrive, and with a
+// shutdown that must lose no response. So it handles one request at a time. Pipelined requests wait in the socket, which keeps them in
+// order and applies backpressure.
 //
-// Everything runs on the session's loop. The pending watchdog or an operation of the socket owns the session.
+// One deadline covers whatever the session is doing, and a watchdog timer enforces it. The timer is reset only if the new deadline is
+// earlier than the timer's expiry, so a busy keep-alive connection rarely pays for a reset.
+//
+// All code runs on the session's I/O loop, unless a comment says otherwise. The handlers of the watchdog timer and of socket operations
+// keep the session alive.
 #pragma once
 
 #include <array>
@@ -40,26 +43,26 @@ class session : public std::enable_shared_from_this<session> {
   session(std::shared_ptr<engine> e, io_loop& loop, tcp_socket socket);
   ~session();
   void start();
-  /// Any thread.
+  /// Lets the connection finish its current request, and then closes it. drain() and close() may be called on any thread.
   void drain();
   void close();
 
  private:
-  /// How the reader knows where the body ends.
+  /// How the client can tell where the body of a response ends.
   enum class framing : std::uint8_t { length, chunked, end_of_connection };
-  enum class phase : std::uint8_t { greeting, idle, reading, paused, waiting, writing, streaming, stream_idle, lingering, closed };
+  enum class phase : std::uint8_t { handshake, idle, reading, paused, waiting, writing, streaming, stream_idle, lingering, closed };
   using error_code = boost::system::error_code;
 
   // Reading.
   void begin_handshake(std::shared_ptr<net::ssl::context> tls);
-  void shake_hands(std::shared_ptr<net::ssl::context> tls);
+  void perform_handshake(std::shared_ptr<net::ssl::context> tls);
   void read_some();
   void on_bytes(const error_code& ec, std::size_t bytes);
   void on_end_of_input();
   void next_request();
   void parse();
-  bool parse_step();       // true: go on parsing what is buffered
-  bool header_complete();  // false: an answer or a 100 is on its way
+  bool parse_step();       // returns true if the caller should parse more of the buffer
+  bool header_complete();  // returns false if an error response or 100 Continue is being written
   void write_continue();
   void on_parse_error(const error_code& ec);
   void protocol_error(problem p);
@@ -71,13 +74,13 @@ class session : public std::enable_shared_from_this<session> {
   void look_up_session(const stored_session& key);
   void look_up_copied_session(const stored_session& key);
   using found_session = std::variant<principal_ptr, response>;
-  found_session find_session(const std::function<principal_ptr()>& find) const;  // on any thread
-  void take_session(found_session found);
+  found_session find_session(const std::function<principal_ptr()>& find) const;  // callable on any thread
+  void on_session_found(found_session found);
   void dispatch();
   bool reads_rows() const;
   void await_linearizable();
-  void refuse_read(const rejection& why);
-  void route_reader();
+  void reject_read(const rejection& why);
+  void route_read_request();
   action find_route() const;
   response failed(const std::exception& why) const;
   void execute_action(action a);
@@ -90,9 +93,9 @@ class session : public std::enable_shared_from_this<session> {
   void end_wait_early();
   void begin_waiting();
   void stop_waiting();
-  void answer_waiting(response r);
+  void end_wait_with(response r);
 
-  // Budgets: budgeting.cpp.
+  // Quotas: quotas.cpp.
   payer payer_of_peer() const;
   payer payer_without_credentials() const;
   payer payer_at_address() const;
@@ -100,20 +103,20 @@ class session : public std::enable_shared_from_this<session> {
   principal_ptr known_requester() const;
   void set_payer(const payer& next);
   void hold_buffers(std::size_t response_bytes);
-  void on_evicted(budget exceeded);
-  void apply_budget();
+  void on_evicted(quota exceeded);
+  void apply_quota();
   void note_staff();
   void note_untrusted_proxy();
-  bool refuses_failing_sender(const command_request& command);
-  bool pay_for_write(const action& a);  // false: the request is being refused
+  bool rejects_failing_sender(const command_request& command);
+  bool pay_for_write(const action& a);  // returns false if it has rejected the request
   void pay_for_sending(std::size_t bytes);
-  bool may_read_on();
+  bool may_keep_reading();
   bool try_enter_turn(const fair_shares::turn& t);
-  void await_turn(const fair_shares::turn& t, std::function<void(fair_shares::refusal)> then);
+  void await_turn(const fair_shares::turn& t, std::function<void(fair_shares::retry_delay)> then);
   void leave_turn();
-  void post_in_turn(query_pool& pool, std::optional<std::int64_t> wait_ms, std::function<void(fair_shares::refusal)> work);
-  void report(budget exceeded);
-  response over_budget(budget exceeded, std::int64_t retry_after_ms);
+  void post_in_turn(query_pool& pool, std::optional<std::int64_t> wait_ms, std::function<void(fair_shares::retry_delay)> work);
+  void report(quota exceeded);
+  response over_quota(quota exceeded, std::int64_t retry_after_ms);
   query_pool& pool_for(bool is_scan) const;
   processor_meter::work work_off_loop() const;
 
@@ -124,46 +127,56 @@ class session : public std::enable_shared_from_this<session> {
       return make();
     } catch (const std::exception& e) { return failed(e); }
   }
-  /// Returns a callback for any thread that runs `then` with its arguments on the loop, unless the client was already told that the outcome
-  /// is unknown. It holds the session weakly, since the runtime may keep it longer than this server exists. `then` runs only while the
-  /// session is held, so it may capture `this`. Call it after begin_waiting(), which starts the turn that it belongs to.
+  /// Wraps `then` in a callback that may be called on any thread. The callback runs `then` with its arguments on the session's loop. It
+  /// does nothing if the session has meanwhile stopped waiting for this result, for example after a timeout. Call begin_waiting() before
+  /// this function.
+  ///
+  /// The callback holds a weak pointer to the session, because the runtime may keep the callback longer than this server exists. `then`
+  /// runs only while the session is alive, so it may capture `this`.
   template <class Then>
   auto back_on_loop(Then then) {
     return [weak = weak_from_this(), turn = turn_, then](auto... outcome) {
       if (const auto self = weak.lock())
-        self->loop_.hand_over(self->engine_, [weak, turn, then, ... outcome = std::move(outcome)]() mutable {
+        self->loop_.post_batched(self->engine_, [weak, turn, then, ... outcome = std::move(outcome)]() mutable {
           if (const auto s = weak.lock(); s && s->turn_ == turn && s->phase_ == phase::waiting) then(std::move(outcome)...);
         });
     };
   }
-  /// Runs `work` in the pool, and `then` with its result on the loop, unless the session has gone on meanwhile. Holds the session, so both
-  /// may capture `this`. `work` may read the request: the caller has set no_deadline(), so that the watchdog does not go on to the next.
+  /// Runs `work` in the pool, and then runs `then` with the result on the session's loop. `then` is skipped if the session has moved on
+  /// meanwhile, for example because it was closed. The session is kept alive, so both functions may capture `this`.
+  ///
+  /// `work` may read the request only if the caller has called no_deadline(). Otherwise a timeout could start the next request, which
+  /// overwrites the current request.
   template <class Work, class Then>
   void off_loop(query_pool& pool, Work work, Then then) {
     auto task = [who = payer_, kind = work_off_loop(), finish = on_loop_afterwards(), work = std::move(work), then]() mutable {
       const processor_meter meter(who, kind);
       finish([then, made = work()]() mutable { then(std::move(made)); });
     };
-    if (!engine_->queue_before(pool)) return pool.post(std::move(task));
-    post_in_turn(pool, std::nullopt, [task = std::move(task)](const fair_shares::refusal&) mutable { task(); });
+    if (!engine_->fair_queue_of(pool)) return pool.post(std::move(task));
+    post_in_turn(pool, std::nullopt, [task = std::move(task)](const fair_shares::retry_delay&) mutable { task(); });
   }
-  /// Like off_loop(), for the first work of a request. The request is refused if it would wait too long, or its client leaves meanwhile.
+  /// Runs the first background work of a request in the pool, and then runs `then` with the result on the session's loop. Unlike
+  /// off_loop(), it rejects the request if the wait for the pool would be too long, or if the client disconnects during that wait.
   template <class Work, class Then>
   void start_off_loop(query_pool& pool, Work work, Then then) {
     auto task = [this, who = payer_, kind = work_off_loop(), finish = on_loop_afterwards(), work = std::move(work), then](
-                    bool has_waited, const fair_shares::refusal& refused = {}) mutable {
-      if (refused) return finish([this, refused] { answer_waiting(over_budget(budget::processor_ms, *refused)); });
-      if (has_waited && socket_.peer()->has_gone()) return finish([this] { answer_waiting(render(caller_has_gone(), request_)); });
+                    bool has_waited, const fair_shares::retry_delay& rejected = {}) mutable {
+      if (rejected) return finish([this, rejected] { end_wait_with(over_quota(quota::processor_ms, *rejected)); });
+      if (has_waited && socket_.peer()->has_disconnected())
+        return finish([this] { end_wait_with(render(caller_disconnected(), request_)); });
       const processor_meter meter(who, kind);
       finish([then, made = work()]() mutable { then(std::move(made)); });
     };
-    if (engine_->queue_before(pool))
+    if (engine_->fair_queue_of(pool))
       return post_in_turn(pool, engine_->settings.request_time_limit_ms,
-                          [task = std::move(task)](const fair_shares::refusal& refused) mutable { task(false, refused); });
+                          [task = std::move(task)](const fair_shares::retry_delay& rejected) mutable { task(false, rejected); });
     const bool queued = pool.try_post(std::move(task));
-    if (!queued) answer_waiting(render(rejection::overloaded("Too many slow queries are waiting."), request_));
+    if (!queued)
+      end_wait_with(render(rejection::overloaded("The node is overloaded: too many slow queries are waiting. Try again later."), request_));
   }
-  /// Returns a function for any thread that holds the session, and runs its argument on the loop unless the session has gone on.
+  /// Returns a function that may be called on any thread, and that keeps the session alive. That function runs its argument on the
+  /// session's loop. It does nothing if the session has moved on meanwhile, for example because it timed out or was closed.
   std::function<void(std::function<void()>)> on_loop_afterwards();
 
   // Writing.
@@ -172,7 +185,7 @@ class session : public std::enable_shared_from_this<session> {
   void send(response r, framing f);
   void append_head(const response& r, framing f);
   void on_written(const error_code& ec);
-  void account(std::uint64_t bytes);
+  void record_completion(std::uint64_t bytes);
   void finish();  // half-close, then linger so that the client can read what was sent
   void linger();
   void hard_close();
@@ -185,18 +198,18 @@ class session : public std::enable_shared_from_this<session> {
   void arm(steady::time_point at);
   void expired();
 
-  // Event streams and other long answers: stream.cpp.
+  // Event streams and chunked responses: stream.cpp.
   bool begin_stream(const response& head, bool ends_connection);
   void start_stream(stream_plan plan);
   void respond_chunked(chunked_plan plan);
-  std::pair<response, bool> take_chunk(response into, const chunk_producer& next) const;
+  std::pair<response, bool> produce_chunk(response into, const chunk_producer& next) const;
   void next_chunk();
   void stream_step();
   void read_stream();
   struct stream_update {
     event_page page;
-    std::string row;    // as stream_plan::read_row has it
-    bool ends = false;  // the reader may see nothing more
+    std::string row;    // the text that stream_plan::read_row returned
+    bool ends = false;  // the stream must end: the client may no longer see the row, or its sign-in session was revoked
   };
   std::optional<stream_update> read_update(const event_query& query, const decltype(stream_plan::read_row)& read_row,
                                            const std::optional<stored_session>& stored, shard_mask missing) const;
@@ -213,7 +226,7 @@ class session : public std::enable_shared_from_this<session> {
   void watch_peer();
   void wake();
 
-  std::shared_ptr<engine> engine_;  // first: outlives the socket
+  std::shared_ptr<engine> engine_;  // declared first, so that it outlives the socket
   io_loop& loop_;
   transport socket_;
   timer timer_;
@@ -225,57 +238,65 @@ class session : public std::enable_shared_from_this<session> {
     decltype(wait_plan::respond) respond;
     std::unique_ptr<pending_rows::waiter> waiter;
   };
-  std::unique_ptr<result_wait> wait_;  // while the request waits for a pending resource
+  std::unique_ptr<result_wait> wait_;  // set while the request waits for a resource to leave its pending state (Prefer: wait)
 
   phase phase_ = phase::idle;
   bool armed_ = false;
-  bool has_grace_ = false;  // past the idle timeout, but waiting for an imminent request
+  bool has_grace_ = false;  // the idle timeout has passed, and was extended once because input had arrived
   bool keep_alive_ = true;
-  bool closing_ = false;  // the present answer is the last
-  bool is_sent_to_https_ = false;
+  bool closing_ = false;  // the connection closes after the current response
+  bool redirects_to_https_ = false;
   bool read_pending_ = false;
-  bool input_ended_ = false;                       // the client has half-closed
-  std::optional<std::int64_t> local_read_lag_ms_;  // the request reads this node's own state (Crema-Read)
-  bool counted_ = false;                           // in engine_->in_flight
-  std::size_t message_bytes_ = 0;                  // of the present header, consumed so far
-  std::uint64_t turn_ = 0;                         // which request a late answer belongs to
+  bool input_ended_ = false;  // the client has half-closed
+  // How far this node's replica may be behind the leader. Set only if the request accepts stale data (Crema-Read: local).
+  std::optional<std::int64_t> local_read_lag_ms_;
+  bool counted_ = false;           // the request is counted in engine_->in_flight
+  std::size_t message_bytes_ = 0;  // the bytes of the current header that have been parsed
+  // Incremented whenever the session begins or stops waiting for a result, so that a late result can be ignored.
+  std::uint64_t turn_ = 0;
   std::uint64_t timer_turn_ = 0;
   steady::time_point deadline_, armed_until_, started_;
-  std::uint64_t id_state_;                    // of the generator for span and trace ids
-  request_telemetry::span_id caller_span_{};  // of the present request; all zero: it brought no trace
+  std::uint64_t id_state_;  // the state of the generator for span ids and trace ids
+  // The client's span id for the current request; all zero if the request had no trace context.
+  request_telemetry::span_id caller_span_{};
 
   payer payer_;
-  fair_shares::holder holder_{[this](budget exceeded) { on_evicted(exceeded); }};
+  fair_shares::holder holder_{[this](quota exceeded) { on_evicted(exceeded); }};
   bool has_turn_ = false, limits_unsent_bytes_ = false;
   std::int64_t staff_noted_at_s_ = -1;
-  std::uint64_t reads_ = 0;  // since the last complete request
+  std::uint64_t reads_ = 0;  // socket reads since the last complete request
 
   std::string head_, body_;
-  std::size_t body_bytes_ = 0;  // of the present answer, wherever they are
-  std::array<char, 256> unwanted_{};
-  const site* at_ = nullptr;  // the system that the present request is for; none: above them
-  route_id route_ = 0;        // in engine_->systems.templates()
+  std::size_t body_bytes_ = 0;  // the size of the current response's body, which is in body_ or in static storage
+  std::array<char, 256> discarded_input_{};
+  const site* at_ = nullptr;  // the system that serves the current request; null for a server-wide path
+  route_id route_ = 0;        // an index into engine_->systems.templates()
   unsigned status_ = 0;
   std::optional<std::string> signed_in_or_out_;  // the principal that this response signs in or out
 
-  /// Whether this node has everything that its cluster has acknowledged.
-  enum class confirmation : std::uint8_t { pending, given, refused };
+  /// The result of checking, before a heartbeat, that this node has every change that its cluster has acknowledged.
+  enum class confirmation : std::uint8_t { pending, given, rejected };
 
   struct stream_state {
     stream_plan plan;
-    std::optional<stored_session> stored;  // of the reader
-    std::string row;                       // as it was last sent
-    // Of a partial stream. Only events move it: the query may pass the journals' ends, and another node would refuse such a position.
+    std::optional<stored_session> stored;  // the client's sign-in session, which is checked for revocation with each page of events
+    std::string row;                       // for a stream that follows one row of a view: the row as it was last sent
+    // The position from which the client can resume a partial stream (a stream that skips unavailable shards). Only a delivered event
+    // advances it. The position in plan.query is not suitable: it may be beyond the end of the journals, and another node would then reject
+    // it.
     event_position after_last_event;
-    std::optional<shard_mask> missing;       // as the reader was last told; nothing: it must be told
-    std::shared_ptr<chunk_producer> pieces;  // set: these are sent, and no events
+    // The unavailable shards, as last reported to the client; nullopt if the first report has not been sent yet.
+    std::optional<shard_mask> missing;
+    std::shared_ptr<chunk_producer> pieces;  // if set, the stream sends these chunks instead of events
     std::unique_ptr<subscription> wakes;
     std::shared_ptr<std::atomic<bool>> woken = std::make_shared<std::atomic<bool>>(false);
-    steady::time_point heartbeat_at;                       // counted from the last write; while a confirmation is pending, its deadline
-    std::shared_ptr<std::atomic<confirmation>> confirmed;  // set: it was asked for since the last write
+    // When the next heartbeat is due; while the node checks that it is up to date, when that check times out.
+    steady::time_point heartbeat_at;
+    // The result of the check that this node is up to date; null if no check began since the last write.
+    std::shared_ptr<std::atomic<confirmation>> confirmed;
     bool chunked = true;
     bool head_sent = false;
-    bool behind = false;  // the page before was not the last one
+    bool behind = false;  // more events follow the page that was last read
     std::uint64_t bytes = 0;
   };
   std::unique_ptr<stream_state> stream_;

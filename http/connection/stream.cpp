@@ -1,5 +1,5 @@
-// The part of a session that sends events, and other long answers: a page is read, written, and only then the next is read, so a slow
-// client costs one page of memory. A following stream sleeps until the system facade wakes it, or a heartbeat is due.
+// The part of a session that sends event streams and chunked responses. It reads one page, writes it, and only then reads the next page, so
+// a slow client costs one page of memory. A stream with follow=true sleeps until the system facade wakes it, or a heartbeat is due.
 #include <cstdio>
 #include <variant>
 
@@ -12,12 +12,14 @@ namespace crema::http {
 
 namespace {
 
-// Records scanned per step of a filtered stream: on the I/O thread, enough for a live subscriber; in the background, few enough not to
-// delay others.
-constexpr std::uint32_t looked_at_once = 32, looked_at_a_turn = 2000;
+// How many journal records a filtered event stream scans at a time. The limit for the I/O thread is enough for a subscriber that has caught
+// up. The limit for a background thread is low enough not to delay other streams.
+constexpr std::uint32_t inline_scan_limit = 32, background_scan_limit = 2000;
 
-// The commit of a view has no events, so it may wake nobody. The streams of clients with a budget are polled too: otherwise each commit
-// would wake hundreds of them just when its own response is due.
+// How often a stream polls, if commits do not wake it. Two kinds of streams poll:
+// - A stream that follows a view's row, because a view's commit has no events and so may wake no subscriber.
+// - A stream of a client with a quota (any client except staff). Otherwise each commit would wake hundreds of streams, and delay the
+//   response to the command that committed.
 constexpr std::chrono::milliseconds stream_poll_interval{500};
 
 bool chooses(const event_query& q) { return q.context || q.id || !q.type.empty(); }
@@ -28,15 +30,18 @@ query_scope reads_of(const stream_plan& plan) {
 
 }  // namespace
 
-// Returns false if there is nothing to stream; the response has then been sent.
+// Prepares the headers of a streamed response. Returns false, after sending a complete response instead, if the request is a HEAD or too
+// many streams are open.
 bool session::begin_stream(const response& head, bool ends_connection) {
   const auto framed = request_.version >= 11 ? framing::chunked : framing::end_of_connection;
   if (request_.verb == method::head) {
     write({head.status, head.content_type, {}, head.headers}, framed);
     return false;
   }
-  if (!request_.has_budget && !try_enter(engine_->streams, engine_->settings.event_streams_max)) {
-    write(render(problem{problem_code::overloaded, "Too many streams are open.", {}, 5000}, request_));
+  if (!request_.has_quota && !try_enter(engine_->streams, engine_->settings.event_streams_max)) {
+    write(render(
+        problem{problem_code::overloaded, "The node has reached its limit of open event streams and exports. Try again later.", {}, 5000},
+        request_));
     return false;
   }
   engine_->recorder.streams.add(1);
@@ -53,18 +58,19 @@ bool session::begin_stream(const response& head, bool ends_connection) {
 
 void session::start_stream(stream_plan plan) {
   response head{200, plan.sse ? content::sse : content::ndjson, {}, std::string(stream_lines)};
-  head.header("Crema-History", std::string(at_->facade.history()));
-  if (plan.sends_start_position) head.header("Crema-From", place_of(at_->facade, plan.query.position()));
+  head.header("Crema-Timeline", std::string(at_->facade.timeline()));
+  if (plan.sends_start_position) head.header("Crema-From", position_text(at_->facade, plan.query.position()));
   if (!begin_stream(head, plan.follow)) return;
   stream_->plan = std::move(plan);
   stream_->after_last_event = stream_->plan.query.position();
   if (request_.missing_shards.none()) stream_->missing = shard_mask();
   if (request_.session_principal) stream_->stored = at_->stored_session_in(request_);
-  // Before the first read: what is committed in between must wake us.
+  // Subscribe to commits before the first read, so that no commit can be missed between reading and subscribing.
   if (!payer_ && (stream_->plan.follow || !at_->facade.shards().empty())) stream_->wakes = at_->facade.subscribe(waker());
   if (stream_->plan.follow) watch_peer();
   body_ = stream_->plan.sse ? "retry: 1000\n\n" : "";
-  // No event: a browser only keeps the id, and sends it when it comes back.
+  // Send the start position as a Server-Sent Events id, without an event. The browser stores the id, and sends it as Last-Event-ID when it
+  // reconnects.
   if (stream_->plan.sse && stream_->plan.sends_start_position)
     body_.append("id: ").append(event_id_before(at_->facade, stream_->after_last_event)).append("\n\n");
   if (!stream_->plan.lost.empty()) {
@@ -74,10 +80,10 @@ void session::start_stream(stream_plan plan) {
   stream_step();
 }
 
-// What it returns may be called on any thread.
+// Returns a function that wakes this stream. The function may be called on any thread.
 std::function<void()> session::waker() {
   return [weak = weak_from_this(), woken = stream_->woken] {
-    if (woken->exchange(true)) return;  // already on its way
+    if (woken->exchange(true)) return;  // a wake-up is already scheduled
     if (const auto self = weak.lock())
       net::post(self->socket_.get_executor(), [weak] {
         if (const auto s = weak.lock()) s->wake();
@@ -85,21 +91,21 @@ std::function<void()> session::waker() {
   };
 }
 
-// With whether there are more; after a failure there are none.
-std::pair<response, bool> session::take_chunk(response into, const chunk_producer& next) const {
+// Appends the next chunk to `into`. Returns the response, and whether more chunks follow. On failure, returns the error response and false.
+std::pair<response, bool> session::produce_chunk(response into, const chunk_producer& next) const {
   try {
     const auto more = next(into.body);
     return more ? std::pair(std::move(into), *more) : std::pair(render(more.why(), request_), false);
   } catch (const std::exception& e) { return {failed(e), false}; }
 }
 
-// A body of a single piece is sent as an ordinary response.
+// Sends a response whose body is produced in chunks. If the whole body fits in the first chunk, it is sent as an ordinary response.
 void session::respond_chunked(chunked_plan plan) {
   const auto pieces = std::make_shared<chunk_producer>(std::move(plan.next));
-  auto work = [this, pieces, head = std::move(plan.head)]() mutable { return take_chunk(std::move(head), *pieces); };
+  auto work = [this, pieces, head = std::move(plan.head)]() mutable { return produce_chunk(std::move(head), *pieces); };
   start_off_loop(pool_for(true), std::move(work), [this, pieces](std::pair<response, bool> taken) {
     auto& [first, more] = taken;
-    if (!more) return answer_waiting(std::move(first));
+    if (!more) return end_wait_with(std::move(first));
     stop_waiting();
     first.headers.append(stream_lines);
     if (!begin_stream(first, false)) return;
@@ -111,10 +117,11 @@ void session::respond_chunked(chunked_plan plan) {
 
 void session::next_chunk() {
   no_deadline();
-  auto work = [this, pieces = stream_->pieces] { return take_chunk({}, *pieces); };
+  auto work = [this, pieces = stream_->pieces] { return produce_chunk({}, *pieces); };
   off_loop(pool_for(true), std::move(work), [this](std::pair<response, bool> taken) {
     auto& [made, more] = taken;
-    if (made.status != 200) return hard_close();  // without the last chunk: the client can tell that this is not the end
+    // Producing the chunk has failed. Close without the terminating chunk, so that the client can tell that the body is incomplete.
+    if (made.status != 200) return hard_close();
     body_ = std::move(made.body);
     write_chunk(!more);
   });
@@ -123,11 +130,12 @@ void session::next_chunk() {
 void session::stream_step() {
   if (phase_ == phase::closed || !stream_) return;
   if (!stream_->head_sent || engine_->draining() || try_enter_turn({})) return read_stream();
-  await_turn({}, [this](const fair_shares::refusal&) { read_stream(); });
+  await_turn({}, [this](const fair_shares::retry_delay&) { read_stream(); });
 }
 
-// An unfiltered page starts where the last one ended, so it is read on the I/O thread. A filtered page, or one of an aggregate's
-// backward-chained events, may need a long scan. So a reader that has not caught up continues in the background, where readers take turns.
+// Reads the stream's next page of events. An unfiltered page is cheap, so it is read on the I/O thread. A filtered page may need a long
+// scan of the journal, even if the filter is a single aggregate, whose events are linked from newest to oldest. So a filtered stream that
+// has not caught up is read in a pool, where it alternates with other streams.
 void session::read_stream() {
   leave_turn();
   const processor_meter meter(payer_);
@@ -142,7 +150,7 @@ void session::read_stream() {
   const auto missing = stream_->stored ? at_->missing_for_sessions() : shard_mask();
   const bool takes_time = (chooses(query) && stream_->behind) || at_->facade.queries_wait(reads_of(stream_->plan)) || missing.any() ||
                           (stream_->stored && at_->facade.queries_wait(at_->reads_of(*stream_->stored)));
-  if (chooses(query)) query.scan_limit = takes_time ? looked_at_a_turn : looked_at_once;
+  if (chooses(query)) query.scan_limit = takes_time ? background_scan_limit : inline_scan_limit;
   if (!takes_time) return stream_page(read_update(query, stream_->plan.read_row, stream_->stored, missing));
   no_deadline();
   auto work = [this, query = std::move(query), read_row = stream_->plan.read_row, stored = stream_->stored, missing] {
@@ -151,7 +159,7 @@ void session::read_stream() {
   off_loop(pool_for(false), std::move(work), [this](std::optional<stream_update> next_update) { stream_page(std::move(next_update)); });
 }
 
-// On any thread. Nothing: it failed, and was logged.
+// Reads the next page or row of the stream, on any thread. If the read fails, logs the error and returns nullopt.
 std::optional<session::stream_update> session::read_update(const event_query& query, const decltype(stream_plan::read_row)& read_row,
                                                            const std::optional<stored_session>& stored, shard_mask missing) const {
   try {
@@ -163,7 +171,8 @@ std::optional<session::stream_update> session::read_update(const event_query& qu
     } else {
       next_update.page = at_->facade.events(query);
     }
-    if (stored && !at_->principal_of(*stored, missing)) next_update.ends = true;  // last, so that what follows a revocation is not sent
+    // Check the client's sign-in session after the read, so that no event is sent that was committed after the session was revoked.
+    if (stored && !at_->principal_of(*stored, missing)) next_update.ends = true;
     return next_update;
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "an event stream failed", {{"what", e.what()}, {"trace", trace_id_text(request_.trace)}});
@@ -173,7 +182,8 @@ std::optional<session::stream_update> session::read_update(const event_query& qu
 
 void session::stream_page(std::optional<stream_update> next_update) {
   const processor_meter meter(payer_);
-  if (!next_update) return hard_close();  // without the last chunk: the client can tell that this is not the end
+  // If the read has failed, close without the terminating chunk, so that the client can tell that the stream is incomplete.
+  if (!next_update) return hard_close();
   if (next_update->ends) return stream_->plan.follow ? write_chunk(true) : hard_close();
   if (next_update->row != stream_->row) body_ += stream_->row = std::move(next_update->row);
   auto* const found = &next_update->page;
@@ -187,7 +197,8 @@ void session::stream_page(std::optional<stream_update> next_update) {
   if (found->at_end && !found->waits && !stream_->plan.follow) return write_chunk(true);
   if (!body_.empty() || !stream_->head_sent) return write_chunk(false);
   if (found->at_end) return stream_->confirmed || steady::now() >= stream_->heartbeat_at ? send_heartbeat() : stream_wait();
-  net::post(socket_.get_executor(), [self = shared_from_this()] { self->stream_step(); });  // nothing matched yet: others first
+  // No event has matched yet. Let other connections run before scanning on.
+  net::post(socket_.get_executor(), [self = shared_from_this()] { self->stream_step(); });
 }
 
 void session::append_partial_page(const event_page& page) {
@@ -200,8 +211,8 @@ void session::append_partial_page(const event_page& page) {
   }
 }
 
-// A heartbeat tells the reader that this node is current. In a cluster, that needs the same proof as a linearizable read. A node that
-// does not get it ends the stream, so that the reader turns to another node.
+// A heartbeat tells the client that it has missed no event. In a cluster, the node must first confirm that it is up to date, as for a
+// linearizable read. If it cannot, it ends the stream, so that the client reconnects to another node.
 void session::send_heartbeat() {
   if (at_->facade.may_lag()) {
     if (!stream_->confirmed) return confirm_state();
@@ -213,15 +224,16 @@ void session::send_heartbeat() {
   write_chunk(false);
 }
 
-// Events are still sent while the answer is pending.
+// Starts the check that this node is up to date. The stream keeps sending events while the check is pending.
 void session::confirm_state() {
   stream_->confirmed = std::make_shared<std::atomic<confirmation>>(confirmation::pending);
   stream_->heartbeat_at = steady::now() + std::chrono::milliseconds(engine_->settings.request_time_limit_ms);
   auto go = [confirmed = stream_->confirmed, wake_up = waker()](const std::optional<rejection>& why) {
-    confirmed->store(why ? confirmation::refused : confirmation::given);
+    confirmed->store(why ? confirmation::rejected : confirmation::given);
     wake_up();
   };
-  // A session may live in another shard, or be read from a copy.
+  // Also check that this node is up to date about the client's sign-in session, which may be stored in another shard than the stream's
+  // events.
   const auto of_session = stream_->stored ? std::optional(at_->reads_of(*stream_->stored)) : std::nullopt;
   auto confirm_session = [&facade = at_->facade, of_session, go](const std::optional<rejection>& why) {
     if (why || !of_session) return go(why);
@@ -236,7 +248,8 @@ void session::confirm_state() {
   reads.is_stream = true;
   at_->facade.await_available_shards(reads, [told = stream_->missing.value_or(0), confirm_session](const result<shard_mask>& missing) {
     if (!missing) return confirm_session(missing.why());
-    if ((*missing & ~told).any()) return confirm_session(rejection::stopped("A shard that the reader expects does not answer."));
+    if ((*missing & ~told).any())
+      return confirm_session(rejection::stopped("A shard of this event stream has become unavailable. Reconnect to resume the stream."));
     confirm_session(std::nullopt);
   });
   stream_wait();
@@ -279,7 +292,8 @@ void session::stream_wait() {
   phase_ = phase::stream_idle;
   set_deadline(stream_->plan.read_row || payer_ ? std::min(stream_->heartbeat_at, steady::now() + stream_poll_interval)
                                                 : stream_->heartbeat_at);
-  // Posted, because many commits with few matches would otherwise recurse without bound.
+  // If a commit has woken the stream meanwhile, continue through the loop's queue. A direct call would recurse without bound if many
+  // commits match no event.
   if (stream_->woken->load()) net::post(socket_.get_executor(), [self = shared_from_this()] { self->wake(); });
 }
 
@@ -294,21 +308,22 @@ void session::stream_end() {
 
 void session::leave_stream() {
   if (!stream_) return;
-  account(stream_->bytes);
+  record_completion(stream_->bytes);
   stream_.reset();
-  if (!request_.has_budget) engine_->streams.fetch_sub(1, std::memory_order_relaxed);
+  if (!request_.has_quota) engine_->streams.fetch_sub(1, std::memory_order_relaxed);
   engine_->recorder.streams.add(-1);
 }
 
-// A disconnected subscriber would otherwise be noticed only by the next write.
+// Detects when the subscriber disconnects. Without this, only the next write would notice.
 void session::watch_peer() {
-  if (socket_.encrypted()) {  // the connection ends with the stream, so nothing that comes is wanted
+  // TLS input cannot be peeked at. The connection ends with the stream, so any input can be read and discarded.
+  if (socket_.encrypted()) {
     read_pending_ = true;
-    return socket_.async_read_some(net::buffer(unwanted_), [self = shared_from_this()](const error_code& ec, std::size_t) {
+    return socket_.async_read_some(net::buffer(discarded_input_), [self = shared_from_this()](const error_code& ec, std::size_t) {
       self->read_pending_ = false;
       if (self->phase_ == phase::lingering) return ec ? self->hard_close() : self->linger();
       const processor_meter meter(self->payer_);
-      if (self->stream_) ec || !self->may_read_on() ? self->hard_close() : self->watch_peer();
+      if (self->stream_) ec || !self->may_keep_reading() ? self->hard_close() : self->watch_peer();
     });
   }
   socket_.socket().async_wait(tcp::socket::wait_read, [self = shared_from_this()](const error_code& ec) {

@@ -12,7 +12,8 @@ namespace crema::http {
 
 namespace {
 
-// The server speaks HTTP/1.1 only. A client that offers other protocols alone is refused; one that offers none is served.
+// ALPN: the server supports only HTTP/1.1. A client that offers only other protocols is rejected. A client that does not use ALPN is
+// served.
 int choose_protocol(SSL* /*connection*/, const unsigned char** chosen, unsigned char* chosen_size, const unsigned char* offered,
                     unsigned offered_size, void* /*nothing*/) {
   static constexpr unsigned char ours[] = "\x08http/1.1";
@@ -25,7 +26,7 @@ int choose_protocol(SSL* /*connection*/, const unsigned char** chosen, unsigned 
 
 struct facade {
   boost::asio::ssl::context context{boost::asio::ssl::context::tls_server};
-  std::string staple;  // which the context sends
+  std::string staple;  // the OCSP response, which must live as long as the context that sends it
 };
 
 }  // namespace
@@ -36,13 +37,14 @@ std::shared_ptr<boost::asio::ssl::context> make_tls(const server_settings& s) {
   auto* const made = &whole->context;
   const tls::named_file certificate{"http.certificateFile", s.certificate_file},
       authority{"http.clientAuthorityFile", s.client_authority_file};
-  tls::show(*made, certificate, {"http.keyFile", s.key_file});
+  tls::load_certificate(*made, certificate, {"http.keyFile", s.key_file});
   if (!s.client_authority_file.empty()) tls::require_certificates_of(*made, authority);
   auto* const c = made->native_handle();
   SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION);
-  SSL_CTX_set_cipher_list(c, "ECDHE+AESGCM:ECDHE+CHACHA20");  // of TLS 1.2; those of 1.3 are all like these
+  // Applies to TLS 1.2. All ciphers of TLS 1.3 are acceptable.
+  SSL_CTX_set_cipher_list(c, "ECDHE+AESGCM:ECDHE+CHACHA20");
   SSL_CTX_set_options(c, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
-  SSL_CTX_set_mode(c, SSL_MODE_RELEASE_BUFFERS);  // idle connections are many
+  SSL_CTX_set_mode(c, SSL_MODE_RELEASE_BUFFERS);  // saves memory on idle connections
   constexpr std::string_view name = "crema";
   SSL_CTX_set_session_id_context(c, reinterpret_cast<const unsigned char*>(name.data()), name.size());
   SSL_CTX_set_alpn_select_cb(c, choose_protocol, nullptr);
@@ -50,7 +52,7 @@ std::shared_ptr<boost::asio::ssl::context> make_tls(const server_settings& s) {
     whole->staple = tls::read_staple({"http.ocspFile", s.ocsp_file});
     tls::send_staple(*made, whole->staple);
   }
-  tls::note_expiries(s.expiries.get(), {certificate, authority});
+  tls::record_expiries(s.expiries.get(), {certificate, authority});
   return {whole, made};
 }
 
@@ -59,7 +61,7 @@ void transport::limit_unsent_bytes() {
   ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
 }
 
-bool transport::remote_end::has_gone() const {
+bool transport::remote_end::has_disconnected() const {
   const lock_guard lock(mutex_);
   pollfd asked{descriptor_, POLLRDHUP, 0};
   return descriptor_ < 0 || ::poll(&asked, 1, 0) > 0;

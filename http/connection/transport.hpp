@@ -40,8 +40,8 @@ class transport {
     tls_.emplace(socket_, *context_);
     tls_->async_handshake(net::ssl::stream_base::server, std::move(handler));
   }
-  /// Like async_open(), but computes in `pool`, since a handshake would delay the loop for milliseconds. `handler` runs on the loop, and
-  /// must keep this alive. Until then, only close() may be called.
+  /// Like async_open(), but computes the handshake in `pool`, because it would delay the loop for milliseconds. `handler` runs on the loop,
+  /// and must keep this transport alive. Until `handler` runs, only close() may be called.
   template <class Handler>
   void async_open_in(net::thread_pool& pool, std::shared_ptr<net::ssl::context> with, Handler handler) {
     is_in_pool_ = true;
@@ -66,7 +66,7 @@ class transport {
     assert_that(!is_in_pool_, "nothing is written while another thread performs the handshake");
     tls_ ? net::async_write(*tls_, from, std::move(handler)) : net::async_write(socket_, from, std::move(handler));
   }
-  /// Tells the other side that nothing more is written. `handler(error_code)` may wait for its answer.
+  /// Shuts down the sending side of the connection, and then calls `handler(error_code)`. With TLS, this waits for the peer's close_notify.
   template <class Handler>
   void async_end(Handler handler) {
     if (tls_) return tls_->async_shutdown(std::move(handler));
@@ -80,14 +80,17 @@ class transport {
     if (socket_.available(ec) > 0) return true;
     return tls_ && (SSL_has_pending(tls_->native_handle()) == 1 || BIO_ctrl_pending(SSL_get_rbio(tls_->native_handle())) > 0);
   }
-  /// The other side. It has gone once it has closed or half-closed the connection, even if input is still unread. It may outlive this.
+  /// Returns an object through which other threads can check whether the client has disconnected. A half-closed connection counts as
+  /// disconnected, even if input is still unread. The object may outlive this transport.
   std::shared_ptr<const caller> peer() const { return peer_; }
-  /// Whether closing resets the connection, also if the process dies. The other side then reads an error instead of the end.
+  /// Sets whether closing the socket sends a TCP reset, even if the process dies. The peer then reads an error instead of a normal end of
+  /// input.
   void set_reset_on_close(bool resets) {
     boost::system::error_code ec;
     socket_.set_option(net::socket_base::linger(resets, 0), ec);
   }
-  /// Keeps the kernel from accepting megabytes for a peer that does not read. They stay in the caller's buffer, where they are counted.
+  /// Keeps the kernel from buffering megabytes for a peer that does not read. The data stay in the caller's buffer, where they count
+  /// against the client's memory quota.
   void limit_unsent_bytes();
   void close() {
     peer_->forget();
@@ -102,8 +105,8 @@ class transport {
   class remote_end final : public caller {
    public:
     explicit remote_end(int descriptor) : descriptor_(descriptor) {}
-    bool has_gone() const override;
-    /// Call it before the descriptor is closed, since its number may then be reused.
+    bool has_disconnected() const override;
+    /// Marks the peer as disconnected. Call it before the descriptor is closed, because the descriptor's number may then be reused.
     void forget();
 
    private:
@@ -113,13 +116,13 @@ class transport {
 
   tcp_socket socket_;
   const std::shared_ptr<remote_end> peer_ = std::make_shared<remote_end>(socket_.native_handle());
-  std::shared_ptr<net::ssl::context> context_;  // outlives what was made of it
+  std::shared_ptr<net::ssl::context> context_;  // declared before tls_, so that it outlives the stream
   std::optional<net::ssl::stream<tcp_socket&>> tls_;
   bool is_in_pool_ = false;
 };
 
-/// From TLS 1.2 on, with forward secrecy and authenticated ciphers only.
-/// Null where the settings name no certificate. Throws std::invalid_argument, which names the setting.
+/// Creates the server's TLS context. It allows TLS 1.2 and later, and only authenticated ciphers with forward secrecy. Returns null if no
+/// certificate is configured. Throws std::invalid_argument, whose message names the invalid setting.
 std::shared_ptr<boost::asio::ssl::context> make_tls(const server_settings& settings);
 
 }  // namespace crema::http

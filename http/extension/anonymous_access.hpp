@@ -15,9 +15,10 @@ class anonymous_access {
  public:
   virtual ~anonymous_access() = default;
 
-  /// The header that makes a request anonymous, whatever cookie or token it has. Its name begins with "Crema-".
+  /// Returns the name of the header that marks a request as anonymous, regardless of any cookie or token. The name must begin with
+  /// "Crema-".
   virtual std::string_view header() const noexcept = 0;
-  /// Sets call::requester, or returns why the request is refused.
+  /// Sets call::requester, or returns why the request is rejected.
   virtual std::optional<problem> identify(call& c) const = 0;
 };
 

@@ -19,7 +19,8 @@ class api_extension {
   virtual void add_paths(std::vector<fixed_path>&) const {}
   /// Completes the OpenAPI document, for example with the schemas that the added paths name.
   virtual void describe(nlohmann::json& /*document*/) const {}
-  /// Fills hidden fields of an authenticated client's command, before it is authorized.
+  /// Fills in the fields of a command that are hidden from the API, so that the client cannot send them. Called after the client is
+  /// authenticated, and before the command is authorized.
   virtual void complete_command(const site&, const call&, value& /*command*/) const {}
 };
 

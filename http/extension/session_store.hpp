@@ -16,29 +16,32 @@ namespace crema::http {
 struct action;
 struct site;
 
-/// A token that is valid for as long as an aggregate says so.
+/// Identifies a sign-in session whose state is stored in an aggregate. The session's token is valid for as long as that aggregate lists it.
 struct stored_session {
-  std::uint64_t id = 0;  ///< of the aggregate
-  std::string digest;    ///< of the token's secret
+  std::uint64_t id = 0;  ///< the id of the aggregate that stores the session
+  std::string digest;    ///< the digest of the token's secret
 };
 
-/// Sessions that are aggregates of the served system. The server reads the aggregate for each request, linearizably, so no node accepts a
-/// session after its revocation was acknowledged (docs/adr/0059). Their context must be reference data: while its shards are unavailable,
-/// the server reads the newest copy. Changes to these aggregates are audited. Called on any thread.
+/// Implemented by a module that stores sign-in sessions in aggregates. Called on any thread.
+///
+/// The server reads the session's aggregate for each request, linearizably, so no node accepts a session after its revocation was
+/// acknowledged (docs/adr/0059). The aggregates must be declared as reference data, which is copied to every shard. If a session's own
+/// shard is unavailable, the server reads the newest copy. Changes to these aggregates are written to the audit log.
 class session_store {
  public:
   virtual ~session_store() = default;
 
+  /// Returns the collection in which the sessions are stored.
   virtual collection_ref rows() const noexcept = 0;
-  /// Returns nullopt if the token is of another kind.
+  /// Parses a session token. Returns nullopt if the token is of another kind, such as a JWT or an API key.
   virtual std::optional<stored_session> parse(std::string_view token) const = 0;
-  /// Returns null if the aggregate does not have this session. Otherwise the session counts as used.
+  /// Returns the session's principal, and records that the session was used. Returns null if `row` does not contain this session.
   virtual std::shared_ptr<const identity::principal> principal_of(const site& s, const stored_session& session,
                                                                   const std::optional<stored_row>& row) const = 0;
-  /// The sentence for a client whose session has ended.
+  /// Returns the error message for a client whose session has ended.
   virtual std::string signed_out_text() const = 0;
 
-  /// Serves a request for /session that has passed the CSRF check. Returns nullopt to leave it to the server.
+  /// Serves a request for /session that has passed the CSRF check. Returns nullopt if the server's default handler should serve it.
   virtual std::optional<action> handle(const site& s, const request& r) const = 0;
   /// Adds members to each response of /session.
   virtual void describe_session(const site& s, nlohmann::json& session) const = 0;

@@ -1,4 +1,5 @@
-// /actuator/deadletters, /actuator/calls and /actuator/outbox: lists, retries and drops by one filter. The site is that of one shard.
+// The handlers of /actuator/deadletters, /actuator/calls and /actuator/outbox. They list, retry or drop the entries that match a filter.
+// Each call of a handler works on a single shard.
 #include <nlohmann/json.hpp>
 #include <set>
 
@@ -12,7 +13,7 @@ namespace {
 
 using nlohmann::json;
 
-// These return what is wrong with the value, or an empty string.
+// Parses a comma-separated list of entry ids. Returns an error message, or an empty string on success.
 
 std::string read_entry_ids(std::string_view text, std::set<entry_id>& ids) {
   for (std::size_t begin = 0, end = 0; end != std::string_view::npos; begin = end + 1) {
@@ -27,12 +28,12 @@ std::string read_entry_ids(std::string_view text, std::set<entry_id>& ids) {
 json backlog_document(const backlog_outcome& outcome, bool is_dry_run) {
   reports::backlog_change report{is_dry_run, outcome.done, outcome.skipped, outcome.unknown, outcome.more};
   for (const auto& e : outcome.entries) {
-    const auto is = completion_of(e.refused);
+    const auto is = completion_of(e.rejected);
     auto& j = report.entries.emplace_back(json{{"id", e.id.text()}, {"outcome", is == completion::not_done ? "skipped" : name_of(is)}});
     if (!e.message.empty()) j["message"] = e.message;
     if (!e.from.empty()) j["from"] = e.from;
     if (!e.to.empty()) j["to"] = e.to;
-    if (e.refused) j["reason"] = e.refused->detail;
+    if (e.rejected) j["reason"] = e.rejected->detail;
   }
   return reports::write(report);
 }
@@ -49,7 +50,7 @@ std::string read_backlog_condition(const system_declaration& system, const std::
     const auto slash = text.find('/');
     const auto* const context = system.find_context(text.substr(0, slash));
     const auto id = parse_id(text.substr(slash + 1));
-    if (context == nullptr || !id) return "a context and a number are expected, such as " + system.contexts.front().name + "/11.";
+    if (context == nullptr || !id) return "a context and an id are expected, such as " + system.contexts.front().name + "/11.";
     f.aggregate = {context->index, *id};
   } else if (name == "kind") {
     std::string known;
@@ -64,20 +65,22 @@ std::string read_backlog_condition(const system_declaration& system, const std::
   } else if (name == "message" || name == "error") {
     (name == "message" ? f.message : f.error) = text;
   } else {
-    return "it is unknown. Filter by id, context, aggregate, kind, message, error, olderThanMs or newerThanMs; a change also takes dryRun.";
+    return "this parameter is unknown. Filter by id, context, aggregate, kind, message, error, olderThanMs or newerThanMs; a retry, replay "
+           "or drop also accepts dryRun.";
   }
   return {};
 }
 
-// Nothing is ignored: a misspelled, empty or misplaced condition would select more than the operator meant.
+// Parses the filter and the action of a request for dead letters, calls or outbox messages. Rejects every parameter that is misspelled,
+// empty or misplaced, because ignoring it would select more entries than the operator meant.
 std::optional<problem> read_backlog_request(const site& s, const call& c, backlog_change& wanted) {
   const bool changes = c.size() > 2;
   wanted.of = c[1] == "calls" ? backlog::calls : c[1] == "outbox" ? backlog::outbox : backlog::dead_letters;
   wanted.action = changes && c[2] == "drop" ? backlog_action::drop : backlog_action::retry;
   std::set<std::string_view> seen;
   for (const auto& [name, text] : c.target.parameters) {
-    if (!seen.insert(name).second) return bad_parameter(name, "it may be given only once.");
-    if (text.empty()) return bad_parameter(name, "it is empty; give it a value, or leave it out.");
+    if (!seen.insert(name).second) return bad_parameter(name, "this parameter may be given only once.");
+    if (text.empty()) return bad_parameter(name, "this parameter is empty; give it a value, or leave it out.");
     if (name == "shard") continue;
     if (changes && name == "dryRun") {
       if (text != "true" && text != "false") return bad_parameter(name, "true or false is expected.");
@@ -112,7 +115,7 @@ action change_backlog(const site& s, const call_ptr& c) {
       done([outcome = std::move(outcome), is_dry_run](const request&) { return json_document(backlog_document(outcome, is_dry_run)); });
     });
   };
-  return operation_plan{.start = std::move(start), .starts_slowly = true};
+  return operation_plan{.start = std::move(start), .start_may_block = true};
 }
 
 }  // namespace crema::http

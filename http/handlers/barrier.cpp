@@ -1,5 +1,6 @@
-// GET /actuator/barrier. The node that gets the request runs the rounds of core/queries/barrier.hpp. It sends its probes to the leaders of
-// all shards under the same path.
+// GET /actuator/barrier waits until all acknowledged changes have had their effects. The node that receives the request works in rounds
+// (see core/queries/barrier.hpp). In each round, it sends a probe to the leader of every shard, to ask what is still pending. The probes
+// use the path /actuator/barrier too.
 #include "core/queries/barrier.hpp"
 
 #include <algorithm>
@@ -32,7 +33,7 @@ response barrier_response(const pending_effects& pending, bool has_timed_out, co
   return render(problem{.code = problem_code::effects_pending, .detail = detail + ".", .members = "\"pending\":" + dump_json(listed)}, r);
 }
 
-// One request. Its ticks follow each other on a thread that may block.
+// The state of one request to /actuator/barrier. tick() is called repeatedly, never concurrently, on a thread that may block.
 class barrier_request : public std::enable_shared_from_this<barrier_request> {
  public:
   barrier_request(const site& s, std::int64_t timeout_ms, std::function<void(make_response)> done)
@@ -43,9 +44,10 @@ class barrier_request : public std::enable_shared_from_this<barrier_request> {
   }
 
  private:
-  // A short barrier is probed often, so that it returns promptly. A long one costs the shards little.
+  // The pause between ticks grows with the time waited. So a short barrier returns promptly, and a long barrier puts little load on the
+  // shards.
   static constexpr std::int64_t pause_ms_min = 1, pause_ms_max = 50;
-  // After the timeout, a shard that has had this long to answer its probe is reported as unavailable.
+  // After the barrier's timeout, a shard that has not answered its probe within this time is reported as unavailable.
   static constexpr std::int64_t answer_ms_max = 1000;
 
   struct round {
@@ -60,7 +62,7 @@ class barrier_request : public std::enable_shared_from_this<barrier_request> {
     if (!round_) began_ms_ = now_ms;
     const bool has_timed_out = now_ms - began_ms_ >= timeout_ms_;
     if (!round_ || complete_round(has_timed_out && now_ms - round_->began_ms >= answer_ms_max)) {
-      // With nothing pending, the barrier only needs its remaining rounds, so it does not time out.
+      // The timeout applies only while some effect is pending. Otherwise the barrier is allowed to finish its remaining rounds of probes.
       if (auto pending = barrier_.pending(); barrier_.has_ended() || (has_timed_out && !pending.empty()))
         return done_(std::bind_front(barrier_response, std::move(pending), !barrier_.has_ended()));
       begin_round(now_ms);
@@ -93,7 +95,7 @@ class barrier_request : public std::enable_shared_from_this<barrier_request> {
 
   barrier_report report_in(const std::optional<result<node_response>>& answer, shard_id shard) const {
     auto name = describe_shard(site_.facade.system(), {shard, static_cast<shard_id>(shards_)});
-    if (!answer) return report_of_unavailable_shard(std::move(name), "Its leader does not answer.");
+    if (!answer) return report_of_unavailable_shard(std::move(name), "The shard's leader does not answer.");
     if (const auto [outcome, detail] = result_of_shard(*answer); outcome != completion::done)
       return report_of_unavailable_shard(std::move(name), detail);
     try {
@@ -110,7 +112,8 @@ class barrier_request : public std::enable_shared_from_this<barrier_request> {
   std::int64_t began_ms_ = 0;
 };
 
-// A deposed leader may not know of the last acknowledged changes, so the probe is a linearizable read.
+// Answers another node's barrier probe: reports what is still pending in one shard. The read is linearizable, because a deposed leader may
+// not know of the last acknowledged changes.
 action answer_probe(const site& s, const call& c) {
   const auto* const named = c.target.parameter("shard");
   const auto number = parse_number(named == nullptr ? std::string_view() : *named);
@@ -121,9 +124,9 @@ action answer_probe(const site& s, const call& c) {
     const auto respond = [done](result<barrier_report> report) {
       done([report = std::move(report)](const request& r) { return report ? json_document(*report) : render(report.why(), r); });
     };
-    shard.await_linearizable([run_slowly = s.run_slowly, &shard, probe, respond](const std::optional<rejection>& why) {
+    shard.await_linearizable([run_blocking = s.run_blocking, &shard, probe, respond](const std::optional<rejection>& why) {
       if (why) return respond(*why);
-      run_slowly([&shard, probe, respond] {
+      run_blocking([&shard, probe, respond] {
         try {
           shard.probe_barrier(probe, respond);
         } catch (const query_rejected& e) { respond(e.why()); } catch (const std::exception& e) {

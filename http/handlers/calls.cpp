@@ -1,4 +1,5 @@
-// /actuator/calls: operators resolve and resume the calls to external services. The site is that of one shard.
+// The handlers with which operators resolve and resume calls to external services (/actuator/calls). Each call of a handler works on a
+// single shard.
 #include <nlohmann/json.hpp>
 
 #include "core/queries/entry_id.hpp"
@@ -23,7 +24,8 @@ std::optional<problem> read_service(const site& s, const call& c, std::optional<
   return bad_parameter("service", known.empty() ? "this system has no external services." : "one of these is expected: " + known + ".");
 }
 
-// Ending a call as unknown must be asked for: a misspelled field does not do it.
+// Parses how an operator resolves a call to an external service: with the service's response, or with {"result": "unknown"}. Any other body
+// is rejected, so that a typo cannot give the call the result "unknown".
 std::optional<problem> read_resolution(const json& body, std::optional<http_response>& response) {
   if (body == json{{"result", "unknown"}}) return std::nullopt;
   if (body.size() != 1 || !body.contains("response") || !body["response"].is_object())

@@ -20,11 +20,11 @@ namespace crema::http {
 
 namespace {
 
-// No aggregate has this version, so a command that expects it is rejected as stale. With an idempotency key, the aggregate makes that
-// decision, so a retry of a completed request gets its original response although the version has changed.
-constexpr auto nobodys_version = std::numeric_limits<std::uint64_t>::max();
+// No aggregate has this version, so a command that expects it is always rejected as stale. A request that must fail is still sent with this
+// version, because the aggregate checks the idempotency key first. So a retry of a completed request gets its original response.
+constexpr auto impossible_version = std::numeric_limits<std::uint64_t>::max();
 
-constexpr std::size_t linked_children_max = 20;  // proxies refuse a response whose headers exceed 4 KiB
+constexpr std::size_t linked_children_max = 20;  // proxies reject a response whose headers exceed 4 KiB
 
 std::string links_to(const std::vector<child_address>& children, const std::string& base) {
   std::vector<page_link> links;
@@ -33,8 +33,9 @@ std::string links_to(const std::vector<child_address>& children, const std::stri
   return link_header(links);
 }
 
-// Lists the accepted formats as RFC 9110 (15.5.16) and RFC 5789 (2.2) specify.
-std::optional<problem> refuse_media(const request& r) {
+// Rejects a body whose content type or encoding is not supported. The 415 response lists the accepted formats, as RFC 9110 (15.5.16) and
+// RFC 5789 (2.2) specify.
+std::optional<problem> reject_media(const request& r) {
   problem p{problem_code::unsupported_media_type, {}};
   if (!r.content_encoding.empty() && !equal_ignoring_case(r.content_encoding, "identity")) {
     p.detail = "Content-Encoding: a compressed body is not accepted.";
@@ -58,7 +59,7 @@ problem unknown_status(const resource_entry& entry, const std::string& status) {
   return invalid_field("status", "'" + status + "' cannot be requested; allowed: " + listed + "." + did_you_mean(status, allowed));
 }
 
-// Which command a PATCH body stands for.
+// Selects the command for a PATCH, by the `status` in its body.
 std::variant<const verb_declaration*, problem> choose_patch(const resource_entry& entry, const json_node& body) {
   const auto* plain = entry.find(verb::patch);
   const bool has_transitions =
@@ -71,7 +72,7 @@ std::variant<const verb_declaration*, problem> choose_patch(const resource_entry
     if (plain == nullptr) return unknown_status(entry, wanted);
   }
   if (plain != nullptr) return plain;
-  return invalid_field("status", "this resource is changed by setting its status, which the body lacks.");
+  return invalid_field("status", "this field is required, because a PATCH of this resource can only change its status.");
 }
 
 verb verb_of(method m) noexcept {
@@ -83,17 +84,17 @@ verb verb_of(method m) noexcept {
   }
 }
 
-std::optional<problem> take_idempotency_key(const request& r, const json_node& body, command_request& command) {
+std::optional<problem> read_idempotency_key(const request& r, const json_node& body, command_request& command) {
   if (!r.has_idempotency_key) return std::nullopt;
-  if (r.idempotency_key_repeats) return bad_parameter("Idempotency-Key", "one header is expected, and there are several.");
+  if (r.idempotency_key_repeats) return bad_parameter("Idempotency-Key", "the request has this header several times; send it only once.");
   if (!is_usable_idempotency_key(r.idempotency_key))
     return bad_parameter("Idempotency-Key", std::string(usable_idempotency_key) + " are expected.");
   command.idempotency = idempotency_key_of(r.idempotency_key, command, body);
   return std::nullopt;
 }
 
-// If-Match → the one version that the command may meet. A resource that is not there is 404 without this condition as well.
-std::optional<problem> take_if_match(const site& s, const resource_entry& entry, const request& r, command_request& command) {
+// Translates If-Match into the version that the command expects. A missing resource gets 404, as it would without If-Match.
+std::optional<problem> apply_if_match(const site& s, const resource_entry& entry, const request& r, command_request& command) {
   const auto tags = parse_tags(r.if_match);
   if (!tags) return unreadable_tags("If-Match");
   if (tags->any) return std::nullopt;
@@ -104,24 +105,25 @@ std::optional<problem> take_if_match(const site& s, const resource_entry& entry,
   }
   const auto present = s.facade.get(entry.ref, *command.id);
   const bool is_one = present && std::ranges::count(versions, present->version) > 0;
-  command.expected_version = is_one ? present->version : nobodys_version;
+  command.expected_version = is_one ? present->version : impossible_version;
   return std::nullopt;
 }
 
-// If-None-Match → the command may meet no version at all (*), or none of these.
-std::optional<problem> take_if_none_match(const site& s, const resource_entry& entry, const request& r, command_request& command) {
+// Applies If-None-Match. With "*", the resource must not exist. With a list of ETags, the resource must have none of those versions.
+std::optional<problem> apply_if_none_match(const site& s, const resource_entry& entry, const request& r, command_request& command) {
   const auto tags = parse_tags(r.if_none_match);
   if (!tags) return unreadable_tags("If-None-Match");
   const auto present = s.facade.get(entry.ref, *command.id);
   if (!present) return std::nullopt;
   if (tags->any) return problem{problem_code::stale, "The resource exists, but If-None-Match requires that it does not."};
   const auto versions = versions_in(*tags, true, s.scope_of(entry, *command.id));
-  if (std::ranges::count(versions, present->version) > 0) command.expected_version = nobodys_version;
+  if (std::ranges::count(versions, present->version) > 0) command.expected_version = impossible_version;
   if (!command.expected_version) command.expected_version = present->version;
   return std::nullopt;
 }
 
-// The id is in the path. A body that was read before carries it, too.
+// Checks the member "id" in a request's body. It is allowed only if it equals the id in the path, which happens when a client sends back a
+// resource that it has read.
 std::optional<problem> check_id(const record_type& command, const resource_entry& entry, const json_node& body,
                                 std::optional<std::uint64_t> id) {
   const auto* const sent = body.find("id");
@@ -129,19 +131,22 @@ std::optional<problem> check_id(const record_type& command, const resource_entry
     return std::nullopt;
   if (!id) return invalid_field("id", "the server assigns the id; leave it out, or send null.");
   if (parse_id(sent->text) == id) return std::nullopt;
-  return invalid_field("id", "the path says " + std::to_string(*id) + ", and an id never changes.");
+  return invalid_field("id",
+                       "the id in the body must match the id in the path, which is " + std::to_string(*id) + ". An id cannot be changed.");
 }
 
-std::optional<problem> take_body(const site& s, const resource_entry& entry, const verb_declaration*& chosen, const request& r,
-                                 command_request& command) {
-  // An action needs no body. A browser, which names its origin, must send the media type all the same: another site cannot.
+std::optional<problem> read_command_body(const site& s, const resource_entry& entry, const verb_declaration*& chosen, const request& r,
+                                         command_request& command) {
+  // A POST that invokes a named action needs no body. A browser, recognized by its Origin header, must still send a JSON content type. This
+  // prevents CSRF, because a page of another site cannot send that type.
   const bool has_no_body = chosen != nullptr && r.body.empty();
   if (auto p = has_no_body && !r.origin.empty() ? reject_form(r) : std::nullopt) return p;
   auto parsed = has_no_body ? parsed_json{{json_kind::object}} : parse_object(r, s.settings.json_depth_max);
   if (auto* p = std::get_if<problem>(&parsed)) return std::move(*p);
   const auto& body = std::get<parsed_json>(parsed).root;
   if (chosen == nullptr) chosen = entry.find(verb_of(r.verb));
-  boost::container::static_vector<std::string_view, 4> ignored{"_links", "_embedded"};  // what was read can be written back
+  // Ignoring these members lets a client write back a resource exactly as it has read it.
+  boost::container::static_vector<std::string_view, 4> ignored{"_links", "_embedded"};
   if (r.verb == method::patch) {
     auto choice = choose_patch(entry, body);
     if (auto* p = std::get_if<problem>(&choice)) return std::move(*p);
@@ -158,19 +163,21 @@ std::optional<problem> take_body(const site& s, const resource_entry& entry, con
   if (const auto& read_only_fields = command.read_only.fields; !command.id && !read_only_fields.empty())
     return invalid_field(row.fields[read_only_fields.front()].name,
                          "this field is read-only, and the server assigns it; leave it out, or send null.");
-  if (auto p = take_idempotency_key(r, body, command)) return p;
-  // After the idempotency key is set, since its fingerprint must not depend on a setting or version.
+  if (auto p = read_idempotency_key(r, body, command)) return p;
+  // Convert the command's fields to their canonical format only after the request's idempotency fingerprint is computed. The canonical
+  // format may change with a setting or a new program version, and a retry must keep its fingerprint.
   auto canonical = s.facade.system().formats.canonical(std::move(command.command));
   if (!canonical) return to_problem(canonical.why());
   command.command = std::move(*canonical);
   return std::nullopt;
 }
 
-// Fills in the command, whose id is set. `chosen` is the action that the path names; if it is null, it is set to the request's verb.
-std::optional<problem> take_request(const site& s, const resource_entry& entry, const verb_declaration*& chosen, const request& r,
-                                    command_request& command) {
+// Fills in `command` from the request; the caller has set its id. `chosen` is the action that the path names. If `chosen` is null, this
+// function sets it to the declaration that matches the request's method.
+std::optional<problem> build_command(const site& s, const resource_entry& entry, const verb_declaration*& chosen, const request& r,
+                                     command_request& command) {
   const auto wanted = chosen != nullptr ? verb::action : verb_of(r.verb);
-  if (entry.context == nullptr || !entry.takes(wanted))
+  if (entry.context == nullptr || !entry.offers_verb(wanted))
     return method_not_allowed(r, command.id ? entry.item_allow : entry.collection_allow);
   if (s.settings.require_idempotency_key && !r.has_idempotency_key) return problem{problem_code::idempotency_key_missing, {}};
   command.context = entry.ref.index;
@@ -180,17 +187,18 @@ std::optional<problem> take_request(const site& s, const resource_entry& entry, 
     chosen = entry.find(verb::remove);
     const auto& type = *chosen->command;
     command.command = value(type, type.make_request());
-    if (auto refused = take_idempotency_key(r, {}, command)) return refused;
-  } else if (auto p = take_body(s, entry, chosen, r, command)) {
+    if (auto rejected = read_idempotency_key(r, {}, command)) return rejected;
+  } else if (auto p = read_command_body(s, entry, chosen, r, command)) {
     return p;
   }
   if (!command.id) return std::nullopt;
   if (!r.if_match.empty())
-    if (auto p = take_if_match(s, entry, r, command)) return p;
-  return r.if_none_match.empty() ? std::nullopt : take_if_none_match(s, entry, r, command);
+    if (auto p = apply_if_match(s, entry, r, command)) return p;
+  return r.if_none_match.empty() ? std::nullopt : apply_if_none_match(s, entry, r, command);
 }
 
-// Why a resource that has not changed does not meet the conditions of `r`; empty: it has changed. `present`: its version.
+// Explains why a precondition of `r` failed, if the cause is in the header, such as a weak ETag. Returns an empty string if the resource
+// has simply changed. `present` is the resource's current version.
 std::string why_unmet(const request& r, std::uint64_t present, version_scope scope) {
   const auto names_present = [&](const std::optional<tag_list>& sent, bool weak) {
     return sent && std::ranges::count(versions_in(*sent, weak, scope), present) > 0;
@@ -199,8 +207,8 @@ std::string why_unmet(const request& r, std::uint64_t present, version_scope sco
   const auto match = parse_tags(r.if_match);
   if (match && !match->any && !names_present(match, false)) {
     if (names_present(match, true))
-      return "If-Match: the resource has not changed, but this ETag is weak (W/), and a weak one never matches. A proxy that compresses "
-             "responses makes it weak. Send the version alone: " +
+      return "If-Match: the resource has not changed, but this ETag is weak (W/), and a weak ETag never matches. A proxy that compresses "
+             "responses makes their ETags weak. Send the version alone: " +
              version + ".";
     if (versions_in(*match, true, scope).empty())
       return "If-Match: no ETag matches this resource, whose version is " + version + ". Read the resource, and send its ETag.";
@@ -209,9 +217,9 @@ std::string why_unmet(const request& r, std::uint64_t present, version_scope sco
   return names_present(parse_tags(r.if_none_match), true) ? "If-None-Match excludes the current version, " + version + "." : "";
 }
 
-problem why_refused(const site& s, const request& r, const ask_plan& plan, const rejection& why) {
+problem why_rejected(const site& s, const request& r, const ask_plan& plan, const rejection& why) {
   const bool by_condition = why.kind == rejection_kind::stale || why.kind == rejection_kind::not_found;
-  if (plan.refused && by_condition) return *plan.refused;
+  if (plan.rejected && by_condition) return *plan.rejected;
   auto p = to_problem(why);
   if (why.kind != rejection_kind::stale || !plan.command.id) return p;
   const auto present = s.facade.get(plan.entry->ref, *plan.command.id);
@@ -220,7 +228,8 @@ problem why_refused(const site& s, const request& r, const ask_plan& plan, const
   return p;
 }
 
-// Whether a command that has succeeded has a resource to show. After a POST to a collection, that resource must be in the collection.
+// Whether the response to a successful command can show a resource. After a POST to a collection, this requires that an aggregate was
+// stored and is not archived.
 bool has_resource(const request& r, const ask_plan& plan, const command_response& answer) {
   if (r.verb == method::remove || !answer.resource.row) return false;
   if (plan.command.id) return true;
@@ -245,7 +254,7 @@ process::sender_id sender_of(const site& s, const call& c) {
 
 std::variant<parsed_json, problem> parse_object(const request& r, std::size_t depth_max) {
   if (r.body.empty()) return problem{problem_code::malformed_body, "The body is empty; a JSON object is expected."};
-  if (auto p = refuse_media(r)) return std::move(*p);
+  if (auto p = reject_media(r)) return std::move(*p);
   auto body = parse_json(r.body, depth_max);
   if (!body) return to_problem(body.why());
   if (!body->root.is(json_kind::object)) return problem{problem_code::malformed_body, "The body is JSON, but not an object."};
@@ -258,38 +267,40 @@ std::variant<nlohmann::json, problem> parse_body(const request& r, std::size_t d
   return json_or_throw(r.body);
 }
 
-// A retry with the same idempotency key gets the original response, even if that request removed the resource, or the client may no longer
-// change it.
+// Turns a write request into a command, and authorizes it. A retry with the same idempotency key gets the original response, even if the
+// original request deleted the resource, or the client has since lost its permission.
 action plan_command(const site& s, const call& c, const resource_entry& entry, std::optional<std::uint64_t> id,
                     const verb_declaration* named) {
-  std::optional<problem> refused;
-  if (id && !may_read(s, c, entry, *id)) refused = no_such_resource();
-  if (refused && !c.r.has_idempotency_key) return render(*refused, c.r);
+  std::optional<problem> rejected;
+  if (id && !may_read(s, c, entry, *id)) rejected = no_such_resource();
+  if (rejected && !c.r.has_idempotency_key) return render(*rejected, c.r);
   command_request command;
   command.id = id;
   command.principal = principal_of(c);
   if (c.requester) command.sender = sender_of(s, c);
-  if (command.principal.kind() == principal_kind::user && command.sender.has_budget())
+  if (command.principal.kind() == principal_kind::user && command.sender.has_quota())
     command.principal = customer_principal(command.principal.id());
   const auto* chosen = named;
-  if (const auto p = take_request(s, entry, chosen, c.r, command)) return render(refused ? *refused : *p, c.r);
-  if (!refused) refused = authorize_command(s, c, entry, *chosen, command);
-  if (refused && (!id || !command.idempotency)) return render(*refused, c.r);
-  if (refused) command.expected_version = nobodys_version;
+  if (const auto p = build_command(s, entry, chosen, c.r, command)) return render(rejected ? *rejected : *p, c.r);
+  if (!rejected) rejected = authorize_command(s, c, entry, *chosen, command);
+  if (rejected && (!id || !command.idempotency)) return render(*rejected, c.r);
+  if (rejected) command.expected_version = impossible_version;
   if (c.requester && command.idempotency) bind_to_principal(*command.idempotency, identity::stable_name_of(*c.requester));
-  // Later states are only for a client that may read the resource.
-  auto wait_s = refused ? 0 : wait_s_of(s, c.r, entry);
+  // Prefer: wait shows later states of the resource, so it applies only if the client may read the resource.
+  auto wait_s = rejected ? 0 : wait_s_of(s, c.r, entry);
   if (wait_s > 0 && !id && !is_visible_to(s, c, entry, {0, 0, command.command})) wait_s = 0;
-  return ask_plan{std::move(command), &entry, std::move(refused), wait_s};
+  return ask_plan{std::move(command), &entry, std::move(rejected), wait_s};
 }
 
-response answered(const site& s, const request& r, const ask_plan& plan, const command_response& answer) {
+response render_command_response(const site& s, const request& r, const ask_plan& plan, const command_response& answer) {
   if (plan.respond) return plan.respond(r, answer);
   response result{200, rows_media(r.accept)};
-  if (answer.refused) {
-    auto why = why_refused(s, r, plan, *answer.refused);
-    // A facade that could not look the key up says that the outcome is unknown. A fence may be for this very request, whose key was lost.
-    why.has_checked_key = answer.refused->kind != rejection_kind::fenced;
+  if (answer.rejected) {
+    auto why = why_rejected(s, r, plan, *answer.rejected);
+    // Tell the client that its idempotency key was checked, so that it knows that no earlier attempt succeeded. This does not hold for a
+    // fenced aggregate (one that is blocked after a loss of data), which may have executed the request and lost the key. If the lookup of
+    // the key itself failed, the rejection already says that the outcome is unknown.
+    why.has_checked_key = answer.rejected->kind != rejection_kind::fenced;
     result = render(why, r);
   } else if (answer.answer) {
     result = {200, content::json, "{"};
@@ -321,12 +332,12 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
 }
 
 std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_plan& plan, const command_response& answer) {
-  if (plan.wait_s == 0 || answer.refused || answer.answer || !has_resource(r, plan, answer)) return std::nullopt;
+  if (plan.wait_s == 0 || answer.rejected || answer.answer || !has_resource(r, plan, answer)) return std::nullopt;
   if (!satisfies(answer.resource, *plan.entry->context, "pending", plan.entry->context->is_pending)) return std::nullopt;
   return wait_plan{plan.entry->context, answer.resource, plan.wait_s, [&s, &r, &plan, answer](const std::optional<stored_row>& now) {
                      auto latest = answer;
                      if (now) latest.resource = *now;
-                     return answered(s, r, plan, latest);
+                     return render_command_response(s, r, plan, latest);
                    }};
 }
 

@@ -17,7 +17,7 @@ using telemetry::time_series;
 
 constexpr auto steps_of_window = static_cast<std::size_t>(condition_monitor::window / time_series::step);
 
-// A condition that holds while a counter has risen by more than `tolerated` within the window.
+// A rule that reports a health condition (a problem) while a counter has risen by more than `tolerated` in the last five minutes.
 struct counter_rule {
   std::string_view metric, subject_label;
   double tolerated;
@@ -33,11 +33,11 @@ constexpr std::string_view outbox_depth = "crema_outbox_depth", free_bytes = "cr
                            file_bytes = "crema_disk_data_file_bytes", file_limit = "crema_disk_data_file_limit_bytes",
                            duplicate_names = "crema_cluster_duplicate_names";
 
-const std::vector<condition_key> causes_of_failing_requests{{condition_type::microservice_down}, {condition_type::no_leader},
-                                                            {condition_type::journal_blocked},   {condition_type::disk_full},
-                                                            {condition_type::recovering},        {condition_type::context_stopped},
-                                                            {condition_type::shard_silent},      {condition_type::calls_blocked},
-                                                            {condition_type::circuit_open},      {condition_type::outbox_full}};
+const std::vector<condition_key> causes_of_failing_requests{{condition_type::microservice_down},  {condition_type::no_leader},
+                                                            {condition_type::journal_blocked},    {condition_type::disk_full},
+                                                            {condition_type::recovering},         {condition_type::context_stopped},
+                                                            {condition_type::shard_unresponsive}, {condition_type::calls_blocked},
+                                                            {condition_type::circuit_open},       {condition_type::outbox_full}};
 
 std::string whole(double number) { return std::to_string(std::llround(number)); }
 
@@ -73,13 +73,13 @@ void condition_monitor::sample(const std::vector<telemetry::reading>& readings) 
   ++samples_without_cause_;
 }
 
-// A counter that is absent has not counted yet.
+// Returns how much the counter has risen during the last `steps` samples. A counter that is absent from a sample counts as 0.
 double condition_monitor::increase(const totals::key_type& series, std::size_t steps) const {
   const auto in = [&](const totals& sample) { return sample.contains(series) ? sample.at(series) : 0; };
   return in(samples_.back()) - in(samples_[samples_.size() - 1 - std::min(steps, samples_.size() - 1)]);
 }
 
-// Each value of the window's last third is above each of its first third.
+// A series is growing if every value in the last third of the window is above every value in the first third.
 bool condition_monitor::is_growing(const totals::key_type& series) const {
   constexpr auto third = static_cast<std::ptrdiff_t>(steps_of_window / 3);
   const auto in = [&](const totals& sample) { return sample.contains(series) ? sample.at(series) : 0; };
@@ -87,7 +87,9 @@ bool condition_monitor::is_growing(const totals::key_type& series) const {
                                                   in(*std::ranges::max_element(samples_.begin(), samples_.begin() + third, {}, in));
 }
 
-// Failures that had a known cause do not count once it is gone. Only another node may have known it, so they must also be recent.
+// Reports a health condition if a high share of recent requests has failed. Failures during a known problem, such as a full disk, are not
+// counted once that problem has ended. A problem may have been known only to another node, so at least one failure must also be from the
+// last 15 seconds.
 void condition_monitor::add_requests_failing(std::vector<condition>& to) const {
   constexpr double failures_min = 10, share_max = 0.05;
   constexpr auto recent_steps = static_cast<std::size_t>(std::chrono::seconds(15) / time_series::step);
@@ -126,16 +128,16 @@ std::vector<condition> condition_monitor::from_metrics() const {
     if (metric == file_limit && gauge(file_bytes) > file_share_max * value)
       all.push_back({condition_type::disk_filling,
                      {},
-                     "A data file has " + whole(100 * gauge(file_bytes) / value) + " % of data.mapBytesMax.",
+                     "A data file has reached " + whole(100 * gauge(file_bytes) / value) + " % of data.mapBytesMax.",
                      {{condition_type::disk_full}}});
     if (metric == duplicate_names && value > 0) all.push_back({condition_type::duplicate_name});
   }
-  if (const auto slow = increase({"slow syncs", {}}, steps_of_window);
-      slow >= slow_syncs_min && slow > slow_share_max * increase({"syncs", {}}, steps_of_window))
+  if (const auto slow_syncs = increase({"slow syncs", {}}, steps_of_window);
+      slow_syncs >= slow_syncs_min && slow_syncs > slow_share_max * increase({"syncs", {}}, steps_of_window))
     all.push_back({condition_type::disk_slow,
                    {},
-                   whole(slow) + " syncs took over 100 ms in the last five minutes.",
-                   {{condition_type::journal_blocked}, {condition_type::node_unfit}}});
+                   whole(slow_syncs) + " disk syncs took over 100 ms in the last five minutes.",
+                   {{condition_type::journal_blocked}, {condition_type::node_degraded}}});
   add_requests_failing(all);
   return all;
 }
@@ -144,19 +146,21 @@ std::function<void(std::vector<condition>)> condition_monitor::receiver_of_other
   return [others = others_](std::vector<condition> conditions) { others->set(std::move(conditions)); };
 }
 
-// Exports this node's share of the system's list. The new series exist before the old ones end, so a scrape never misses one that lasts.
+// Exports this node's health conditions (current problems) as metrics. The new series are created before the old series are removed, so a
+// scrape never misses a condition that continues.
 void condition_monitor::publish(std::vector<condition> known) {
   std::ranges::move(others_->get(), std::back_inserter(known));
   std::vector<std::shared_ptr<const telemetry::gauge>> current;
   for (const auto& c : without_symptoms(merge_conditions(std::move(known)))) {
     const auto since = since_.find({c.type, c.subject});
     if (since == since_.end()) continue;
-    current.push_back(metrics_->make_scoped_gauge("crema_condition_since_timestamp_seconds",
-                                                  "Since when a condition has lasted; it has a series only while it does",
-                                                  {{"type", std::string(c.kind().name)},
-                                                   {"subject", c.subject},
-                                                   {"severity", std::string(name_of(c.severity))},
-                                                   {"summary", c.summary()}}));
+    current.push_back(
+        metrics_->make_scoped_gauge("crema_condition_since_timestamp_seconds",
+                                    "The Unix time at which a condition began; the series exists only while the condition lasts",
+                                    {{"type", std::string(c.kind().name)},
+                                     {"subject", c.subject},
+                                     {"severity", std::string(name_of(c.severity))},
+                                     {"summary", c.summary()}}));
     current.back()->set(static_cast<double>(since->second.ms) / 1000);
   }
   series_ = std::move(current);
@@ -169,7 +173,7 @@ std::vector<condition> condition_monitor::complete(std::vector<condition> found,
   };
   if (std::ranges::any_of(found, explains_failures)) samples_without_cause_ = 0;
   std::ranges::move(from_metrics(), std::back_inserter(found));
-  name_node(found, node_);
+  set_reporting_node(found, node_);
   auto all = merge_conditions(std::move(found));
   const auto before = std::exchange(since_, {});
   for (auto& c : all) {

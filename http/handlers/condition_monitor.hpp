@@ -1,5 +1,6 @@
-// Keeps what a node's conditions need beyond one moment: since when each has lasted, and the recent metrics, from which the conditions
-// about rates follow. It also exports the list as the metric crema_condition_since_timestamp_seconds. Thread-safe.
+// Tracks a node's health conditions (current problems; docs/conditions.md) over time. It remembers when each condition began. It also keeps
+// recent samples of the metrics, and derives the conditions about rates from them, such as a high share of failing requests. It exports the
+// conditions as the metric crema_condition_since_timestamp_seconds. Each served system has one monitor. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -19,23 +20,25 @@ namespace crema::http {
 
 class condition_monitor {
  public:
-  /// For how long a failure counts.
+  /// How far back the monitor looks: `requests_window` for failed requests, and `window` for all other metrics.
   static constexpr std::chrono::minutes window{5}, requests_window{1};
 
-  /// `prefix`: of the system's paths. `metrics` may be null, and else outlives it, as `system` does.
+  /// `prefix` is the prefix of the system's paths. `metrics` may be null. `system` and `metrics` must outlive the monitor.
   condition_monitor(const system_declaration& system, std::string prefix, std::string node, telemetry::metrics* metrics)
       : system_(system), prefix_(std::move(prefix)), node_(std::move(node)), metrics_(metrics) {}
 
-  /// Call it at each step of telemetry::time_series, with the metrics of the whole process.
+  /// Stores a sample of the whole process's metrics. Call it once per telemetry::time_series::step.
   void sample(const std::vector<telemetry::reading>& readings);
-  /// Adds the conditions that follow from the metrics, the node's name, and the times. Returns them merged, with their symptoms.
+  /// Completes `found`, the node's health conditions (current problems). Adds the conditions that are derived from the metrics, and sets
+  /// the node's name and the start time in each. The result still includes conditions that are only symptoms of other conditions.
   std::vector<condition> complete(std::vector<condition> found, timestamp now);
-  /// Returns a function that takes the conditions of all other nodes. Until its next call, the metric omits the symptoms of their
-  /// conditions, and has the severities of the whole system. The function may outlive the monitor.
+  /// Returns a function through which the monitor learns the health conditions (current problems) of all other nodes. The monitor uses the
+  /// last list when it exports its metric: it omits a local condition that is only a symptom of another node's condition, and it reports
+  /// each severity as it is for the whole system. The function may outlive the monitor.
   std::function<void(std::vector<condition>)> receiver_of_others() const;
 
  private:
-  using totals = std::map<std::pair<std::string, std::string>, double>;  // by metric and subject
+  using totals = std::map<std::pair<std::string, std::string>, double>;  // values by metric name and subject
   using shared_conditions = synchronized<std::vector<condition>>;
 
   void add_to(totals& all, const telemetry::reading& r) const;
@@ -51,8 +54,9 @@ class condition_monitor {
   const std::shared_ptr<shared_conditions> others_ = std::make_shared<shared_conditions>();
 
   mutex mutex_;
-  std::deque<totals> samples_ GUARDED_BY(mutex_);  // the newest last
-  /// Since requests last had a known cause to fail. The two samples around its end still have its failures.
+  std::deque<totals> samples_ GUARDED_BY(mutex_);  // the newest sample is last
+  /// The number of samples taken since the node last had a known problem that makes requests fail, such as a full disk. The first two of
+  /// these samples still include failures from that problem.
   std::size_t samples_without_cause_ GUARDED_BY(mutex_) = 2;
   std::map<condition_key, timestamp> since_ GUARDED_BY(mutex_);
   std::vector<std::shared_ptr<const telemetry::gauge>> series_ GUARDED_BY(mutex_);

@@ -1,4 +1,5 @@
-// /actuator/erasures: managers and operators have a person forgotten. The leader of the first shard answers for all shards.
+// The handler of /actuator/erasures, with which managers and operators erase a person's data. The leader of the first shard handles the
+// request for all shards.
 #include <nlohmann/json.hpp>
 
 #include "http/handlers/handlers.hpp"
@@ -12,7 +13,7 @@ action start_erasure(shard_operations& shard, const call& c, std::size_t json_de
   const auto& r = c.r;
   const auto* const dry_run = c.target.parameter("dryRun");
   if (dry_run != nullptr && ((*dry_run != "true" && *dry_run != "false") || c.target.parameters.size() > 1))
-    return render(bad_parameter("dryRun", "true or false is expected, once."), r);
+    return render(bad_parameter("dryRun", "true or false is expected, once, and no other parameter."), r);
   const bool is_dry_run = dry_run != nullptr && *dry_run == "true";
   const auto parsed = parse_body(r, json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, r);

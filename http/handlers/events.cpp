@@ -1,4 +1,5 @@
-// Event streams, of the whole system or of one aggregate, causal trees, and consumer groups with their batches. docs/http.md.
+// The handlers for reading events: the streams of the whole system and of one aggregate, causal trees, and the batches of consumer groups.
+// See docs/http.md.
 #include <algorithm>
 #include <limits>
 #include <nlohmann/json.hpp>
@@ -23,27 +24,33 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::string_view place_expected =
-    "an offset is expected, optionally prefixed with its history id and a hyphen. A list of lagging shards must be as the stream gave it.";
+constexpr std::string_view position_expected =
+    "an offset is expected, optionally prefixed with its timeline id and a hyphen. To resume a partial stream, send its position "
+    "unchanged.";
 
-// Validates a subscriber's resume position: every event that it has seen must still exist.
-std::optional<problem> check_place(const system_facade& facade, const request& r, const place& from, std::uint64_t first_wanted) {
-  const auto present = std::string(facade.history()), offset = std::to_string(from.position.from);
-  if (!present.empty() && !from.history.empty() && from.history != present)
-    return problem{problem_code::place_lost, "The offset belongs to history " + std::string(from.history) +
-                                                 ", but the current history is " + present +
-                                                 ": the data was restored, recovered or replaced. Read again from the start."};
+// Validates the position at which a subscriber wants to resume: every event that it has seen must still exist. That may not be so after a
+// restore, which begins a new timeline (history) of the journal.
+std::optional<problem> check_position(const system_facade& facade, const request& r, const resume_position& from,
+                                      std::uint64_t first_wanted) {
+  const auto present = std::string(facade.timeline()), offset = std::to_string(from.position.from);
+  if (!present.empty() && !from.timeline.empty() && from.timeline != present)
+    return problem{problem_code::position_lost, "The offset belongs to timeline " + std::string(from.timeline) +
+                                                    ", but the current timeline is " + present +
+                                                    ": the data was restored, recovered or replaced. Read again from the start."};
   const auto next = facade.next_offset();
-  const bool is_end_unknown = r.missing_shards.any();  // the reader may have seen more of a missing shard than this node has
-  if (!present.empty() && (first_wanted <= next || (is_end_unknown && !from.history.empty()))) return std::nullopt;
+  const bool is_end_unknown = r.missing_shards.any();  // the subscriber may have seen later events of a shard that is now unavailable
+  if (!present.empty() && (first_wanted <= next || (is_end_unknown && !from.timeline.empty()))) return std::nullopt;
   if (present.empty() || is_end_unknown || (facade.may_lag() && r.crema_read == "local"))
-    return to_problem(
-        rejection::stopped("This node does not have the offset " + offset + " yet; try again, or without Crema-Read: local."));
-  return problem{problem_code::place_lost, "The offset " + offset + " is beyond the end of history " + present + ", whose next offset is " +
-                                               std::to_string(next) + ": it belongs to another history. Read again from the start."};
+    return to_problem(rejection::stopped("This node does not have the offset " + offset +
+                                         " yet. Try again later, or send the request without the header Crema-Read: local."));
+  return problem{problem_code::position_lost, "The offset " + offset + " is beyond the end of timeline " + present +
+                                                  ", whose next offset is " + std::to_string(next) +
+                                                  ": it belongs to another timeline. Read again from the start."};
 }
 
-// A request between nodes has no sender. The node that admitted it adds the parameter `principals`, and never passes on a client's.
+// Whether the client may see which principal made each change. A request that another node has forwarded carries no credentials, so that
+// node passes on its decision in the parameter `principals`. A client cannot forge the parameter, because the forwarding node never passes
+// on the client's own value.
 bool shows_principals(const call& c) {
   return c.r.from_node ? c.target.parameter("principals") != nullptr : may_see_principals(c.requester.get());
 }
@@ -54,8 +61,12 @@ void remove_principals(json& step) {
     for (auto& next : *below) remove_principals(next);
 }
 
-// The contexts whose steps the reader of a trace does not see, as ",order,payment,". The trace of a row that many users share includes
-// their orders. An owner sees all that followed from its own row. Between nodes, the parameter `hidden` works like `principals`.
+// Returns the bounded contexts whose steps are hidden from the client in the trace of a row, as ",order,payment,".
+// - A client that owns the row sees every step that followed from it.
+// - A client that may read all rows of the collection sees only the contexts that it may read in full. The reason is that the trace of a
+//   shared row, such as a product, includes other users' orders.
+//
+// In a request that another node has forwarded, the parameter `hidden` carries the list.
 std::string contexts_to_hide(const site& s, const call& c, const resource_entry& entry) {
   if (const auto* const passed_on = c.r.from_node ? c.target.parameter("hidden") : nullptr) return *passed_on;
   std::string names = ",";
@@ -65,7 +76,8 @@ std::string contexts_to_hide(const site& s, const call& c, const resource_entry&
   return names;
 }
 
-// A hidden step is replaced by the visible steps below it. A call or a notification is hidden with its sender.
+// Removes from a trace the steps that the client may not see. The visible steps below a hidden step take its place. A call to an external
+// service, or a notification to a person, is hidden if the step that sent it is hidden.
 json visible_steps(json& steps, const std::string& to_hide, std::set<std::string>& hidden, bool is_sender_hidden = false) {
   json visible = json::array();
   for (auto& step : steps) {
@@ -95,7 +107,8 @@ make_response show_tree(const causal_tree_draft& draft, const std::string& to_hi
   if (!hidden.empty()) tree["hiddenContexts"] = hidden;
   return [made = json_document(tree)](const request&) { return made; };
 } catch (const std::exception& e) {
-  telemetry::log(telemetry::level::error, "a causal tree cannot be written", {{"what", e.what()}});
+  telemetry::log(telemetry::level::error, "cannot build the trace of a resource, so the request for it fails with status 500",
+                 {{"what", e.what()}});
   return [](const request& r) { return render(problem{problem_code::internal, {}}, r); };
 }
 
@@ -109,30 +122,32 @@ std::optional<problem> read_stream_form(const request& r, const uri& target, str
   return std::nullopt;
 }
 
-// from, follow and Last-Event-ID, which goes before `from`: it is what a reconnecting browser adds to the first URL.
+// Reads `from`, `follow` and Last-Event-ID. Last-Event-ID takes precedence over `from`, because a reconnecting browser adds that header to
+// its original URL.
 std::optional<problem> read_position(const system_facade& facade, const request& r, const uri& target, stream_plan& plan) {
   if (auto p = read_stream_form(r, target, plan)) return p;
   plan.query.may_be_partial = prefers_partial(r.prefer);
-  std::optional<problem> refused;
+  std::optional<problem> rejected;
   if (const auto* text = target.parameter("from"); text != nullptr && *text == "end") {
     plan.query.begin_at(facade.stream_end(plan.query));
     plan.sends_start_position = r.last_event_id.empty();
   } else if (text != nullptr) {
-    const auto from = parse_place(*text, facade.shards().size());
-    if (!from) return bad_parameter("from", "end, or " + std::string(place_expected));
+    const auto from = parse_position(*text, facade.shards().size());
+    if (!from) return bad_parameter("from", "end, or " + std::string(position_expected));
     plan.query.begin_at(from->position);
-    refused = check_place(facade, r, *from, plan.query.from);
+    rejected = check_position(facade, r, *from, plan.query.from);
   }
   if (!r.last_event_id.empty()) {
-    const auto last = parse_place(r.last_event_id, facade.shards().size());
-    if (!last || last->position.from == std::numeric_limits<std::uint64_t>::max()) return bad_parameter("Last-Event-ID", place_expected);
+    const auto last = parse_position(r.last_event_id, facade.shards().size());
+    if (!last || last->position.from == std::numeric_limits<std::uint64_t>::max()) return bad_parameter("Last-Event-ID", position_expected);
     plan.query.begin_at({last->position.from + 1, last->position.lagging});
-    refused = check_place(facade, r, *last, plan.query.from);
+    rejected = check_position(facade, r, *last, plan.query.from);
   }
   if (!plan.query.lagging.empty() && !plan.query.may_be_partial)
-    return bad_parameter(r.last_event_id.empty() ? "from" : "Last-Event-ID", "this position is of a partial stream; add Prefer: partial.");
-  if (!refused || !plan.sse || refused->code != problem_code::place_lost) return refused;
-  plan.lost = refused->detail;
+    return bad_parameter(r.last_event_id.empty() ? "from" : "Last-Event-ID",
+                         "this position belongs to a partial stream; add the header Prefer: partial.");
+  if (!rejected || !plan.sse || rejected->code != problem_code::position_lost) return rejected;
+  plan.lost = rejected->detail;
   return std::nullopt;
 }
 
@@ -156,20 +171,22 @@ std::optional<problem> read_filters(const system_declaration& system, const uri&
 
 constexpr const char* name_expected = "a name of 1 to 255 bytes of UTF-8 without control characters is expected.";
 
-// Kafka's clients are told these names, too, and take only UTF-8.
+// Whether `name` is valid for a consumer group or its member. It must be UTF-8, because Kafka clients also see these names and accept
+// nothing else.
 bool is_usable_name(const std::string& name) { return feed::is_group_name(name) && is_utf8(name); }
 
-// The feed drops work that fails. Its request is answered even so.
+// Ensures that a consumer group's request gets a response. The event feed drops a task that fails, without answering. The destructor of
+// this object then responds with 503.
 class feed_answer {
  public:
   explicit feed_answer(std::function<void(make_response)> done) : done_(std::move(done)) {}
   ~feed_answer() {
-    if (done_) refuse({rejection_kind::stopped, "The events could not be read; try again.", {}, 1000});
+    if (done_) reject({rejection_kind::stopped, "The events could not be read; try again.", {}, 1000});
   }
   void give(response made) {
     std::exchange(done_, nullptr)([made = std::move(made)](const request&) { return made; });
   }
-  void refuse(rejection why) {
+  void reject(rejection why) {
     std::exchange(done_, nullptr)([why = std::move(why)](const request& r) { return render(why, r); });
   }
 
@@ -179,10 +196,11 @@ class feed_answer {
 using feed_answer_ptr = std::shared_ptr<feed_answer>;
 
 feed::completion without_content(const feed_answer_ptr& answer) {
-  return [answer](const std::optional<rejection>& why) { why ? answer->refuse(*why) : answer->give({204}); };
+  return [answer](const std::optional<rejection>& why) { why ? answer->reject(*why) : answer->give({204}); };
 }
 
-// On the feed's thread of the node that coordinates. `r` is what another node is asked.
+// Runs `work` on the event feed's thread, if this node coordinates the consumer groups. Otherwise forwards the request `r` to the node that
+// does.
 operation_plan at_coordinator(const site& s, const request& r, std::function<void(const feed_answer_ptr&)> work) {
   auto& first = s.facade.shard(0);
   if (is_handled_remotely(first, r)) return ask_leader(first, r, s.base(r));
@@ -197,8 +215,9 @@ operation_plan acknowledgement(const site& s, const request& r, const std::strin
   });
 }
 
-// Releases the claim and removes the events from the response. The claim may be on another node; only the response identifies it.
-void hand_back(const site& s, const std::string& name, request r, response& batch) {
+// Gives back a batch of events that a consumer has claimed, so that its group gets the events again, and removes the events from the
+// response. The batch is identified by the receipt in the response, because another node may hold the claim.
+void release_batch(const site& s, const std::string& name, request r, response& batch) {
   constexpr std::string_view before = "Crema-Receipt: ";
   const auto line = batch.headers.find(before);
   if (line == std::string::npos) return;
@@ -214,13 +233,14 @@ void hand_back(const site& s, const std::string& name, request r, response& batc
   acknowledgement(s, r, name, *receipt).start([](const make_response&) {});
 }
 
-// Else a reader that has left while it waited would keep a partition from the others for feed.ackTimeoutMs.
+// Releases the batch if its consumer has disconnected while waiting. Otherwise the partition would stay claimed, and be unavailable to
+// other consumers, for feed.ackTimeoutMs.
 operation_plan unless_reader_leaves(const site& s, const std::string& name, operation_plan taking) {
   return {[&s, name, taking = std::move(taking)](const std::function<void(make_response)>& done) {
     taking.start([&s, name, done](const make_response& make) {
       done([&s, name, make](const request& now) {
         auto batch = make(now);
-        if (now.client_has_gone) hand_back(s, name, now, batch);
+        if (now.client_has_gone) release_batch(s, name, now, batch);
         return batch;
       });
     });
@@ -242,10 +262,13 @@ std::optional<problem> read_bounded(const uri& target, const char* name, std::ui
 std::optional<problem> read_batch_request(const site& s, const call& c, feed::batch_request& wanted) {
   for (const auto* const name : {"from", "follow", "type", "id"})
     if (c.target.parameter(name) != nullptr)
-      return bad_parameter(name, "a group gets all events of a system or a context, from its committed offsets; leave this out.");
-  if (!c.r.last_event_id.empty()) return bad_parameter("Last-Event-ID", "the node stores a group's offsets; leave this out.");
+      return bad_parameter(
+          name,
+          "a consumer group always gets all events of a system or a context, starting at its committed offsets; leave this parameter out.");
+  if (!c.r.last_event_id.empty())
+    return bad_parameter("Last-Event-ID", "the node stores the offsets of a consumer group; leave this header out.");
   if (!c.r.from_node && c.target.parameter("principals") != nullptr)
-    return bad_parameter("principals", "your roles decide whether events show them; leave this out.");
+    return bad_parameter("principals", "your roles decide whether events show who made each change; leave this parameter out.");
   wanted.group_name = *c.target.parameter("group");
   if (!is_usable_name(wanted.group_name)) return bad_parameter("group", name_expected);
   const auto* const reader = c.target.parameter("member");
@@ -255,7 +278,8 @@ std::optional<problem> read_batch_request(const site& s, const call& c, feed::ba
   if (auto p = read_context(s.facade.system(), c.target, context)) return p;
   wanted.of = s.topics->topics().find(s.facade.system().name + (context ? "." + s.facade.system().contexts[*context].name : ""));
   if (wanted.of == nullptr || wanted.of->key != wanted.of->name)
-    return problem{problem_code::conflict, "context: it has only views, and so no events; choose another one.", "context"};
+    return problem{problem_code::conflict, "context: this context has only views, so it records no events; choose another context.",
+                   "context"};
   if (auto p = read_bounded(c.target, "size", 1, s.settings.page_size_max, wanted.events_max)) return p;
   if (auto p = read_bounded(c.target, "waitMs", 0, static_cast<std::uint64_t>(s.topics->settings().wait_ms_max), wanted.wait_ms)) return p;
   return authorize_events(s, c, wanted.of->context);
@@ -263,21 +287,22 @@ std::optional<problem> read_batch_request(const site& s, const call& c, feed::ba
 
 action handle_batch(const site& s, const call_ptr& c) {
   if (s.topics == nullptr) return not_found(c->r);
-  if (const auto p = refuse_anonymous(s, *c)) return render(*p, c->r);
+  if (const auto p = reject_anonymous(s, *c)) return render(*p, c->r);
   feed::batch_request wanted;
   if (const auto p = read_batch_request(s, *c, wanted)) return render(*p, c->r);
   auto passed_on = c->r;
   const bool with_principals = shows_principals(*c);
   if (with_principals) passed_on.target += "&principals=true";
-  if (c->r.verb == method::head) return response{200, content::ndjson};  // nobody would get the batch
+  // A HEAD request returns no events, so it must not claim a batch of events for the consumer group.
+  if (c->r.verb == method::head) return response{200, content::ndjson};
   wanted.append = [&facade = s.facade, with_principals](std::string& body, const stored_event& e) {
     append_feed_entry(body, facade, e, false, with_principals);
   };
   auto taking = at_coordinator(s, passed_on, [&from = *s.topics, &facade = s.facade, wanted](const feed_answer_ptr& answer) {
     feed::take_batch(from, wanted, [&facade, answer](result<feed::batch> taken) {
-      if (!taken) return answer->refuse(taken.why());
+      if (!taken) return answer->reject(taken.why());
       response made{200, content::ndjson, std::move(taken->body)};
-      made.header("Crema-History", taken->history.empty() ? facade.history() : taken->history);
+      made.header("Crema-Timeline", taken->timeline.empty() ? facade.timeline() : taken->timeline);
       if (!taken->receipt_text.empty()) made.header("Crema-Receipt", taken->receipt_text);
       answer->give(std::move(made));
     });
@@ -285,14 +310,15 @@ action handle_batch(const site& s, const call_ptr& c) {
   return wanted.wait_ms == 0 ? std::move(taking) : unless_reader_leaves(s, wanted.group_name, std::move(taking));
 }
 
-// A view records no events. Its stream has the row as it is, so a reader that comes back needs no place.
+// Streams one row of a view. A view records no events, so the stream sends the row's current state whenever it changes. A client that
+// reconnects therefore needs no resume position.
 action follow_view_row(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
   if (!visible_row(s, *c, entry, id)) return render(no_such_resource(), c->r);
   stream_plan plan;
   if (auto p = read_stream_form(c->r, c->target, plan)) return render(*p, c->r);
   const auto& view = s.facade.system().views[entry.ref.index];
   plan.query.context = view.source.value_or(view.context);
-  if (!view.chooses_numbers()) plan.query.id = id;  // one shard is enough
+  if (!view.chooses_ids()) plan.query.id = id;  // the row has the id of its source aggregate, so only that aggregate's shard is needed
   plan.read_row = [&s, c, &entry, id, sse = plan.sse]() -> std::optional<std::string> {
     const auto row = visible_row(s, *c, entry, id);
     if (!row) return std::nullopt;
@@ -318,7 +344,9 @@ action handle_events(const site& s, const call_ptr& c) {
   if (c->target.parameter("group") != nullptr) return handle_batch(s, c);
   for (const auto* const name : {"member", "size", "waitMs"})
     if (c->target.parameter(name) != nullptr)
-      return render(bad_parameter(name, "this is for a consumer group; add group, or leave it out."), c->r);
+      return render(
+          bad_parameter(name, "this parameter applies only to a consumer group; add the parameter 'group', or leave this parameter out."),
+          c->r);
   stream_plan plan;
   plan.shows_principals = shows_principals(*c);
   if (auto p = read_filters(s.facade.system(), c->target, plan)) return render(*p, c->r);
@@ -328,7 +356,7 @@ action handle_events(const site& s, const call_ptr& c) {
 }
 
 action handle_aggregate_events(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
-  if (auto refused = reject_method(c->r, read_only)) return std::move(*refused);
+  if (auto rejected = reject_method(c->r, read_only)) return std::move(*rejected);
   if (entry.context == nullptr) return follow_view_row(s, c, entry, id);
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
   stream_plan plan;
@@ -336,7 +364,7 @@ action handle_aggregate_events(const site& s, const call_ptr& c, const resource_
   plan.query.context = entry.ref.index;
   plan.query.id = id;
   if (auto p = read_position(s.facade, c->r, c->target, plan)) return render(*p, c->r);
-  // An archived aggregate still has its events. Only one that never recorded anything is 404.
+  // An archived aggregate still has its events. So the response is 404 only if the aggregate has never recorded an event.
   if (!s.facade.get(entry.ref, id)) {
     const auto found = s.facade.events({.scan_limit = 1, .context = entry.ref.index, .id = id});
     if (found.events.empty() && found.at_end) return render(no_such_resource(), c->r);
@@ -346,12 +374,12 @@ action handle_aggregate_events(const site& s, const call_ptr& c, const resource_
 
 action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
   if (entry.context == nullptr) return not_found(c->r, "A view's rows have no trace; ask for the trace of the aggregate that they show.");
-  if (auto refused = reject_method(c->r, read_only)) return std::move(*refused);
+  if (auto rejected = reject_method(c->r, read_only)) return std::move(*rejected);
   if (c->requester && scope_of(*c->requester, *entry.declared, "read").nothing())
     return render(not_allowed("A trace needs permission to read its row, and your roles may not read " + entry.declared->collection + "."),
                   c->r);
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
-  if (const auto p = refuse_anonymous(s, *c)) return render(*p, c->r);
+  if (const auto p = reject_anonymous(s, *c)) return render(*p, c->r);
   const auto to_hide = contexts_to_hide(s, *c, entry);
   auto& facade = s.facade.owning_shard(entry.ref.index, id);
   if (is_handled_remotely(facade, c->r)) {
@@ -362,26 +390,26 @@ action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry
   auto start = [&s, &facade, &entry, id, to_hide, with_principals = shows_principals(*c)](const std::function<void(make_response)>& done) {
     const std::shared_ptr<causal_tree_draft> tree = facade.causal_tree(entry.ref.index, id);
     const auto respond = [tree, to_hide, with_principals, done] { done(show_tree(*tree, to_hide, with_principals)); };
-    facade.others() != nullptr ? gather_spans(*facade.others(), tree, s.run_slowly, respond) : respond();
+    facade.others() != nullptr ? gather_spans(*facade.others(), tree, s.run_blocking, respond) : respond();
   };
-  return operation_plan{.start = std::move(start), .starts_slowly = true};
+  return operation_plan{.start = std::move(start), .start_may_block = true};
 }
 
 action acknowledge_batch(const site& s, const call_ptr& c) {
   if (s.topics == nullptr) return not_found(c->r);
-  if (const auto p = refuse_anonymous(s, *c)) return render(*p, c->r);
+  if (const auto p = reject_anonymous(s, *c)) return render(*p, c->r);
   const auto parsed = parse_body(c->r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return render(*p, c->r);
   const auto name = identity::text_at(std::get<json>(parsed), "group");
   if (!is_usable_name(name)) return render(invalid_field("group", name_expected), c->r);
   const auto receipt = feed::parse_receipt(identity::text_at(std::get<json>(parsed), "receipt"), s.topics->topics());
   if (!receipt || receipt->of->system != system_in_feed(s))
-    return render(invalid_field("receipt", "the header Crema-Receipt of a batch is expected, unchanged."), c->r);
+    return render(invalid_field("receipt", "the unchanged value of a batch's Crema-Receipt header is expected."), c->r);
   if (const auto p = authorize_events(s, *c, receipt->of->context)) return render(*p, c->r);
-  if (const auto history = s.topics->history_of(*receipt->of, receipt->partition); !history.empty() && receipt->history != history)
-    return render(
-        problem{problem_code::place_lost, "The receipt belongs to another history: the data was restored or recovered. Fetch a new batch."},
-        c->r);
+  if (const auto timeline = s.topics->timeline_of(*receipt->of, receipt->partition); !timeline.empty() && receipt->timeline != timeline)
+    return render(problem{problem_code::position_lost,
+                          "The receipt belongs to another timeline: the data was restored or recovered. Fetch a new batch."},
+                  c->r);
   return acknowledgement(s, c->r, name, *receipt);
 }
 
@@ -389,7 +417,7 @@ action handle_groups(const site& s, const call_ptr& c) {
   if (s.topics == nullptr) return json_response(200, "[]");
   return at_coordinator(s, c->r, [&of = *s.topics, system = system_in_feed(s)](const feed_answer_ptr& answer) {
     feed::report_groups(of, system,
-                        [answer](const result<json>& all) { all ? answer->give(json_document(*all)) : answer->refuse(all.why()); });
+                        [answer](const result<json>& all) { all ? answer->give(json_document(*all)) : answer->reject(all.why()); });
   });
 }
 

@@ -14,7 +14,7 @@ namespace {
 using telemetry::span_excerpt;
 using telemetry::span_query;
 
-constexpr char span_query_target[] = "spans";  // FROZEN
+constexpr char span_query_target[] = "spans";  // FROZEN: part of the protocol between nodes, so it must never change
 
 template <std::size_t Size>
 void put_raw_id(wire::writer& out, const std::array<std::uint8_t, Size>& id) {
@@ -48,7 +48,7 @@ span_query decode_span_query(std::string_view bytes) {
   return query;
 }
 
-// Of a span, it has only what a tree shows.
+// Encodes tracing spans for another node. Includes only the fields that the trace of a resource shows.
 std::string encode_excerpt(const span_excerpt& excerpt) {
   wire::writer out;
   out.varint(excerpt.periods.size());
@@ -103,13 +103,14 @@ span_excerpt decode_excerpt(std::string bytes) {
   return excerpt;
 }
 
-// An answer that cannot be read counts as none.
+// Decodes the tracing spans in the other nodes' responses. A response that cannot be decoded is logged and skipped.
 std::vector<span_excerpt> excerpts_in(const std::vector<node_response>& answers) {
   std::vector<span_excerpt> all;
   for (const auto& a : answers) try {
       if (a.status == 200) all.push_back(decode_excerpt(a.body));
     } catch (const decode_error& e) {
-      telemetry::log(telemetry::level::error, "cannot read the spans of another node", {{"why", e.what()}});
+      telemetry::log(telemetry::level::error, "cannot read the spans of another node, so the requested trace is shown without them",
+                     {{"why", e.what()}});
     }
   return all;
 }
@@ -118,10 +119,10 @@ std::vector<span_excerpt> excerpts_in(const std::vector<node_response>& answers)
 
 void gather_spans(other_nodes& others, const std::shared_ptr<causal_tree_draft>& tree,
                   const std::function<void(std::function<void()>)>& run, const std::function<void()>& done) {
-  const node_request asked{"GET", span_query_target, encode_span_query(tree->wanted()), {}};
+  const node_request asked{"GET", span_query_target, encode_span_query(tree->query_for_other_nodes()), {}};
   others.ask_all(asked, [&others, tree, run, done](std::vector<node_response> answers) {
     run([&others, tree, run, done, answers = std::move(answers)] {
-      tree->take(excerpts_in(answers)) ? gather_spans(others, tree, run, done) : done();
+      tree->set_remote_spans(excerpts_in(answers)) ? gather_spans(others, tree, run, done) : done();
     });
   });
 }

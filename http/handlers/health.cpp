@@ -1,4 +1,5 @@
-// The probes describe this process. /actuator/conditions and /actuator/history describe the system, from the reports of all its nodes.
+// The handlers of health probes, conditions and time series. The probes describe only this process. /actuator/conditions and
+// /actuator/history describe the whole system, by combining the reports of all its nodes.
 #include <algorithm>
 #include <cmath>
 #include <iterator>
@@ -8,7 +9,7 @@
 #include "core/base/process/watchdog.hpp"
 #include "core/base/tls/certificate_expiries.hpp"
 #include "core/queries/health_report.hpp"
-#include "http/access/budget_report.hpp"
+#include "http/access/quota_report.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/message/machine_time.hpp"
 
@@ -19,13 +20,15 @@ namespace {
 using nlohmann::json;
 using telemetry::time_series;
 
-// Of the whole process: a follower may have lost threads while it led.
+// Adds to the health report the actor steps that are stuck, and the threads that were abandoned because a step never returned. This applies
+// to a follower too, because it may have abandoned threads while it was leader.
 void add_threads_health(health_report& to) {
   const auto steps = process::watchdog::stuck_steps();
   if (steps.empty()) return;
   for (const auto& step : steps)
-    to.conditions.push_back(step.is_abandoned ? condition{condition_type::threads_lost, {}, step.name() + " did not return."}
-                                              : condition{condition_type::step_stuck, step.context, step.name() + " holds a thread."});
+    to.conditions.push_back(
+        step.is_abandoned ? condition{condition_type::threads_lost, {}, step.name() + " did not return."}
+                          : condition{condition_type::step_stuck, step.context, step.name() + " is still running, and blocks a thread."});
   to.details["threads"] = {{"lost", std::ranges::count(steps, true, &process::stuck_step::is_abandoned)},
                            {"lostMax", process::watchdog::lost_threads_max},
                            {"stuck", steps}};
@@ -34,7 +37,7 @@ void add_threads_health(health_report& to) {
 health_report health_of_process(const site& s, timestamp now, std::int64_t ticks_ms) {
   auto report = s.facade.health();
   add_threads_health(report);
-  if (s.budgets != nullptr) s.budgets->add_health(report, ticks_ms);
+  if (s.quotas != nullptr) s.quotas->add_health(report, ticks_ms);
   if (s.settings.add_health) s.settings.add_health(s.prefix, report);
   if (s.settings.expiries)
     for (auto& warning : s.settings.expiries->warnings(now.ms))
@@ -48,7 +51,7 @@ health_report health_of_process(const site& s, timestamp now, std::int64_t ticks
                                             {condition_type::node_not_live},
                                             {condition_type::journal_blocked},
                                             {condition_type::disk_full},
-                                            {condition_type::node_unfit},
+                                            {condition_type::node_degraded},
                                             {condition_type::recovering}}});
   report.conditions = s.conditions.complete(std::move(report.conditions), now);
   return report;
@@ -68,8 +71,8 @@ std::vector<condition> read_conditions(const std::map<std::string, json>& report
   return all;
 }
 
-// The members that have not answered, each with its microservice.
-std::map<std::string, std::string> silent_nodes(const site& s, const std::map<std::string, json>& reports) {
+// Returns the cluster members that have sent no report, each with the name of its microservice.
+std::map<std::string, std::string> unresponsive_nodes(const site& s, const std::map<std::string, json>& reports) {
   std::map<std::string, std::string> silent;
   if (const auto cluster = s.facade.cluster_status(); !cluster.is_null())
     for (const auto& node : cluster.at("nodes"))
@@ -77,7 +80,8 @@ std::map<std::string, std::string> silent_nodes(const site& s, const std::map<st
   return silent;
 }
 
-// Whether a node is down is decided by its answer. Others' reports only tell since when.
+// Merges the health conditions (current problems) that all nodes have reported. A node counts as down only if it has not answered this
+// request. If other nodes report it as down, their reports supply only the time at which it went down.
 std::vector<condition> conditions_of_system(const std::map<std::string, json>& reports, const std::map<std::string, std::string>& silent,
                                             timestamp now) {
   auto all = read_conditions(reports);
@@ -89,17 +93,18 @@ std::vector<condition> conditions_of_system(const std::map<std::string, json>& r
   return without_symptoms(merge_conditions(std::move(all)));
 }
 
-// A command line may say more than everybody should know.
+// Returns the command that starts `node`, if the client has operator access. Other clients get nothing, because a command line may contain
+// sensitive details.
 std::string start_command_of(const site& s, const request& r, const std::string& node) {
   constexpr std::string_view placeholder = "{node}";
-  auto command = s.auth.asks() || !s.auth.management.refuse(r) ? s.settings.start_command : std::string();
+  auto command = s.auth.requires_credentials() || !s.auth.management.reject(r) ? s.settings.start_command : std::string();
   for (auto at = command.find(placeholder); at != std::string::npos; at = command.find(placeholder, at + node.size()))
     command.replace(at, placeholder.size(), node);
   return command;
 }
 
 response show_conditions(const site& s, const std::map<std::string, json>& reports, const request& r) {
-  const auto silent = silent_nodes(s, reports);
+  const auto silent = unresponsive_nodes(s, reports);
   json document{{"status", "UP"}, {"conditions", json::array()}};
   for (auto& c : conditions_of_system(reports, silent, r.now)) {
     std::string command;
@@ -116,8 +121,8 @@ response show_conditions(const site& s, const std::map<std::string, json>& repor
   return json_document(document);
 }
 
-// Unknown values become null, since JSON has no NaN.
-json show_time_series(const time_series::shown& h) {
+// Converts the time series of recent metrics to JSON. Unknown values become null, since JSON has no NaN.
+json show_time_series(const time_series::window& h) {
   constexpr double kept_digits = 1000;
   json series = json::object();
   for (std::size_t i = 0; i < time_series::names.size(); ++i) {
@@ -127,12 +132,13 @@ json show_time_series(const time_series::shown& h) {
   return {{"stepSeconds", time_series::step.count()}, {"to", to_iso_text(timestamp{h.to_ms})}, {"series", series}};
 }
 
-// The inverse, for a node of any version. Its last point counts as taken at the same time as that of any other.
-time_series::shown read_time_series(const json& shown, std::int64_t to_ms) {
-  time_series::shown h{to_ms, {}};
+// Parses the time series that another node has built with show_time_series(). A series may be missing, because that node may run another
+// version. The newest point is taken to be at `to_ms`, so that the series of all nodes line up.
+time_series::window read_time_series(const json& shown, std::int64_t to_ms) {
+  time_series::window h{to_ms, {}};
   for (std::size_t i = 0; i < time_series::names.size(); ++i) {
     const auto values = shown.at("series").value(std::string(time_series::names[i]), json::array());
-    h.points.resize(std::max(h.points.size(), values.size()), time_series::nothing_known());
+    h.points.resize(std::max(h.points.size(), values.size()), time_series::unknown_point());
     for (std::size_t at = 0; at < values.size(); ++at)
       if (values[at].is_number()) h.points[at][i] = values[at].get<double>();
   }
@@ -164,7 +170,7 @@ void exchange_conditions(const site& s, timestamp now, std::int64_t ticks_ms) {
   s.facade.others()->ask_all({"GET", s.prefix + "/actuator/conditions", {}, {}}, [receive](const std::vector<node_response>& answers) {
     try {
       receive(read_conditions(reports_by_node(answers)));
-    } catch (const json::exception&) { receive({}); }  // a report that cannot be read hides nothing
+    } catch (const json::exception&) { receive({}); }  // if a report is unreadable, proceed as if the other nodes had no problems
   });
 }
 
@@ -176,7 +182,8 @@ action handle_health(const site& s, const call_ptr& c) {
   json document{{"status", up ? "UP" : "DOWN"}};
   if (!liveness && !readiness) {
     auto components = health_of_process(s, c->r.now, c->r.ticks_ms).components();
-    if (authorize_operator(s, c->r))  // others may only know whether it is well
+    // A client that is not an operator sees only the status of each component.
+    if (authorize_operator(s, c->r))
       for (auto& component : components) component = {{"status", component.at("status")}};
     document = {{"status", up ? overall_status(components) : "DOWN"}, {"groups", {"liveness", "readiness"}}, {"components", components}};
   }
@@ -205,10 +212,10 @@ action handle_time_series(const site& s, const call_ptr& c) {
   };
   return gather_from_nodes(s, c->r, own, [&s, only](const std::map<std::string, json>& reports, const request& r) {
     if (!only.empty() && !reports.contains(only))
-      return silent_nodes(s, reports).contains(only)
-                 ? render(rejection::stopped("The node '" + only + "' does not answer, and only it has its time series."), r)
+      return unresponsive_nodes(s, reports).contains(only)
+                 ? render(rejection::stopped("The node '" + only + "' does not answer, and no other node stores its time series."), r)
                  : not_found(r, "There is no node '" + only + "'. /actuator/cluster lists the nodes.");
-    time_series::shown all{s.recent_metrics->last(1).to_ms, {}};
+    time_series::window all{s.recent_metrics->last(1).to_ms, {}};
     auto nodes = json::array();
     for (const auto& [node, report] : reports) {
       if (!report.is_null()) all.add(read_time_series(report, all.to_ms));

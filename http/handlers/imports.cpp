@@ -1,5 +1,6 @@
-// /actuator/imports: the node's side of `crema import` (docs/adr/0166). Each line of a batch becomes one command on the path that all
-// requests take. The node that gets the batch keeps nothing beyond the request: the shards know which lines are done.
+// The handlers of /actuator/imports, which are the server side of `crema import` (docs/adr/0166). Each line of a batch becomes one command,
+// and is executed like any other request. The node that receives the batch keeps no state after the request, because the shards record
+// which lines are done.
 #include <algorithm>
 #include <atomic>
 #include <bit>
@@ -17,13 +18,15 @@ namespace crema::http {
 
 namespace {
 
-// Sends its lines in rounds, and waits for all answers of a round, so that the lines of a round share their commits. A round has lines of
-// one command, each for another aggregate. So a line comes after the earlier lines of other commands, and of its own aggregate.
+// Imports one batch. It sends the lines in rounds and waits for all responses of a round, so that the lines of a round can share commits.
+// All lines of a round have the same command type, and go to different aggregates. So a line runs after all earlier lines that have another
+// command type or the same aggregate.
 //
-// One thread at a time runs it: between two rounds, a thread that may block. During a round, each answer writes only its own line.
+// Between rounds, one thread at a time uses this object, and that thread may block. During a round, each response writes only to its own
+// line, so no lock is needed.
 class import_batch : public std::enable_shared_from_this<import_batch> {
  public:
-  import_batch(const site& s, std::function<void(make_response)> done) : site_(s), run_slowly_(s.run_slowly), done_(std::move(done)) {}
+  import_batch(const site& s, std::function<void(make_response)> done) : site_(s), run_blocking_(s.run_blocking), done_(std::move(done)) {}
 
   void start(line_id first, std::string_view body) {
     for (auto id = first; !body.empty() && !stop_; ++id.number)
@@ -32,17 +35,19 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
   }
 
  private:
-  // Half of the default of runtime.queueAbove, so that other clients need not queue behind an import.
+  // The maximum number of lines that are sent at once. It is half of the default of runtime.queueAbove (the load at which commands must
+  // queue), so that other clients need not queue behind an import.
   static constexpr std::size_t round_lines_max = 256;
-  // How far a round looks for lines of other aggregates. It bounds the work of a round where many lines name one aggregate.
+  // Each round of an import sends at most one line to each aggregate, so it may have to skip lines. This limits how many lines a round
+  // examines, in case many lines go to one aggregate.
   static constexpr std::size_t window_lines_max = 4 * round_lines_max;
 
   struct line {
     std::uint64_t number = 0;
     command_request request;
-    std::string receiver;  // its number or key; empty: a new aggregate
+    std::string receiver;  // the id or key of the line's aggregate; empty if the line creates an aggregate
     bool is_sent = false, was_done_before = false;
-    std::optional<rejection> refused = {};
+    std::optional<rejection> rejected = {};
   };
   struct stop {
     std::uint64_t line = 0;
@@ -61,10 +66,11 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
       return;
     }
     const auto& key = request->idempotency.emplace(id.to_key(text));
-    // Each line is a conversation of its own. Random ids would cost the journal more than the key, which it compresses.
+    // Each imported line starts its own trace. Its trace id is a copy of its idempotency key, which saves space: the journal compresses a
+    // repeated value, but not a random id.
     request->trace.trace_id = key.key;
     request->trace.span_id = std::bit_cast<decltype(trace_context::span_id)>(id.number);
-    request->trace.sampled = false;  // an import would push all other spans out of the ring
+    request->trace.sampled = false;  // an import's spans would push all other spans out of the ring buffer
     request->principal = principal(principal_kind::node_operator);
     request->time_limit = std::chrono::milliseconds(site_.settings.request_time_limit_ms);
     auto receiver = receiver_of(*request, id);
@@ -78,10 +84,11 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
     try {
       const process::step_label step{r.command.type().name, context.name, 0, process::mix(id.import_id, id.number), r.sender};
       return process::run_step(step, [&] { return context.key_of(r.command); });
-    } catch (const std::exception&) { return {}; }  // its shard computes the key again, and reports the failure
+    } catch (const std::exception&) { return {}; }  // the shard computes the key again, and reports the failure
   }
 
-  // A loop, and not a recursion, for rounds that are answered at once.
+  // Sends the remaining lines, one round (a group of concurrent commands) at a time. It loops instead of recursing, because many rounds may
+  // complete synchronously and would overflow the stack.
   void send_rounds() {
     while (!pending_.empty()) {
       if (site_.is_draining) {
@@ -94,13 +101,14 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
     respond();
   }
 
-  // Returns whether all answers are there already. Otherwise the last answer continues.
+  // Returns true if all responses have already arrived. Otherwise the callback of the last response continues the import.
   bool send_round() {
-    // A line without an id may reach, or take the number of, an aggregate that another line names by its id.
+    // Lines that name an aggregate id are never sent together with lines that name none. Otherwise two concurrent lines could reach one
+    // aggregate: one line by its id, and the other by a key or a newly assigned id.
     const auto kind_of = [](const line& l) { return std::pair(&l.request.command.type(), l.request.id.has_value()); };
     std::unordered_set<std::string_view> receivers;
     std::size_t sent = 0;
-    unanswered_ = 1;  // for this function
+    unanswered_ = 1;  // the extra count keeps the round open until all its lines are sent
     for (window_ = 0; window_ < std::min(pending_.size(), window_lines_max) && sent < round_lines_max; ++window_) {
       auto& next = pending_[window_];
       if (kind_of(next) != kind_of(pending_.front())) break;
@@ -115,10 +123,10 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
 
   void send(line& l) {
     const auto on_answer = [self = shared_from_this(), &l](command_response answer) {
-      l.refused = std::move(answer.refused);
+      l.rejected = std::move(answer.rejected);
       l.was_done_before = answer.replayed;
       if (--self->unanswered_ > 0) return;
-      self->run_slowly_([self] {
+      self->run_blocking_([self] {
         self->conclude_round();
         self->send_rounds();
       });
@@ -128,24 +136,24 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
     } catch (const std::exception& e) { on_answer({rejection::internal(e.what()), {}, false}); }
   }
 
-  // A line that met a busy node stays for the next round, as long as the rounds make progress.
+  // A line that was rejected because the node was busy is retried in the next round, as long as each round completes at least one line.
   void conclude_round() {
     const auto window_end = pending_.begin() + static_cast<std::ptrdiff_t>(window_);
     std::optional<rejection> busy, unavailable;
     bool has_progress = false;
     for (auto l = pending_.begin(); l != window_end; ++l) {
       if (!l->is_sent) continue;
-      if (l->refused && is_busy(*l->refused)) {
-        if (!busy) busy = l->refused;
-      } else if (l->refused && is_unavailable(*l->refused)) {
-        if (!unavailable) unavailable = l->refused;
+      if (l->rejected && is_busy(*l->rejected)) {
+        if (!busy) busy = l->rejected;
+      } else if (l->rejected && is_unavailable(*l->rejected)) {
+        if (!unavailable) unavailable = l->rejected;
       } else {
         has_progress = true;
-        if (!l->refused) ++(l->was_done_before ? skipped_ : imported_);
-        if (l->refused && (!stop_ || l->number < stop_->line)) stop_ = stop{l->number, *l->refused};
+        if (!l->rejected) ++(l->was_done_before ? skipped_ : imported_);
+        if (l->rejected && (!stop_ || l->number < stop_->line)) stop_ = stop{l->number, *l->rejected};
       }
     }
-    pending_.erase(std::remove_if(pending_.begin(), window_end, [](const line& l) { return l.is_sent && !l.refused; }), window_end);
+    pending_.erase(std::remove_if(pending_.begin(), window_end, [](const line& l) { return l.is_sent && !l.rejected; }), window_end);
     while (stop_ && !pending_.empty() && pending_.back().number >= stop_->line) pending_.pop_back();
     if (!pending_.empty() && (unavailable || !has_progress)) interrupt(unavailable ? *unavailable : *busy);
   }
@@ -155,7 +163,7 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
     pending_.clear();
   }
 
-  // Every line before the stop is done.
+  // Sends the batch's result. If it reports that the import has stopped at some line, all earlier lines are done.
   void respond() const {
     nlohmann::json outcome{{"imported", imported_}, {"skipped", skipped_}};
     if (stop_)
@@ -165,10 +173,11 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
   }
 
   const site& site_;
-  const decltype(site::run_slowly) run_slowly_;  // a copy, since an answer may come after the server has stopped
+  // A copy of the site's executor, and not a reference, because a command's response may arrive after the server has stopped.
+  const decltype(site::run_blocking) run_blocking_;
   const std::function<void(make_response)> done_;
   std::deque<line> pending_;  // in the order of the file
-  std::size_t window_ = 0;    // the present round has only lines before this position
+  std::size_t window_ = 0;    // the current round includes only lines before this index of pending_
   std::atomic<std::size_t> unanswered_ = 0;
   std::uint64_t imported_ = 0, skipped_ = 0;
   std::optional<stop> stop_;

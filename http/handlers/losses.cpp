@@ -1,5 +1,6 @@
-// /actuator/losses: operators list, resolve and write off the open items of a loss. The node that gets a change sends its steps to the
-// leaders of all shards, under the same path (core/queries/settlement.hpp).
+// The handlers of /actuator/losses. A loss of data can leave transactions incomplete; these are called open items. Operators use the
+// handlers to list open items, and to settle them (resolve them or write them off). The node that receives the request sends each step of
+// the settlement to the leaders of all shards (core/queries/settlement.hpp).
 #include <nlohmann/json.hpp>
 
 #include "core/queries/settlement.hpp"
@@ -27,7 +28,7 @@ std::optional<problem> read_settlement(const json& body, settlement_request& wan
   if (body.contains("id") == body.contains("all"))
     return invalid_field("id",
                          std::string("the id of one open item is expected") + (wanted.writes_off ? R"(, or else "all": true.)" : "."));
-  if (wanted.writes_off && wanted.reason.empty()) return invalid_field("reason", "say why it is written off.");
+  if (wanted.writes_off && wanted.reason.empty()) return invalid_field("reason", "a reason for the write-off is required.");
   return std::nullopt;
 }
 
@@ -38,7 +39,7 @@ result<json> answers_to_step(const system_declaration& system, const shard_answe
     if (a && a->status == 409) return rejection::conflict(detail);
     if (outcome != completion::done)
       return rejection{outcome == completion::unknown ? rejection_kind::outcome_unknown : rejection_kind::stopped,
-                       "The whole system must take part. " +
+                       "Settling an open item needs every shard, but one shard did not complete its part. " +
                            about_shard(system, {static_cast<shard_id>(all.size()), static_cast<shard_id>(answers.size())}, detail),
                        {},
                        1000};
@@ -65,8 +66,9 @@ action settle_losses(const site& s, const call_ptr& c) {
   const auto& body = std::get<json>(parsed);
   if (c->r.from_node)
     return operation_plan{
-        [&s, body](const std::function<void(make_response)>& done) { s.shard().take_settlement_step(body, responding_by(done)); }};
-  if (c->target.parameter("shard") != nullptr) return render(bad_parameter("shard", "every shard takes part; leave it out."), c->r);
+        [&s, body](const std::function<void(make_response)>& done) { s.shard().run_settlement_step(body, responding_by(done)); }};
+  if (c->target.parameter("shard") != nullptr)
+    return render(bad_parameter("shard", "a settlement always involves all shards; leave this parameter out."), c->r);
   settlement_request wanted{.id = {}, .writes_off = (*c)[2] == "write-off"};
   if (const auto p = read_settlement(body, wanted)) return render(*p, c->r);
   const auto by = principal_of(*c);

@@ -8,9 +8,9 @@
 
 #include "core/declaration/microservices.hpp"
 #include "core/queries/settlement.hpp"
-#include "core/reports/books.hpp"
 #include "core/reports/circuit_breakers.hpp"
 #include "core/reports/context.hpp"
+#include "core/reports/invariants.hpp"
 #include "core/reports/lists.hpp"
 #include "core/reports/supervision_tree.hpp"
 
@@ -36,19 +36,20 @@ shard_mask mask_of(shard_range shards) {
   return mask;
 }
 
-// The shards of the microservice that runs this context. None if the system is not split, or if every microservice runs it, as it does an
-// external service.
+// Returns the shards of the microservice that runs this context. Returns no shards if the system is not split into microservices, or if
+// every microservice runs the context, as is the case for an external service.
 shard_mask own_shards_of(const shard_reports& all, std::string_view context) {
   const auto* const c = all.system.find_context(context);
   return c == nullptr || c->microservice.count == 1 ? shard_mask() : mask_of(c->microservice.shards(count_parts(all)));
 }
 
-// Other microservices report what they have for a context, but only its own microservice knows whether it runs.
+// Whether a shard of the microservice that runs this bounded context has failed to report. Reports from other microservices cannot replace
+// it: they list the messages that wait for the context, but not whether the context is running.
 bool is_context_unavailable(const shard_reports& all, std::string_view context) {
   return (own_shards_of(all, context) & all.missing).any();
 }
 
-// ISO texts sort as their times do.
+// ISO 8601 texts in UTC sort in chronological order, so they need no parsing.
 void sort_oldest_first(reports::rows& listed) {
   std::ranges::stable_sort(listed, {}, [](const json& row) { return row.value("since", ""); });
 }
@@ -71,7 +72,8 @@ json merge_circuit_breakers(const shard_reports& all) {
   return reports::write(merged);
 }
 
-// The shards that one node of a microservice leads share its slots, but each has reported them.
+// Corrects the merged concurrency limit of a bulkhead. Shards that have the same leader share one limit, but each of them has reported it,
+// so the sum is too high.
 void count_slots_by_node(const shard_reports& all, reports::supervision_tree& context) {
   const auto answered = own_shards_of(all, context.name) & ~all.missing;
   if (answered.count() < 2 || !context.children) return;
@@ -109,14 +111,14 @@ json merge_actors(const shard_reports& all) {
   return reports::write(merged);
 }
 
-json merge_books(const shard_reports& all) {
-  auto merged = merged_parts<reports::books>(all);
-  for (auto& book : merged.all) sort_oldest_first(book.differences);
+json merge_invariants(const shard_reports& all) {
+  auto merged = merged_parts<reports::invariants>(all);
+  for (auto& invariant : merged.all) sort_oldest_first(invariant.differences);
   return reports::write(merged);
 }
 
-json merge_holds(const shard_reports& all) {
-  auto merged = merged_parts<reports::holds>(all);
+json merge_locks(const shard_reports& all) {
+  auto merged = merged_parts<reports::locks>(all);
   sort_oldest_first(merged.listed);
   return reports::write(merged);
 }
@@ -139,7 +141,7 @@ json merge_dead_letters(const shard_reports& all) {
   return merged;
 }
 
-// One shard fires each schedule, and only that shard lists it.
+// Concatenates the shards' lists of schedules. There are no duplicates, because each schedule is run and listed by only one shard.
 json merge_schedules(const shard_reports& all) { return reports::write(merged_parts<reports::rows>(all, reports::appended)); }
 
 json merge_losses(const shard_reports& all) {
@@ -157,8 +159,8 @@ report_merger merger_of(std::string_view path) {
                                                                     {"/actuator/supervisors", merge_supervisors},
                                                                     {"/actuator/contexts", merge_contexts},
                                                                     {"/actuator/actors", merge_actors},
-                                                                    {"/actuator/books", merge_books},
-                                                                    {"/actuator/holds", merge_holds},
+                                                                    {"/actuator/invariants", merge_invariants},
+                                                                    {"/actuator/locks", merge_locks},
                                                                     {"/actuator/outbox", merge_backlog<reports::outbox>},
                                                                     {"/actuator/calls", merge_backlog<reports::calls>},
                                                                     {"/actuator/deadletters", merge_dead_letters},
@@ -199,7 +201,8 @@ json merge_faults(const shard_reports& all) {
   return merged;
 }
 
-// A fault of a route fires at the receiver. A view that is derived from one source is projected in the shards of that source.
+// A fault that targets a route ("sender->receiver") takes effect in the receiver's shards. A fault that targets a view's projector also
+// takes effect in the shards that build the view, which may belong to another microservice.
 shard_mask shards_of_fault_target(const system_declaration& system, std::string_view target, shard_id total) {
   constexpr std::string_view arrow = "->";
   if (const auto at = target.find(arrow); at != std::string_view::npos) target.remove_prefix(at + arrow.size());

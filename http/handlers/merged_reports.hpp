@@ -1,5 +1,5 @@
-// Merges the operator's reports of several shards into one report about contexts and microservices (docs/adr/0172). core/reports/ has the
-// rule of each field. Pure.
+// Merges the /actuator reports of several shards into one report about contexts and microservices (docs/adr/0172). core/reports/ defines
+// how each field is merged. other_nodes.cpp calls these functions, which are pure.
 #pragma once
 
 #include <cstdint>
@@ -15,24 +15,29 @@ namespace crema::http {
 
 struct shard_reports {
   const system_declaration& system;
-  std::vector<nlohmann::json> parts;   ///< by shard; null: the shard has given none
-  shard_mask missing = {};             ///< were asked, and have not answered
-  std::vector<std::string> leaders{};  ///< by shard; may be empty if each microservice has one shard
+  std::vector<nlohmann::json> parts;  ///< each shard's report; null if the shard gave no report
+  shard_mask missing = {};            ///< the shards that were asked, but did not answer
+  /// Each shard's leader. The list may be empty if each microservice has one shard.
+  std::vector<std::string> leaders{};
 };
 
-/// Throws json::exception if a part is not a report of its kind.
+/// Merges one kind of report. Throws json::exception if a part is not a report of that kind.
 using report_merger = nlohmann::json (*)(const shard_reports&);
-/// For a GET of this fixed_path; nullptr if it has no report.
+/// Returns the merger for a GET of this built-in path, or nullptr if the path has no report.
 report_merger merger_of(std::string_view path);
 
-/// `failed`: the entries of `failedShards`.
+/// Merges the shards' results of an operator's retry, replay or drop of messages. `failed` describes the shards that failed, and becomes
+/// the JSON member `failedShards`.
 nlohmann::json merge_backlog_changes(const shard_reports& all, std::vector<nlohmann::json> failed);
 
-/// A fault for several shards has the same id in each of them, from this one on. A shard counts the faults that are only its own from 1.
+/// The lowest id of a fault that is injected into several shards at once. Such a fault has one id in all those shards. Faults of a single
+/// shard are numbered from 1 by their shard.
 inline constexpr std::uint64_t first_shared_fault_id = 100'000;
-/// Each part is a fault or a list of faults. Returns a list that has each fault once.
+/// Merges the injected faults that the shards report, each as one fault or as a list. A fault that was injected into several shards appears
+/// only once in the result.
 nlohmann::json merge_faults(const shard_reports& all);
-/// The shards in which a fault with this target can fire. All shards, if the target names no context.
+/// Returns the shards in which an injected fault with this target can take effect. Returns all shards if the target names no bounded
+/// context.
 shard_mask shards_of_fault_target(const system_declaration& system, std::string_view target, shard_id total);
 
 }  // namespace crema::http

@@ -1,5 +1,5 @@
-// In a cluster, only the leader runs actors. So operator requests about them are forwarded to the leader, which handles them like HTTP
-// requests.
+// Forwards operators' requests between nodes. In a cluster, only a shard's leader runs its actors, so a request about actors goes to that
+// leader, which routes it like an HTTP request. With several shards, the responses of their leaders are merged.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -28,13 +28,16 @@ using nlohmann::json;
 
 constexpr std::size_t spans_max = 1000;
 
-response as_it_came(const node_response& a) {
+response relayed_response(const node_response& a) {
   constexpr std::array known{content::json, content::problem, content::ndjson};
-  const auto at = std::find(known.begin(), known.end(), a.content_type);  // a response's is a constant
+  // A response's content type is a string_view, so it must point to a constant.
+  const auto at = std::find(known.begin(), known.end(), a.content_type);
   return {a.status, at == known.end() ? std::string_view() : *at, a.body, a.headers};
 }
 
-node_request asked_by(const request& r, std::string base) { return {std::string(name_of(r.verb)), r.target, r.body, std::move(base)}; }
+node_request to_node_request(const request& r, std::string base) {
+  return {std::string(name_of(r.verb)), r.target, r.body, std::move(base)};
+}
 
 method method_named(std::string_view name) {
   for (std::size_t m = 0; m < method_count; ++m)
@@ -48,7 +51,7 @@ shard_mask missing_in(const shard_answers& answers) {
   return missing;
 }
 
-response naming_missing(response answer, shard_mask missing) {
+response with_missing_shards(response answer, shard_mask missing) {
   if (missing.any()) answer.header("Crema-Missing-Shards", list_shards(missing));
   return answer;
 }
@@ -57,7 +60,7 @@ shard_id count_shards(const system_facade& facade) { return static_cast<shard_id
 
 const shard_mask every_shard = shard_mask().set();
 
-// The answer of a shard that is not among those `wanted` has the status 0.
+// Sends the request to the leader of each shard in `wanted`. Each other shard gets a placeholder response with the status 0.
 void ask_leaders(const site& s, shard_mask wanted, const node_request& asked, const std::function<void(const shard_answers&)>& done) {
   struct gathering {
     explicit gathering(std::size_t shards) : answers(shards, node_response()), open(shards) {}
@@ -94,10 +97,12 @@ shard_reports reports_in(const site& s, const shard_answers& answers) {
   return all;
 }
 
-// The response if the answers cannot be merged: a shard has refused, or has answered without a body. A report leaves out the shards that
-// do not answer, unless nothing would remain. `has_own_part`: this node adds something to the report.
+// Checks whether the shards' answers can be merged, and returns nullopt if so. Otherwise returns the response to send instead, for example
+// a shard's rejection. A read tolerates shards that do not answer, as long as something remains to report. `has_own_part` says that this
+// node adds entries of its own, so something always remains.
 std::optional<response> unmerged_response(const site& s, const shard_answers& answers, const request& now, bool has_own_part = false) {
-  // An earlier attempt may have removed it from only some shards, and a node can lead only those of which it has a replica.
+  // For two kinds of request, a 404 from only some shards is not an error. For a DELETE, an earlier attempt may have succeeded in those
+  // shards. For a transfer of leadership (/lead), the node may have no replica of those shards.
   const bool may_be_absent = now.verb == method::remove || now.path().ends_with("/lead");
   shard_mask unaffected, absent;
   for (std::size_t shard = 0; shard < answers.size(); ++shard) {
@@ -112,7 +117,7 @@ std::optional<response> unmerged_response(const site& s, const shard_answers& an
   for (std::size_t shard = 0; shard < answers.size(); ++shard) {
     if (unaffected[shard] || (missing[shard] && can_leave_out)) continue;
     if (!answers[shard]) return render(answers[shard].why(), now);
-    if (const auto& a = *answers[shard]; a.status == 204 || a.status >= 300) return as_it_came(a);
+    if (const auto& a = *answers[shard]; a.status == 204 || a.status >= 300) return relayed_response(a);
   }
   return std::nullopt;
 }
@@ -125,32 +130,33 @@ std::function<void(const shard_answers&)> combining_for(std::function<void(make_
   };
 }
 
-// Asks the leader of each shard that is `wanted`, and has `combine` make one response.
+// Sends the request to the leader of each shard in `wanted`. `combine` builds one response from their answers.
 operation_plan ask_shards(const site& s, shard_mask wanted, node_request asked, answers_combiner combine) {
   return {[&s, wanted, asked = std::move(asked), combine = std::move(combine)](const std::function<void(make_response)>& done) {
     ask_leaders(s, wanted, asked, combining_for(done, combine));
   }};
 }
 
-// Every shard gives the same answer to a change, such as the stop of a context.
+// Sends the request to the leaders of all shards. For a read, merges their reports. For a change, such as stopping a bounded context,
+// returns the first shard's answer, because every shard gives the same answer.
 action ask_and_merge(const site& s, const request& r, const fixed_path& path) {
   const auto merge = is_reading(r.verb) ? merger_of(path.path) : nullptr;
   if (merge == nullptr && is_reading(r.verb)) throw std::logic_error("the report " + std::string(path.path) + " has no merger");
-  return ask_shards(s, every_shard, asked_by(r, base_url(r, {})), [&s, merge](const shard_answers& answers, const request& now) {
+  return ask_shards(s, every_shard, to_node_request(r, base_url(r, {})), [&s, merge](const shard_answers& answers, const request& now) {
     if (auto unmerged = unmerged_response(s, answers, now)) return std::move(*unmerged);
-    if (merge == nullptr) return as_it_came(*answers.front());
-    return naming_missing(json_document(merge(reports_in(s, answers))), missing_in(answers));
+    if (merge == nullptr) return relayed_response(*answers.front());
+    return with_missing_shards(json_document(merge(reports_in(s, answers))), missing_in(answers));
   });
 }
 
-// If only some shards fail, the response must still name what the others have changed.
+// Retries, replays or drops messages in all shards. If only some shards fail, the response still lists what the other shards have changed.
 action change_backlog_in_shards(const site& s, const call& c) {
   backlog_change wanted;
   if (const auto p = read_backlog_request(s, c, wanted)) return render(*p, c.r);
   shard_mask concerned;
   for (const auto& id : wanted.filter.ids) concerned.set(id.offset % s.shards.size());
   if (concerned.none()) concerned.set();
-  return ask_shards(s, every_shard, asked_by(c.r, {}), [&s, concerned](const shard_answers& answers, const request& now) {
+  return ask_shards(s, every_shard, to_node_request(c.r, {}), [&s, concerned](const shard_answers& answers, const request& now) {
     std::vector<json> failed;
     bool is_any_done = false;
     for (shard_id shard = 0; shard < answers.size(); ++shard) {
@@ -177,27 +183,29 @@ shard_mask shards_of_fault(const site& s, const json& fault) {
   return shards_of_fault_target(s.facade.system(), target.is_string() ? target.get<std::string>() : "", count_shards(s.facade));
 }
 
-// One fault, as the shards that have it show it together.
+// Sends a request about one fault to the shards in `wanted`, and merges their answers into one description of the fault.
 operation_plan ask_for_fault(const site& s, shard_mask wanted, node_request asked) {
   return ask_shards(s, wanted, std::move(asked), [&s](const shard_answers& answers, const request& now) {
     const auto found = merge_faults(reports_in(s, answers));
     if (found.empty()) return unmerged_response(s, answers, now).value();
-    return naming_missing(show_fault(s, now, result<json>(found.front())), missing_in(answers) & shards_of_fault(s, found.front()));
+    return with_missing_shards(show_fault(s, now, result<json>(found.front())), missing_in(answers) & shards_of_fault(s, found.front()));
   });
 }
 
 operation_plan list_faults(const site& s, const request& r, json of_nodes) {
-  return ask_shards(s, every_shard, asked_by(r, {}), [&s, own = std::move(of_nodes)](const shard_answers& answers, const request& now) {
-    if (auto unmerged = unmerged_response(s, answers, now, !own.empty())) return std::move(*unmerged);
-    auto all = own;
-    for (const auto& fault : merge_faults(reports_in(s, answers))) all.push_back(fault);
-    return naming_missing(json_document(all), missing_in(answers));
-  });
+  return ask_shards(s, every_shard, to_node_request(r, {}),
+                    [&s, own = std::move(of_nodes)](const shard_answers& answers, const request& now) {
+                      if (auto unmerged = unmerged_response(s, answers, now, !own.empty())) return std::move(*unmerged);
+                      auto all = own;
+                      for (const auto& fault : merge_faults(reports_in(s, answers))) all.push_back(fault);
+                      return with_missing_shards(json_document(all), missing_in(answers));
+                    });
 }
 
-// It lists the faults first. The list counts a fault of several shards once, and tells which shards the removal of one fault needs.
+// Removes one injected fault, or all of them, from the shards. It lists the faults first, for two reasons: to find the shards that have a
+// given fault, and to count a fault of several shards only once.
 operation_plan remove_faults(const site& s, const request& r, std::optional<std::uint64_t> id, std::size_t removed_of_nodes) {
-  return {[&s, asked = asked_by(r, {}), id, removed_of_nodes](const std::function<void(make_response)>& done) {
+  return {[&s, asked = to_node_request(r, {}), id, removed_of_nodes](const std::function<void(make_response)>& done) {
     ask_leaders(s, every_shard, {"GET", "/actuator/faults", {}, {}}, [&s, asked, id, removed_of_nodes, done](const shard_answers& listed) {
       const auto faults = merge_faults(reports_in(s, listed));
       auto wanted = every_shard;
@@ -211,7 +219,8 @@ operation_plan remove_faults(const site& s, const request& r, std::optional<std:
   }};
 }
 
-// A clock is that of the actors that run here.
+// Adds a fault with the target "node", such as a clock jump. It acts on the actors that run on this node, so it is added to each shard that
+// this node leads.
 result<json> add_where_this_node_leads(system_facade& facade, const json& fields) {
   result<json> added(rejection::conflict("This node leads no shard, so this fault would never fire; send it to a node that leads one."));
   for (std::size_t shard = 0; shard < count_shards(facade); ++shard)
@@ -226,16 +235,18 @@ action add_cluster_fault(const site& s, const call_ptr& c, const fixed_path& pat
   auto fields = std::get<json>(parsed);
   const auto target = fields.value("target", json());
   auto* const of_nodes = s.facade.faults_of_nodes();
-  if (of_nodes != nullptr && target != "shard" && of_nodes->is_between_nodes(fields)) return show_fault(s, c->r, of_nodes->add(fields));
-  // The same in every shard. Six digits: a shard counts its own from 1, and those of nodes have seven.
+  if (of_nodes != nullptr && target != "shard" && of_nodes->is_node_fault(fields)) return show_fault(s, c->r, of_nodes->add(fields));
+  // Give the injected fault one id for all shards. The id has six digits, so it cannot collide with the id of a fault in a single shard
+  // (counted from 1) or in a node (seven digits).
   if (!s.shards.empty() && target != "shard") {
     fields["id"] = first_shared_fault_id + process::random_number() % (9 * first_shared_fault_id);
     if (fields.value("seed", json(0)) == 0)
-      fields["seed"] = process::random_number() >> 40U | 1U;  // so that the listed seed repeats the fault
+      // Give all shards one random seed, so that the seed that the fault's listing shows can reproduce the fault.
+      fields["seed"] = process::random_number() >> 40U | 1U;
   }
   if (target == "node") return show_fault(s, c->r, add_where_this_node_leads(s.facade, fields));
   if (s.shards.empty() || c->target.parameter("shard") != nullptr) return forward_to_leaders(s, c, path);
-  auto asked = asked_by(c->r, base_url(c->r, {}));
+  auto asked = to_node_request(c->r, base_url(c->r, {}));
   asked.body = dump_json(fields);
   return ask_for_fault(s, shards_of_fault(s, fields), std::move(asked));
 }
@@ -260,9 +271,9 @@ response show_spans(const json& found, const request& r) {
 }
 
 operation_plan ask_leader(system_facade& facade, const request& r, std::string base) {
-  return {[&facade, asked = asked_by(r, std::move(base))](std::function<void(make_response)> done) {
+  return {[&facade, asked = to_node_request(r, std::move(base))](std::function<void(make_response)> done) {
     facade.others()->ask_leader(asked, [done = std::move(done)](const result<node_response>& a) {
-      done([a](const request& now) { return a ? as_it_came(*a) : render(a.why(), now); });
+      done([a](const request& now) { return a ? relayed_response(*a) : render(a.why(), now); });
     });
   }};
 }
@@ -270,7 +281,7 @@ operation_plan ask_leader(system_facade& facade, const request& r, std::string b
 void ask_leader_of_shard(const site& s, std::size_t shard, node_request asked, const node_responses& done) {
   asked.target.append(asked.target.find('?') == std::string::npos ? "?" : "&").append("shard=").append(std::to_string(shard));
   auto* const others = s.facade.shard(shard).others();
-  if (others == nullptr) return s.run_slowly([&s, asked = std::move(asked), done] { handle_node(s, asked, done); });
+  if (others == nullptr) return s.run_blocking([&s, asked = std::move(asked), done] { handle_node(s, asked, done); });
   const auto take = [&s, shard, others, done](result<node_response> a) {
     if (!a) others->mark_unavailable();
     if (!a && a.why().kind == rejection_kind::stopped)
@@ -296,9 +307,11 @@ action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& pa
     return ask_and_merge(s, r, path);
   }
   if (!s.shards.empty() && (!shard || *shard >= s.shards.size()))
-    return render(bad_parameter("shard", "0 to " + std::to_string(s.shards.size() - 1) +
-                                             " is expected, as each shard has faults of its own. Their list shows the shard."),
-                  r);
+    return render(
+        bad_parameter("shard",
+                      "0 to " + std::to_string(s.shards.size() - 1) +
+                          " is expected, because each shard has its own faults. GET /actuator/faults shows the shard of each fault."),
+        r);
   if (asked != nullptr && !shard) return render(bad_parameter("shard", "a number is expected; with one shard, leave it out."), r);
   const auto& at = s.shards.empty() ? s : *s.shards[*shard];
   return is_handled_remotely(at.facade, r) ? ask_leader(at.facade, r, base_url(r, {})) : path.answer(at, c);
@@ -315,13 +328,14 @@ action handle_cluster_faults(const site& s, const call_ptr& c, const fixed_path&
       if (fault.at("id") == *id) return json_document(fault);
   }
   if (c->target.parameter("shard") != nullptr) return forward_to_leaders(s, c, path);
-  if (is_of_one) return removes ? remove_faults(s, r, parse_id((*c)[2]), 0) : ask_for_fault(s, every_shard, asked_by(r, base_url(r, {})));
+  if (is_of_one)
+    return removes ? remove_faults(s, r, parse_id((*c)[2]), 0) : ask_for_fault(s, every_shard, to_node_request(r, base_url(r, {})));
   if (removes) return remove_faults(s, r, std::nullopt, of_nodes == nullptr ? 0 : of_nodes->remove({}));
   return list_faults(s, r, of_nodes == nullptr ? json::array() : of_nodes->all());
 }
 
 operation_plan ask_all_for_spans(system_facade& facade, const request& r, std::string trace_id) {
-  return {[&facade, asked = asked_by(r, {}), trace_id = std::move(trace_id)](std::function<void(make_response)> done) {
+  return {[&facade, asked = to_node_request(r, {}), trace_id = std::move(trace_id)](std::function<void(make_response)> done) {
     auto own = spans_in(facade.traces(trace_id));
     facade.others()->ask_all(asked, [done = std::move(done), own = std::move(own), trace_id](const std::vector<node_response>& answers) {
       auto all = own;
@@ -349,23 +363,23 @@ void handle_node(const site& s, const node_request& asked, const std::function<v
   r->target = asked.target;
   r->body = asked.body;
   r->base = asked.base;
-  r->content_type = "application/json";  // or it would have been refused where it was asked
+  r->content_type = "application/json";  // the forwarding node has already checked the content type
   r->from_node = true;
   r->times = time_format_of(s.facade.system());
-  const auto tell = [r, done](const response& a) { done({a.status, std::string(a.content_type), a.headers, a.body}); };
+  const auto reply = [r, done](const response& a) { done({a.status, std::string(a.content_type), a.headers, a.body}); };
   try {
     const auto todo = route(s, *r);
     if (const auto* operation = std::get_if<operation_plan>(&todo.what))
-      operation->start([r, tell](const make_response& make) { tell(make(*r)); });
+      operation->start([r, reply](const make_response& make) { reply(make(*r)); });
     else if (const auto* plan = std::get_if<background_plan>(&todo.what))
-      tell(plan->run());
+      reply(plan->run());
     else if (const auto* ready = std::get_if<response>(&todo.what))
-      tell(*ready);
+      reply(*ready);
     else
-      tell(not_found(*r, "This request cannot be forwarded between nodes."));
-  } catch (const query_rejected& e) { tell(render(e.why(), *r)); } catch (const std::exception& e) {
+      reply(not_found(*r, "This request cannot be forwarded between nodes."));
+  } catch (const query_rejected& e) { reply(render(e.why(), *r)); } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a request from another node failed", {{"what", e.what()}, {"target", asked.target}});
-    tell(render(problem{problem_code::internal, {}}, *r));
+    reply(render(problem{problem_code::internal, {}}, *r));
   }
 }
 

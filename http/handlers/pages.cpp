@@ -13,8 +13,8 @@ namespace {
 constexpr std::string_view index_name = "index.html";
 constexpr std::string_view html = "text/html;charset=UTF-8";
 
-// Allows only the node's own resources, and no framing by other sites.
-constexpr std::string_view guarding_lines =
+// The security headers of the web UI. They let a page load only this node's resources, and forbid other sites to show it in a frame.
+constexpr std::string_view security_headers =
     "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "
     "font-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'\r\n"
     "X-Content-Type-Options: nosniff\r\nReferrer-Policy: same-origin\r\nX-Frame-Options: DENY\r\n";
@@ -38,14 +38,14 @@ constexpr std::pair<std::string_view, std::string_view> types[] = {{".html", htm
                                                                    {".txt", content::text},
                                                                    {".map", "application/json"}};
 
-// Empty: by its name this is no file.
+// Returns the media type for the name's extension, or an empty string if the name has no known extension.
 std::string_view type_of(std::string_view name) noexcept {
   for (const auto& [ending, type] : types)
     if (name.ends_with(ending)) return type;
   return {};
 }
 
-// "app-5QZ3K2AB.js": what is in it never changes under this name.
+// Whether the name contains a content hash, as "app-5QZ3K2AB.js" does. Such a file never changes, so browsers may cache it forever.
 bool has_hash(std::string_view name) noexcept {
   constexpr std::size_t digits_min = 8;
   const auto dash = name.rfind('-');
@@ -67,13 +67,14 @@ std::string with_prefix(std::string page, std::string_view prefix) {
   return page;
 }
 
-// `named`: an attribute of the page that is empty there, as data-system="".
+// Inserts `value` into an empty attribute of the page. `named` is the text before the value, such as `data-system="`.
 std::string with_value(std::string page, std::string_view named, std::string_view value) {
   if (const auto at = page.find(named); at != std::string::npos) page.insert(at + named.size(), value);
   return page;
 }
 
-// ",order,payment": pages name the microservices of missing shards. A shard that belongs to none has an empty name.
+// Lists the microservice of each shard, as in ",order,payment", so that the UI can name the microservice of a missing shard. A shard that
+// belongs to no microservice has an empty name.
 std::string microservices_by_shard(const system_declaration& system, shard_id shards) {
   std::string names;
   for (shard_id shard = 0; shard < shards; ++shard) {
@@ -111,17 +112,19 @@ std::optional<response> pages::browser_redirect(const request& r, const std::str
 
 response pages::answer(const request& r, std::span<const std::string> below, const std::string& prefix) const {
   const auto missing = [&](const char* why) { return render(problem{problem_code::not_found, why}, r); };
-  if (index_.empty()) return missing("This node has no pages for browsers: it was built without them (CREMA_WEB=OFF).");
+  if (index_.empty()) return missing("This node has no web UI, because it was built without one (CREMA_WEB=OFF).");
   if (below.empty() && !r.path().ends_with('/')) return redirect(prefix + "/ui/");
   const auto name = joined(below);
   if (const auto found = files_.find(name); found != files_.end() && name != index_name) return send(found->second, r);
-  // A script of an older build must not be answered with a page.
-  if (name != index_name && !type_of(name).empty()) return missing("The pages have no such file; reload the page.");
-  return {200, html, with_prefix(index_, prefix), std::string(guarding_lines)};
+  // An unknown file, such as a script of an older build, gets 404. Other unknown paths get index.html, but a browser that expects a script
+  // could not parse that page.
+  if (name != index_name && !type_of(name).empty())
+    return missing("The web UI has no such file. The node may have been upgraded; reload the page.");
+  return {200, html, with_prefix(index_, prefix), std::string(security_headers)};
 }
 
 response pages::send(const served_file& f, const request& r) const {
-  response answer{200, f.type, {}, std::string(guarding_lines)};
+  response answer{200, f.type, {}, std::string(security_headers)};
   answer.tag = f.tag;
   answer.has_immutable_content = f.is_immutable;
   answer.constant = f.file->plain;

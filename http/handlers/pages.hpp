@@ -1,7 +1,8 @@
 // Serves the web UI under /ui/: static files embedded in the binary. The UI gets its data from the other endpoints.
 //
-// The UI routes on the client, so every path that is not a file returns index.html. The server inserts the path before "/ui/" (a system or
-// proxy prefix), and fills data-system="" and data-time-zone="", which a browser cannot query before it signs in. Immutable; thread-safe.
+// The UI does its routing in the browser, so every path that is not a file returns index.html. In that page, the server inserts the
+// system's or proxy's prefix before each "/ui/". It also fills in attributes such as data-system="" and data-time-zone="", because a
+// browser cannot query these values before it signs in. Immutable and thread-safe.
 #pragma once
 
 #include <optional>
@@ -20,7 +21,7 @@ class pages {
  public:
   pages(const server_settings& settings, const system_declaration& system, shard_id shards);
 
-  /// `below`: the path segments after /ui/. `prefix`: the path before it.
+  /// Serves a file or index.html. `below` has the path segments after /ui/, and `prefix` is the part of the path before /ui/.
   response answer(const request& r, std::span<const std::string> below, const std::string& prefix) const;
   /// Redirects a browser from the root to the UI. Returns nullopt if the client wants links, or there is no UI.
   std::optional<response> browser_redirect(const request& r, const std::string& prefix) const;
@@ -30,12 +31,12 @@ class pages {
     const page_file* file;
     std::string_view type;
     bool is_immutable;
-    std::string tag;  // of `plain`
+    std::string tag;  // the ETag of the uncompressed file
   };
   response send(const served_file& f, const request& r) const;
 
   std::unordered_map<std::string_view, served_file> files_;
-  std::string index_;  // empty: there are no pages
+  std::string index_;  // the text of index.html; empty if the build has no web UI
   bool compresses_;
 };
 

@@ -38,9 +38,10 @@ std::optional<problem> partial_change(const system_declaration& system, const st
       others += why;
   }
   if (others.empty() || (done.empty() && is_known)) return std::nullopt;
-  if (done.empty()) return problem{problem_code::outcome_unknown, "It was not confirmed." + others, {}, 1000};
+  if (done.empty())
+    return problem{problem_code::outcome_unknown, "No shard has confirmed the change, so its outcome is unknown." + others, {}, 1000};
   const auto where = system.microservices.empty() ? "these shards: " + done : "only a part of the system";
-  return problem{problem_code::partly_done, "It was carried out in " + where + "." + others, {}, 1000};
+  return problem{problem_code::partly_done, "The change was made in " + where + "." + others, {}, 1000};
 }
 
 }  // namespace crema::http

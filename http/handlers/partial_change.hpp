@@ -1,4 +1,4 @@
-// Reports an operator's change whose outcome differed between shards. Pure.
+// Builds the error for an operator's change that succeeded in some shards but not in others. All functions are pure.
 #pragma once
 
 #include <optional>
@@ -17,14 +17,15 @@ struct shard_result {
   completion outcome = completion::unknown;
   std::string detail = {};
 };
-/// What a shard's answer proves about a change.
+/// Classifies a shard's answer to a change as done, certainly not done, or unknown.
 shard_result result_of_shard(const result<node_response>& answer);
 
-/// "The microservice 'drink': " and the detail, unless that names it already.
+/// Prefixes `detail` with the shard's name, such as "The microservice 'drink': ", unless `detail` already begins with that name.
 std::string about_shard(const system_declaration& system, shard_position shard, const std::string& detail);
 
-/// `answers`: by shard. `unaffected`: shards that have nothing to change, whose answers do not count.
-/// Nothing if every other shard carried it out, or if none did for certain: then one answer speaks for all.
+/// Returns a problem if the change was executed in only some shards, or if its outcome is unknown in any shard. Returns nullopt if all
+/// shards executed it, or if certainly no shard did; any one answer then represents all of them. `answers` is indexed by shard. The shards
+/// in `unaffected` had nothing to change, and their answers are ignored.
 std::optional<problem> partial_change(const system_declaration& system, const std::vector<result<node_response>>& answers,
                                       shard_mask unaffected = {});
 

@@ -35,7 +35,7 @@ action handle_profiles(const site& s, const call_ptr& c) { return links(s, c->r,
 
 action handle_profile(const site& s, const call_ptr& c) {
   const auto* const entry = s.table.find((*c)[1]);
-  if (entry == nullptr) return not_found(c->r, "There is no such collection.");
+  if (entry == nullptr) return not_found(c->r, "There is no such collection. GET /profile lists the collections.");
   return response{200, content::schema, profile_of(s.facade.system(), *entry->declared)};
 }
 
@@ -57,7 +57,8 @@ action handle_page(const site& s, const call_ptr& c) { return s.files.answer(c->
 action handle_info(const site& s, const call_ptr&) {
   const auto& system = s.facade.system();
   json contexts = json::array(), unused = json::array();
-  json collections = json::object();  // for programs that know an aggregate by its context: order/11
+  // Maps each bounded context to its collection, so that a client can turn a name such as order/11 into a URL.
+  json collections = json::object();
   for (const auto& context : system.contexts) {
     contexts.push_back(context.name);
     if (!context.is_used(s.webhooks.settings())) unused.push_back(context.name);
@@ -80,10 +81,10 @@ action handle_metrics(const site& s, const call_ptr& c) {
 action handle_settings(const site& s, const call_ptr&) { return json_response(200, s.settings.explained); }
 
 action handle_permissions(const site& s, const call_ptr&) {
-  return json_document(json{{"asked", s.auth.asks()}, {"collections", permissions_of(s.facade.system())}});
+  return json_document(json{{"asked", s.auth.requires_credentials()}, {"collections", permissions_of(s.facade.system())}});
 }
 
-// shard_operations::inspect() with the end of the path.
+// Serves the report of shard_operations::inspect() that the last path segment names.
 action inspect(const site& s, const call_ptr& c) { return json_document(s.shard().inspect((*c)[1])); }
 
 action handle_cluster(const site& s, const call_ptr& c) {
@@ -92,10 +93,10 @@ action handle_cluster(const site& s, const call_ptr& c) {
                             : json_document(document);
 }
 
-action handle_holds(const site& s, const call_ptr& c) {
+action handle_locks(const site& s, const call_ptr& c) {
   std::optional<std::uint16_t> context;
   if (const auto p = read_context(s.facade.system(), c->target, context)) return render(*p, c->r);
-  return background_plan{[&s, context] { return json_document(s.shard().holds(context)); }};
+  return background_plan{[&s, context] { return json_document(s.shard().locks(context)); }};
 }
 
 action handle_actors(const site& s, const call_ptr& c) {
@@ -123,7 +124,8 @@ action switch_context(const site& s, const call_ptr& c) {
   const auto &name = (*c)[2], &what = (*c)[3];
   const bool running = what == "start";
   if (!running && what != "stop") return not_found(c->r);
-  if (s.facade.system().find_context(name) == nullptr) return not_found(c->r, "There is no such context.");
+  if (s.facade.system().find_context(name) == nullptr)
+    return not_found(c->r, "There is no such context. GET /actuator/contexts lists the bounded contexts.");
   return operate([&s, name, running](auto done) { s.shard().switch_context(name, running, std::move(done)); },
                  json_document(json{{"name", name}, {"state", running ? "running" : "stopped"}}));
 }
@@ -148,7 +150,8 @@ action start_backup(const site& s, const call_ptr& c) {
   if (directory.empty()) return render(invalid_field("directory", "the name of a directory is required."), c->r);
   if (directory.find("://") != std::string::npos)
     return render(invalid_field("directory", "a directory is expected; for a bucket, set backup.url."), c->r);
-  if (!s.settings.take_backup) return render(invalid_field("directory", "this node keeps its data in memory, and takes no backup."), c->r);
+  if (!s.settings.take_backup)
+    return render(invalid_field("directory", "this node keeps its data only in memory, so it cannot take a backup."), c->r);
   return operate([&s, directory](auto done) { s.settings.take_backup(s.prefix, directory, std::move(done)); },
                  json_document({{"directory", directory}}));
 }
@@ -182,11 +185,12 @@ action handle_fault(const site& s, const call_ptr& c) {
   return not_found(c->r, "There is no such fault; GET /actuator/faults lists them.");
 }
 
-// The drill of the original breakfast service: a fault like any other, whose request is a GET. It always needs the token, because a
-// web page can cause a GET that looks like the user's own, such as a redirect from an address that the user has typed.
+// Serves GET /makeZombie, which injects a fault that makes the liveness probe fail. Because this GET changes the node, it always requires
+// the management token. Otherwise a web page could trigger it with a request that looks like the user's own, such as a redirect from an
+// address that the user has typed.
 action make_zombie(const site& s, const call_ptr& c) {
-  if (const auto why = s.auth.management.refuse(c->r)) return render(*why, c->r);
-  if (!s.auth.management.knows(c->r))
+  if (const auto why = s.auth.management.reject(c->r)) return render(*why, c->r);
+  if (!s.auth.management.carries_token(c->r))
     return render(not_allowed("/makeZombie needs http.managementToken. Set it, or add the fault 'zombie' to the target 'node'."), c->r);
   if (s.facade.live() && c->r.verb == method::get) {
     const json zombie{{"target", "node"}, {"kind", "zombie"}, {"note", "/makeZombie"}};
@@ -198,7 +202,9 @@ action make_zombie(const site& s, const call_ptr& c) {
 }
 
 action answer_is_healthy(const site& s, const call_ptr& c) {
-  if (!s.facade.live()) return render(problem{problem_code::internal, "This node is a zombie and waits to be restarted."}, c->r);
+  if (!s.facade.live())
+    return render(problem{problem_code::internal, "This node has failed its liveness check (it is a zombie), and waits to be restarted."},
+                  c->r);
   return response{200, content::text, "healthy\n"};
 }
 
@@ -235,17 +241,17 @@ constexpr std::array all{
     fixed_path{"/actuator/health", probe, read_only, handle_health},
     fixed_path{"/actuator/health/liveness", probe, read_only, handle_health},
     fixed_path{"/actuator/health/readiness", probe, read_only, handle_health},
-    fixed_path{"/actuator/conditions", is_operation, read_only, handle_conditions, "What is wrong in the whole system", "conditions"},
+    fixed_path{"/actuator/conditions", is_operation, read_only, handle_conditions, "The current problems of the whole system", "conditions"},
     fixed_path{"/actuator/info", is_operation | for_managers, read_only, handle_info, "Version and system", "info"},
     fixed_path{"/actuator/prometheus", is_operation | server_wide, read_only, handle_metrics},
     fixed_path{"/actuator/history", is_operation, read_only, handle_time_series, "Time series of the system's metrics for the last hour", "history"},
     fixed_path{"/actuator/settings", management, read_only, handle_settings, "This node's settings, with secrets masked", "setting[]"},
     fixed_path{"/actuator/permissions", is_operation, read_only, handle_permissions, "The permissions of each role", "permissions"},
-    fixed_path{"/actuator/circuitbreakers", asked_of_leader, read_only, inspect, "Bulkheads and their circuits", "circuitBreakers"},
+    fixed_path{"/actuator/circuitbreakers", asked_of_leader, read_only, inspect, "The bulkhead and the circuit breaker of each context", "circuitBreakers"},
     fixed_path{"/actuator/supervisors", asked_of_leader, read_only, inspect, "The supervision tree", "supervisionTree"},
-    fixed_path{"/actuator/actors", asked_of_leader, read_only, handle_actors, "The active actors, the worst first", "actors"},
-    fixed_path{"/actuator/books", asked_of_leader, read_only, inspect, "The books, and whether they balance", "books"},
-    fixed_path{"/actuator/holds", asked_of_leader, read_only, handle_holds, "Pending steps, and who waits for them", "holds"},
+    fixed_path{"/actuator/actors", asked_of_leader, read_only, handle_actors, "The active actors, sorted by the age of their oldest message", "actors"},
+    fixed_path{"/actuator/invariants", asked_of_leader, read_only, inspect, "The invariants, and whether they hold", "invariants"},
+    fixed_path{"/actuator/locks", asked_of_leader, read_only, handle_locks, "Locks on aggregates, and the messages that wait for them", "locks"},
     fixed_path{"/actuator/outbox", asked_of_leader, read_only, list_backlog, "Durable messages not yet consumed", "outbox"},
     fixed_path{"/actuator/calls", asked_of_leader, read_only, list_backlog, "External services, and their calls that have no result yet", "calls"},
     fixed_path{"/actuator/schedules", asked_of_leader, read_only, inspect, "Schedules, with their last and next due time", "schedule[]"},
@@ -267,16 +273,16 @@ constexpr std::array all{
     fixed_path{"/actuator/calls/drop", managed_by_leader, "POST, OPTIONS", change_backlog, {}, {}, {"*", "*"}},
     fixed_path{"/actuator/calls/resume", managed_by_leader, "POST, OPTIONS", resume_calls, {}, {}, {"service"}},
     fixed_path{"/actuator/calls/{call}/resolve", managed_by_leader, "POST, OPTIONS", resolve_call, {}, {}, {"", "*"}},
-    fixed_path{"/actuator/losses", managed_by_leader, read_only, list_losses, "The open items of losses, and their settlements", "losses"},
+    fixed_path{"/actuator/losses", managed_by_leader, read_only, list_losses, "The transactions that a loss of data has left incomplete (open items), and how they were settled", "losses"},
     fixed_path{"/actuator/losses/resolve", managed_by_leader, "POST, OPTIONS", settle_losses, {}, {}, {"", "*"}},
     fixed_path{"/actuator/losses/write-off", managed_by_leader, "POST, OPTIONS", settle_losses, {}, {}, {"", "*"}},
-    fixed_path{"/actuator/senders", management, read_only, list_refused_senders, "The senders that are refused for their failures", "refusedSender[]"},
-    fixed_path{"/actuator/senders/{sender}", management, "DELETE, OPTIONS", lift_refusal},
+    fixed_path{"/actuator/senders", management, read_only, list_rejected_senders, "The clients that are rejected because their requests caused failures", "rejectedSender[]"},
+    fixed_path{"/actuator/senders/{sender}", management, "DELETE, OPTIONS", lift_rejection},
     fixed_path{"/actuator/barrier", management, read_only, handle_barrier},
     fixed_path{"/actuator/groups/{name}", management, "DELETE, OPTIONS", delete_group},
     fixed_path{"/actuator/erasures", management | for_managers, "GET, HEAD, OPTIONS, POST", handle_erasures, {}, {}, {"dryRun", "subjects"}},
-    fixed_path{"/actuator/imports/{name}", managed_by_leader, read_only, show_import, "The lines of an import that are done", "import"},
-    fixed_path{"/actuator/imports/{name}/lines", management | takes_bytes, "POST, OPTIONS", import_lines, {}, {}, {"firstLine"}},
+    fixed_path{"/actuator/imports/{name}", managed_by_leader, read_only, show_import, "The lines of an import that have been imported", "import"},
+    fixed_path{"/actuator/imports/{name}/lines", management | has_binary_body, "POST, OPTIONS", import_lines, {}, {}, {"firstLine"}},
     fixed_path{"/actuator/backup", management, "POST, OPTIONS", start_backup, {}, {}, {"", "directory"}},
     fixed_path{"/actuator/faults", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, POST, DELETE", handle_faults, {}, {}, {"", "*"}},
     fixed_path{"/actuator/faults/{id}", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, DELETE", handle_fault},
@@ -297,7 +303,8 @@ response describe_problems(const request& r, const std::string* slug) {
   const auto known = problem_kinds();
   if (slug != nullptr) {
     const auto kind = std::ranges::find(known, std::string_view(*slug), &problem_kind::slug);
-    return kind == known.end() ? not_found(r, "There is no such kind of problem.") : response{200, content::text, explanation(*kind)};
+    return kind == known.end() ? not_found(r, "There is no such kind of problem. GET /problems lists all kinds.")
+                               : response{200, content::text, explanation(*kind)};
   }
   std::string list;
   for (const auto& kind : known) list.append("/problems/").append(kind.slug).append("\n");

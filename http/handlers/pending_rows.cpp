@@ -12,13 +12,14 @@ namespace crema::http {
 
 class pending_rows::shard_follower : public std::enable_shared_from_this<shard_follower> {
  public:
-  using aggregate = std::pair<std::uint16_t, std::uint64_t>;  // context and number
+  using aggregate = std::pair<std::uint16_t, std::uint64_t>;  // context and id
 
   struct entry final : waiter {
     std::shared_ptr<shard_follower> owner;
-    std::optional<std::multimap<aggregate, entry*>::iterator> place;  // this and the following: under the owner's mutex
+    // The owner's mutex guards this member and the members below it.
+    std::optional<std::multimap<aggregate, entry*>::iterator> place;
     stored_row row;
-    bool was_read = false;  // so if the row is missing, it has gone
+    bool was_read = false;  // the row has been seen, so a missing row now means that it was removed
     result_handler done;
 
     ~entry() override {
@@ -33,7 +34,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
 
   shard_follower(shard_facade& shard, executor run) : shard_(shard), run_(std::move(run)) {}
 
-  // The row is read after the waiter is entered, so no commit falls between the two.
+  // Registers a waiter, and then reads its row. In this order, no commit can be missed.
   std::unique_ptr<waiter> add(aggregate of, stored_row known, bool is_readable, result_handler done) {
     auto added = std::make_unique<entry>();
     added->owner = shared_from_this();
@@ -48,7 +49,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
     return added;
   }
 
-  // At most one pass runs or is queued.
+  // Called after a commit. Schedules a pass over the changed rows, unless a pass is already running or queued.
   void wake() {
     {
       const lock_guard lock(mutex_);
@@ -61,7 +62,9 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
 
  private:
   static constexpr std::uint32_t events_per_pass = 1000;
-  static constexpr std::uint64_t events_per_remote_row = 16;  // a row of another node costs a round trip
+  // The assumed cost of reading one row from another node, in units of reading one event. It is used to choose between reading all awaited
+  // rows and reading the new events.
+  static constexpr std::uint64_t events_per_remote_row = 16;
 
   void schedule() {
     run_([self = shared_from_this()] { self->run_pass(); }, shard_.queries_wait({}));
@@ -69,7 +72,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
 
   void run_pass() {
     try {
-      for (const auto& changed : take_changed()) read_row(changed);
+      for (const auto& changed : collect_changed()) read_row(changed);
     } catch (const std::exception& e) { note_failure(e.what()); }
     {
       const lock_guard lock(mutex_);
@@ -78,8 +81,8 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
     schedule();
   }
 
-  // Those of the waiters' aggregates that may have changed since the last pass.
-  std::vector<aggregate> take_changed() {
+  // Returns the aggregates that have waiters and may have changed since the last pass.
+  std::vector<aggregate> collect_changed() {
     unique_lock lock(mutex_);
     has_updates_ = false;
     const auto from = next_offset_;
@@ -112,43 +115,44 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
 
   void read_row(aggregate of) try {
     const collection_ref rows{false, of.first};
-    if (!shard_.queries_wait({})) return take_row(of, shard_.get(rows, of.second));
+    if (!shard_.queries_wait({})) return on_row_read(of, shard_.get(rows, of.second));
     shard_.fetch(rows, of.second, [weak = weak_from_this(), of](const result<std::optional<stored_row>>& row, shard_mask) {
-      if (const auto self = weak.lock()) row ? self->take_row(of, *row) : self->note_failure(row.why().detail);
+      if (const auto self = weak.lock()) row ? self->on_row_read(of, *row) : self->note_failure(row.why().detail);
     });
   } catch (const std::exception& e) { note_failure(e.what()); }
 
-  // The next commit has all rows read. Until then the waiters keep what they know.
+  // Notes that a row could not be read, so that all awaited rows are read again after the next commit. Until then, each waiter keeps its
+  // last known state.
   void note_failure(const std::string& why) {
     telemetry::log(telemetry::level::debug, "a row that a request waits for could not be read", {{"reason", why}});
     const lock_guard lock(mutex_);
     has_failed_ = true;
   }
 
-  void take_row(aggregate of, const std::optional<stored_row>& row) {
+  void on_row_read(aggregate of, const std::optional<stored_row>& row) {
     const auto& context = shard_.system().contexts[of.first];
     const bool is_pending = row && satisfies(*row, context, "pending", context.is_pending);
-    std::vector<result_handler> to_tell;
+    std::vector<result_handler> to_notify;
     {
       const lock_guard lock(mutex_);
       for (auto [at, end] = waiters_.equal_range(of); at != end;) {
         auto& w = *(at++)->second;
-        if (row ? row->version < w.row.version : !w.was_read) continue;  // this replica is behind
+        if (row ? row->version < w.row.version : !w.was_read) continue;  // ignore a read that is older than what the waiter already knows
         w.was_read = true;
         if (row) w.row = *row;
         if (is_pending) continue;
-        to_tell.push_back(std::move(w.done));
+        to_notify.push_back(std::move(w.done));
         waiters_.erase(*std::exchange(w.place, std::nullopt));
       }
     }
-    for (const auto& done : to_tell) done(row);
+    for (const auto& done : to_notify) done(row);
   }
 
   shard_facade& shard_;
   const executor run_;
   mutex mutex_;
   std::multimap<aggregate, entry*> waiters_ GUARDED_BY(mutex_);
-  std::uint64_t next_offset_ GUARDED_BY(mutex_) = 0;  // every waiter has seen what is before it
+  std::uint64_t next_offset_ GUARDED_BY(mutex_) = 0;  // the events before this offset have been checked for all waiters
   bool is_running_ GUARDED_BY(mutex_) = false, has_updates_ GUARDED_BY(mutex_) = false, has_failed_ GUARDED_BY(mutex_) = false;
 };
 

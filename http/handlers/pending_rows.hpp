@@ -1,8 +1,9 @@
-// Tells requests when the aggregate that they wait for is no longer pending (Prefer: wait).
+// Implements the header Prefer: wait, with which a client delays its response until an aggregate has left its pending state. This class
+// notifies the waiting request. HTTP sessions call it, on any thread.
 //
-// It subscribes once to each shard. After a commit it reads either the rows that are waited for, or the new events and then only the
-// rows that these name: whichever are fewer. So the work never grows with waiters times commits. While nobody waits, it reads nothing.
-// Thread-safe.
+// It subscribes once to each shard. After a commit, it does the cheaper of two things: it reads all rows that requests wait for, or it
+// reads the new events and then only the rows that those events name. So the work never grows as the number of waiters times the number of
+// commits. While no request waits, it reads nothing.
 #pragma once
 
 #include <functional>
@@ -19,19 +20,22 @@ class pending_rows {
  public:
   /// Runs `work` later. With `may_block`, on a thread that may wait for other nodes. Called on any thread; must not block.
   using executor = std::function<void(std::function<void()> work, bool may_block)>;
-  /// Nothing: the aggregate was removed or archived. Called at most once, on any thread. Must not block.
+  /// Receives the row that is no longer pending, or nullopt if the aggregate was removed or archived. Called at most once, on any thread.
+  /// Must not block.
   using result_handler = std::function<void(std::optional<stored_row>)>;
 
-  /// Destroying it cancels the wait.
+  /// A handle for one wait. Destroying the handle cancels the wait.
   class waiter {
    public:
     virtual ~waiter() = default;
-    /// The newest state that was seen.
+    /// Returns the newest state of the row that has been read during the wait.
     virtual stored_row latest() const = 0;
   };
 
-  /// `known`: a pending state of the aggregate. `is_readable`: it was read from `facade`, whose queries may otherwise not see it yet.
-  /// `run`: the executor of a shard's first waiter also serves all later ones.
+  /// Starts waiting until the aggregate has left its pending state. `known` is its current state.
+  ///
+  /// `is_readable` says that `known` was read from `facade`. If it is false, this node's replica may not have the row yet, so a missing row
+  /// is not taken as removed. Only the first wait in each shard uses its `run`; later waits in that shard share that executor.
   std::unique_ptr<waiter> wait(system_facade& facade, const context_declaration& context, stored_row known, bool is_readable,
                                const executor& run, result_handler done);
   /// Ends the subscriptions. Afterwards no commit starts any work.

@@ -1,6 +1,8 @@
-// Authorization: all role-based rules for paths, rows, events and commands. The router calls admit_request() before any handler; handlers
-// call the other functions before they show or change anything. An unreadable row returns 404, which hides its existence. With
-// authentication off, everything is allowed and only management_guard protects the node, but anonymous clients have only their grants.
+// Authorization: all role-based rules for paths, rows, events and commands. The router calls admit_request() before any handler. Handlers
+// call the other functions before they show or change anything. A row that the client may not read gets 404, which hides its existence.
+//
+// With authentication off, roles are not checked, and only management_guard protects the node. The exception is a request that declares
+// itself anonymous: it is always limited to the grants of the role "anonymous".
 #include <algorithm>
 
 #include <crema/sender.hpp>
@@ -35,10 +37,10 @@ void fill_hidden(value& command, std::string_view name, const scalar& with) {
 std::optional<problem> admit_request(const site& s, call& c, path_trait traits) {
   if (c.r.from_node || c.r.verb == method::options || has(traits, path_trait::public_access)) return std::nullopt;
   const bool is_operation = has(traits, path_trait::is_operation);
-  if (s.is_anonymous(c.r)) return is_operation ? refuse_anonymous(s, c) : s.settings.anonymous->identify(c);
-  if (!s.auth.asks()) return std::nullopt;
-  if (is_operation && s.auth.management.knows(c.r)) return std::nullopt;
-  if (auto refused = identify(s, c)) return refused;
+  if (s.is_anonymous(c.r)) return is_operation ? reject_anonymous(s, c) : s.settings.anonymous->identify(c);
+  if (!s.auth.requires_credentials()) return std::nullopt;
+  if (is_operation && s.auth.management.carries_token(c.r)) return std::nullopt;
+  if (auto rejected = identify(s, c)) return rejected;
   if (!is_operation || c.requester->has(identity::operator_role)) return std::nullopt;
   if (has(traits, path_trait::for_managers) && c.requester->has(identity::manager)) return std::nullopt;
   return not_allowed("Only an operator may access this endpoint.");
@@ -46,7 +48,7 @@ std::optional<problem> admit_request(const site& s, call& c, path_trait traits) 
 
 principal principal_of(const call& c) { return c.requester ? c.requester->recorded : principal(); }
 
-std::optional<problem> refuse_anonymous(const site& s, const call& c) {
+std::optional<problem> reject_anonymous(const site& s, const call& c) {
   if (!s.is_anonymous(c.r)) return std::nullopt;
   return not_allowed("An anonymous client may not do this. Sign in, and leave out the header " +
                      std::string(s.settings.anonymous->header()) + ".");
@@ -96,7 +98,7 @@ std::optional<problem> authorize_read(const site& s, const call& c, const resour
       std::ranges::any_of(finders, [&](const auto& f) { return !f.up_to && !f.is_index && std::ranges::count(f.fields, own) > 0; });
   const auto search =
       can_search ? "search by your own " + std::string(row.fields[own].name) + " (/" + entry.declared->collection + "/search), or " : "";
-  return not_allowed("You may read only your own resources: " + search + "request one by its number.");
+  return not_allowed("You may read only your own resources: " + search + "request one by its id.");
 }
 
 std::optional<problem> authorize_events(const site& s, const call& c, std::optional<std::uint16_t> context) {
@@ -106,8 +108,9 @@ std::optional<problem> authorize_events(const site& s, const call& c, std::optio
                      ". Ask for those of another context (?context=), or of one resource (/{collection}/{id}/events).");
 }
 
-// Selects the grants by the command of a new resource, or by the row of an existing one. That row may be outdated, and a key may find
-// another user's aggregate, so the aggregate checks the owner again.
+// A grant may cover only the user's own rows. The owner is then read from the existing row, or from the command if it creates the row. This
+// check alone is not enough: the row may be outdated, and a key in the command may lead to another user's aggregate. So the aggregate
+// checks the owner again when it handles the command.
 std::optional<problem> authorize_command(const site& s, const call& c, const resource_entry& entry, const verb_declaration& chosen,
                                          command_request& command) {
   if (!c.requester) return std::nullopt;

@@ -1,4 +1,4 @@
-// Reading collections: pages, single rows and finders.
+// The handlers for reading collections: pages of rows, single rows, and finders (declared queries).
 #include <algorithm>
 
 #include <crema/calendar.hpp>
@@ -14,25 +14,30 @@ namespace crema::http {
 
 namespace {
 
-// Counting takes a step for each match, so beyond this a filtered list has no total.
+// Counting the matches of a filter means reading each of them. So a filtered list with more matches than this reports no total.
 constexpr std::uint64_t counted_matches_max = 1000, counted_with_cursor_max = 100;
-// Each piece of such a file reads all rows again, so its pieces are larger.
+// If no index gives the requested order, each chunk of a CSV export reads and sorts all rows again. So such an export uses larger chunks.
 constexpr std::uint32_t csv_rows_per_full_sort = 10'000;
 
 problem as_parameter(const rejection& why) { return {problem_code::bad_parameter, why.detail, why.field}; }
 
-// An empty page would say that there is none.
+// Builds the error for a value that the finder (a declared query) does not index. Returning an empty page instead would wrongly suggest
+// that no row has this value.
 problem not_among(const field_spec& field, const finder_declaration& finder) {
   std::string those;
   for (const auto literal : finder.among)
     those.append(those.empty() ? "'" : ", '").append(field.literals[static_cast<std::size_t>(literal)]).append("'");
   const std::string name(field.name);
-  return {problem_code::bad_parameter, "Field '" + name + "' must be one of " + those + ": " + finder.name + " finds no others.", name};
+  return {problem_code::bad_parameter,
+          "Field '" + name + "' must be one of " + those + ": " + finder.name + " does not index other values.", name};
 }
 
-// See context_builder::sets_time_zone. Throws query_rejected.
+// Returns the system's time zone. An aggregate may store it (context_builder::sets_time_zone); otherwise it comes from the settings. Throws
+// query_rejected.
 std::string time_zone_of(const site& s, const request& r) {
-  auto missing = r.missing_shards;  // has only the shards of the rows. The zone is reference data, so a copy serves
+  // The request lists only the unavailable shards that its own rows need. Add all other unavailable shards, so that the time zone is read
+  // from its copy in an available shard.
+  auto missing = r.missing_shards;
   for (std::size_t shard = 0; const auto* const facade : s.facade.shards()) {
     if (facade->others() != nullptr && facade->others()->is_unavailable()) missing.set(shard);
     ++shard;
@@ -48,7 +53,8 @@ std::string time_zone_of(const site& s, const request& r) {
   return s.settings.time_zone;
 }
 
-// Unlike other preferences, an unknown zone is not ignored: the times in a file do not show their zone.
+// Chooses the CSV format for the request. An unknown time zone in the Prefer header is rejected, whereas other invalid preferences are
+// ignored. The reason is that times in a CSV file do not show their zone, so the user would not notice the mistake.
 result<csv_format> csv_format_of(const site& s, const request& r, const record_type& row) {
   const auto zone = preference_in(r.prefer, "timezone");
   if (zone && !is_time_zone(*zone))
@@ -58,21 +64,22 @@ result<csv_format> csv_format_of(const site& s, const request& r, const record_t
 
 response show_item(const site& s, const request& r, const resource_entry& entry, const stored_row& row) {
   response answer{200, rows_media(r.accept)};
-  if (entry.context != nullptr) answer.version = row.version;  // a view's row versions do not outlive a rebuild
+  // A view's row gets no version, because rebuilding the view changes its versions.
+  if (entry.context != nullptr) answer.version = row.version;
   if (answer.version) answer.scope = s.scope_of(entry, row.id);
   append_resource(answer.body, entry, s.base(r), row);
   note_applied_wait(answer, wait_s_of(s, r, entry));
   return answer;
 }
 
-// A request for a collection, or for one of its finders.
+// A request for the rows of a collection, or for one of its finders (declared queries).
 struct list_call {
   const site& s;
   call_ptr c;
   const resource_entry& entry;
   paging paged;
   const finder_declaration* finder = nullptr;
-  std::vector<scalar> arguments{};  // views into the request
+  std::vector<scalar> arguments{};  // text arguments point into the request
 
   bool is_sum() const { return finder != nullptr && finder->sum_of; }
 };
@@ -89,7 +96,8 @@ bool accepts_total(const row_filter& filter, const value& sum) {
   return filter.accepts(f.is_money ? operand_field(f).get(std::get<nested>(total).object) : total);
 }
 
-// The rows are added up in pieces, so only the number of groups has a limit. A filter on a summed field selects sums, as HAVING does.
+// Computes sums by group, like SQL's GROUP BY. Rows are read and added up in batches, so there is a limit on the number of groups, but not
+// on the number of rows. A filter on a summed field applies to the sums, like SQL's HAVING.
 result<page> read_sums(const list_call& l, const page_request& wanted) {
   const auto most = l.s.settings.sum_rows_max;
   page_request piece{.limit = most, .sort = {}, .count_limit = 0, .may_be_short = true};
@@ -98,20 +106,20 @@ result<page> read_sums(const list_call& l, const page_request& wanted) {
     (is_summed(*l.entry.declared->row, *l.finder, filter.field) ? on_totals : piece.filters).push_back(filter);
   piece.sort = order_of_range(*l.entry.declared, piece.filters);
   piece.sort.push_back({});
-  for (std::vector<stored_row> so_far;;) {
+  for (std::vector<stored_row> subtotals;;) {
     auto found = read_stored(l, piece);
     if (!found) return found;
-    std::ranges::move(found->rows, std::back_inserter(so_far));
-    auto sums = sums_of(so_far, *l.finder);
+    std::ranges::move(found->rows, std::back_inserter(subtotals));
+    auto sums = sums_of(subtotals, *l.finder);
     if (!sums) return sums.why();
     if (sums->size() > most)
-      return rejection::invalid({},
-                                "There are more than " + std::to_string(most) + " sums (runtime.sortRowsMax); ask for a shorter range.");
+      return rejection::invalid(
+          {}, "There are more than " + std::to_string(most) + " sums in the result (runtime.sortRowsMax); ask for a shorter range.");
     if (!found->has_more) {
       for (const auto& filter : on_totals) std::erase_if(*sums, [&](const stored_row& sum) { return !accepts_total(filter, sum.row); });
-      return cut_page(std::move(*sums), wanted);
+      return select_page(std::move(*sums), wanted);
     }
-    so_far = std::move(*sums);
+    subtotals = std::move(*sums);
     piece.after = std::move(found->end);
   }
 }
@@ -122,7 +130,7 @@ result<page> read_rows(const list_call& l, const page_request& wanted) {
   return found;
 }
 
-// As a file for a spreadsheet: the page that was asked for, or else all rows.
+// Exports the list as CSV: one page if the request has paging parameters, and otherwise all rows.
 action rows_as_csv(list_call l) {
   auto format = csv_format_of(l.s, l.c->r, *l.entry.declared->row);
   if (!format) return render(as_parameter(format.why()), l.c->r);
@@ -144,7 +152,7 @@ action rows_as_csv(list_call l) {
                         if (std::exchange(is_first, false)) format->append_names(out);
                         for (const auto& row : found->rows) format->append_row(out, row);
                         wanted.after = found->end;
-                        if (found->needed_full_sort && !l.c->r.has_budget) wanted.limit = std::max(wanted.limit, csv_rows_per_full_sort);
+                        if (found->needed_full_sort && !l.c->r.has_quota) wanted.limit = std::max(wanted.limit, csv_rows_per_full_sort);
                         return !one_page && found->has_more;
                       }};
 }
@@ -167,16 +175,19 @@ response list_answer(const list_call& l, const result<page>& found) {
   return answer;
 }
 
-// Tries this thread first if an index applies, and falls back to the background pool. A large page delays the thread's other connections,
-// so clients with a budget always use the pool.
+// Reads a list of rows. A cheap query runs on the I/O thread, and a query that needs a long scan runs in a pool. Queries of clients with a
+// quota (all except staff) always run in the pool, because even a large page would delay the I/O thread's other connections.
 action read_list(list_call l) {
   if (prefers_csv(l.c->r.accept)) return rows_as_csv(std::move(l));
   auto wanted = l.paged.to_request();
-  // Page numbers need full pages. A finder's caller may have no right to see the row at which a scan stops.
+  // Allow a long scan to stop early and return a short page. That is not possible in two cases:
+  // - The request has a page number, because page numbers work only with full pages.
+  // - The request uses a finder (a declared query). The cursor would reveal the row at which the scan stopped, and the client may have no
+  //   permission to see that row.
   wanted.may_be_short = l.finder == nullptr && l.c->target.parameter("page") == nullptr;
   if (l.paged.cursor) wanted.count_limit = l.s.settings.deep_offset;
   if (!wanted.filters.empty()) wanted.count_limit = l.paged.cursor ? counted_with_cursor_max : counted_matches_max;
-  if (!l.c->r.has_budget && !l.is_sum() && wanted.offset <= l.s.settings.deep_offset) {
+  if (!l.c->r.has_quota && !l.is_sum() && wanted.offset <= l.s.settings.deep_offset) {
     auto bounded = wanted;
     bounded.scan_limit = l.s.settings.deep_offset + wanted.limit;
     if (const auto found = read_rows(l, bounded); !found || found->complete) return list_answer(l, found);
@@ -190,7 +201,7 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
     const auto& name = finder.parameter(type, i).name;
     if (c->target.parameter(name) == nullptr) return render(bad_parameter(name, "this parameter is required."), c->r);
   }
-  if (const auto refused = authorize_read(s, *c, entry, &finder)) return render(*refused, c->r);
+  if (const auto rejected = authorize_read(s, *c, entry, &finder)) return render(*rejected, c->r);
   const auto size = finder.plain_array ? s.settings.plain_array_max : s.settings.page_size_max;
   auto paged = parse_paging(c->target, *entry.declared, &finder, size, size, [&] { return time_zone_of(s, c->r); });
   if (!paged) return render(as_parameter(paged.why()), c->r);
@@ -209,7 +220,7 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
 }  // namespace
 
 action read_collection(const site& s, const call_ptr& c, const resource_entry& entry) {
-  if (const auto refused = authorize_read(s, *c, entry, nullptr)) return render(*refused, c->r);
+  if (const auto rejected = authorize_read(s, *c, entry, nullptr)) return render(*rejected, c->r);
   const auto size_max = s.settings.page_size_max;
   auto paged = parse_paging(c->target, *entry.declared, nullptr, std::min(s.settings.page_size_default, size_max), size_max,
                             [&] { return time_zone_of(s, c->r); });
@@ -230,8 +241,8 @@ action read_item(const site& s, const call_ptr& c, const resource_entry& entry, 
 action read_search(const site& s, const call_ptr& c, const resource_entry& entry) {
   const auto& r = c->r;
   const auto in = [&](route_id route, const auto& answer) {
-    auto refused = reject_method(r, read_only);
-    return on_route(route, refused ? action(std::move(*refused)) : action(answer()));
+    auto rejected = reject_method(r, read_only);
+    return on_route(route, rejected ? action(std::move(*rejected)) : action(answer()));
   };
   if (c->size() == 2) return in(entry.search_route, [&] { return response{200, rows_media(r.accept), search_body(entry, s.base(r))}; });
   const auto& finders = entry.declared->finders;

@@ -6,7 +6,7 @@ namespace crema::http {
 
 namespace {
 
-// FROZEN. It is no path, so no client's request has it.
+// FROZEN: part of the peer protocol. The target does not begin with a slash, so an HTTP client cannot request it.
 constexpr const char* revoked_tokens_target = "revoked-tokens";
 
 }  // namespace

@@ -1,7 +1,8 @@
-// Makes the tokens of signed-out users known at every node of a cluster (ADR 59). Format: docs/formats/peer-protocol.md.
+// Distributes the tokens of signed-out users to every node of a cluster (ADR 59). Format: docs/formats/peer-protocol.md.
 //
-// A sign-out is sent to all nodes that can be reached. A node that has missed one, or has restarted, finds it by anti-entropy: it sends a
-// digest of its list, and a node with another list responds with that. No shard takes part. Thread-safe; nothing blocks.
+// A sign-out is sent to all reachable nodes. A node that has missed a sign-out, or has restarted, catches up by anti-entropy: it
+// periodically sends a digest of its list, and each node whose list differs responds with its whole list. The shards are not involved.
+// Thread-safe; no function blocks.
 #pragma once
 
 #include <chrono>
@@ -17,11 +18,13 @@ namespace crema::http {
 
 inline constexpr std::chrono::seconds revoked_tokens_interval{1};
 
-/// `revocations`: as token_verifier::revoke returns them. `done` is called when all have answered, or their time is up.
+/// Sends `revocations`, as token_verifier::revoke returns them, to all other nodes. `done` is called when all nodes have answered or timed
+/// out.
 void send_revoked_tokens(other_nodes& others, std::string revocations, std::function<void()> done);
-/// Call it every revoked_tokens_interval.
+/// Runs one round of anti-entropy, and adds the revocations that this node lacks. Call it every revoked_tokens_interval.
 void fetch_revoked_tokens(other_nodes& others, const std::shared_ptr<identity::token_verifier>& tokens, std::int64_t now_s);
-/// Answers the requests of these two, and returns nullopt for any other. `tokens` is null if this node accepts none.
+/// Answers the requests that send_revoked_tokens() and fetch_revoked_tokens() send. Returns nullopt for any other request. `tokens` is null
+/// if this node does not accept tokens.
 std::optional<node_response> answer_revoked_tokens(const node_request& asked, identity::token_verifier* tokens, std::int64_t now_s);
 
 }  // namespace crema::http

@@ -31,37 +31,38 @@ bool names_key(const resource_entry& entry, std::span<const std::string> path) {
 
 action handle_resource(const site& s, const call_ptr& c, const resource_entry& entry);
 
-// A sender who may not see every row must not learn whether a key exists. So an unknown key stands for an unknown number.
+// Serves a path such as /stocks/key/A-17, by looking up the id for the key. A client that may not see every row must not learn whether a
+// key exists. So for such a client, an unknown key gets the response of an id that does not exist.
 action handle_by_key(const site& s, const call_ptr& c, const resource_entry& entry) {
-  constexpr std::uint64_t unused_number = std::numeric_limits<std::int64_t>::max();
+  constexpr std::uint64_t unused_id = std::numeric_limits<std::int64_t>::max();
   const bool looks_up = c->r.verb != method::options;
-  const auto id = looks_up ? number_of_key(s.facade, entry.ref, (*c)[2]) : std::nullopt;
+  const auto id = looks_up ? id_of_key(s.facade, entry.ref, (*c)[2]) : std::nullopt;
   if (!id && looks_up && may_read_all(*c, entry)) return on_route(entry.item_route, render(no_such_resource(), c->r));
-  const auto by_number = std::make_shared<call>(*c);
-  auto& segments = by_number->target.segments;
-  *segments.erase(segments.begin() + static_cast<std::ptrdiff_t>(c->depth) + 1) = std::to_string(id.value_or(unused_number));
-  return handle_resource(s, by_number, entry);
+  const auto by_id = std::make_shared<call>(*c);
+  auto& segments = by_id->target.segments;
+  *segments.erase(segments.begin() + static_cast<std::ptrdiff_t>(c->depth) + 1) = std::to_string(id.value_or(unused_id));
+  return handle_resource(s, by_id, entry);
 }
 
 action handle_resource(const site& s, const call_ptr& c, const resource_entry& entry) {
   const auto& r = c->r;
   if (c->size() == 1) {
     if (r.verb == method::post) return on_route(entry.collection_route, plan_command(s, *c, entry, std::nullopt));
-    auto refused = reject_method(r, entry.collection_allow);
-    return on_route(entry.collection_route, refused ? std::move(*refused) : read_collection(s, c, entry));
+    auto rejected = reject_method(r, entry.collection_allow);
+    return on_route(entry.collection_route, rejected ? std::move(*rejected) : read_collection(s, c, entry));
   }
   if ((*c)[1] == "search") return read_search(s, c, entry);
   if (names_key(entry, c->segments())) return handle_by_key(s, c, entry);
   const auto id = parse_id((*c)[1]);
   if (id && c->size() == 2) {
-    if (auto refused = reject_method(r, entry.item_allow)) return on_route(entry.item_route, std::move(*refused));
+    if (auto rejected = reject_method(r, entry.item_allow)) return on_route(entry.item_route, std::move(*rejected));
     return on_route(entry.item_route, is_reading(r.verb) ? read_item(s, c, entry, *id) : plan_command(s, *c, entry, id));
   }
   if (id && c->size() == 3 && (*c)[2] == "events") return on_route(entry.events_route, handle_aggregate_events(s, c, entry, *id));
   if (id && c->size() == 3 && (*c)[2] == "trace") return on_route(entry.trace_route, handle_causal_tree(s, c, entry, *id));
   for (const auto& a : entry.actions) {
     if (!id || c->size() != 3 || (*c)[2] != a.declared->action) continue;
-    if (auto refused = reject_method(r, "POST, OPTIONS")) return on_route(a.route, std::move(*refused));
+    if (auto rejected = reject_method(r, "POST, OPTIONS")) return on_route(a.route, std::move(*rejected));
     return on_route(a.route, plan_command(s, *c, entry, id, a.declared));
   }
   return render(no_such_resource(), r);
@@ -73,7 +74,8 @@ std::vector<std::string> staff_roles_of(const system_declaration& system, const 
   return all;
 }
 
-// An operator who misspells an option, or expects a dry run where there is none, must not get the action without it.
+// Rejects unknown parameters and fields of a management action. Otherwise an operator who misspells an option, or asks for a dry run where
+// none is supported, would execute the action without that option.
 std::optional<problem> reject_unknown_input(const site& s, const call& c, const fixed_path& path) {
   if (!has(path.traits, path_trait::is_management) || is_reading(c.r.verb)) return std::nullopt;
   const auto is_among = [](std::string_view known, const std::string& name) {
@@ -82,13 +84,13 @@ std::optional<problem> reject_unknown_input(const site& s, const call& c, const 
     return false;
   };
   const auto why = [](std::string_view known) {
-    return known.empty() ? "this action takes none." : "this action takes only: " + std::string(known) + ".";
+    return known.empty() ? "this action accepts no such input; leave it out." : "this action accepts only: " + std::string(known) + ".";
   };
   const auto& [parameters, fields] = path.inputs;
   for (const auto& [name, text] : c.target.parameters)
     if (!is_among(parameters, name) && (name != "shard" || !has(path.traits, path_trait::by_leader)))
       return bad_parameter(name, why(parameters));
-  if (c.r.body.empty() || has(path.traits, path_trait::takes_bytes)) return std::nullopt;
+  if (c.r.body.empty() || has(path.traits, path_trait::has_binary_body)) return std::nullopt;
   const auto parsed = parse_body(c.r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return *p;
   for (const auto& field : std::get<json>(parsed).items())
@@ -96,9 +98,9 @@ std::optional<problem> reject_unknown_input(const site& s, const call& c, const 
   return std::nullopt;
 }
 
-// A web page of another origin can send neither JSON nor application/octet-stream.
+// Protects against CSRF: without a preflight, a web page of another origin can send neither JSON nor application/octet-stream.
 std::optional<problem> reject_content_type(const request& r, path_trait traits) {
-  if (!has(traits, path_trait::takes_bytes)) return has(traits, path_trait::is_operation) ? reject_form(r) : std::nullopt;
+  if (!has(traits, path_trait::has_binary_body)) return has(traits, path_trait::is_operation) ? reject_form(r) : std::nullopt;
   if (equal_ignoring_case(r.content_type, "application/octet-stream")) return std::nullopt;
   return problem{problem_code::unsupported_media_type, "Content-Type: application/octet-stream is expected."};
 }
@@ -108,9 +110,9 @@ action handle_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
   if (has(path.traits, path_trait::is_fault) && !s.settings.faults_enabled)
     return not_found(r, "Faults are not enabled on this node; start it with --set faults.enabled=true.");
   // With authentication on, admit_request() has already verified that this is an operator.
-  if (has(path.traits, path_trait::is_management) && !s.auth.asks())
-    if (const auto refused = s.auth.management.refuse(r)) return render(*refused, r);
-  if (auto refused = reject_method(r, path.allow)) return std::move(*refused);
+  if (has(path.traits, path_trait::is_management) && !s.auth.requires_credentials())
+    if (const auto rejected = s.auth.management.reject(r)) return render(*rejected, r);
+  if (auto rejected = reject_method(r, path.allow)) return std::move(*rejected);
   if (const auto why = reject_content_type(r, path.traits)) return render(*why, r);
   if (const auto why = reject_unknown_input(s, *c, path)) return render(*why, r);
   if (!has(path.traits, path_trait::by_leader)) return path.answer(s, c);
@@ -130,19 +132,19 @@ action route(const site& s, const request& r) {
   const auto* const path = entry == nullptr ? s.table.find_fixed(c->segments()) : nullptr;
   if (c->size() > 1 && (*c)[0] == "webhooks")
     if (auto of_service = s.webhooks.answer(s, r)) return std::move(*of_service);
-  if (const auto refused = admit_request(s, *c, path != nullptr ? path->traits : path_trait::none)) return render(*refused, r);
+  if (const auto rejected = admit_request(s, *c, path != nullptr ? path->traits : path_trait::none)) return render(*rejected, r);
   if (entry != nullptr) return handle_resource(s, c, *entry);
   return path != nullptr ? on_route(s.table.id_of(*path), handle_fixed(s, c, *path)) : not_found(r);
 }
 
-site::site(const server_settings& its_settings, const mounted& m, authenticator& its_people, route_id its_first_route)
+site::site(const server_settings& its_settings, const mounted& m, authenticator& its_auth, route_id its_first_route)
     : settings(its_settings),
       facade(*m.facade),
-      auth(its_people),
+      auth(its_auth),
       traces(m.traces),
       recent_metrics(m.recent_metrics),
       topics(m.topics),
-      budgets(m.budgets),
+      quotas(m.quotas),
       prefix(m.prefix),
       depth(static_cast<std::size_t>(std::ranges::count(prefix, '/'))),
       first_route(its_first_route),
@@ -151,8 +153,8 @@ site::site(const server_settings& its_settings, const mounted& m, authenticator&
       webhooks(facade.system(), m.webhooks),
       files(settings, facade.system(), static_cast<shard_id>(facade.shards().size())),
       staff_roles(staff_roles_of(facade.system(), settings)),
-      takes_anonymous(settings.anonymous &&
-                      std::ranges::any_of(table.resources(), [](const auto& entry) { return has_anonymous_grants(*entry.declared); })),
+      allows_anonymous(settings.anonymous &&
+                       std::ranges::any_of(table.resources(), [](const auto& entry) { return has_anonymous_grants(*entry.declared); })),
       conditions(facade.system(), prefix, settings.node, m.metrics) {
   for (auto* const shard : facade.shards())
     shards.push_back(std::make_unique<site>(settings, mounted{prefix, shard, nullptr, recent_metrics}, auth));
@@ -160,7 +162,7 @@ site::site(const server_settings& its_settings, const mounted& m, authenticator&
 
 bool site::is_anonymous(const request& r) const noexcept {
   const auto marks_it = [this](const http_header& h) { return equal_ignoring_case(h.name, settings.anonymous->header()); };
-  return takes_anonymous && std::ranges::any_of(r.all_headers, marks_it);
+  return allows_anonymous && std::ranges::any_of(r.all_headers, marks_it);
 }
 
 bool site::is_webhook(const request& r) const noexcept {
@@ -185,13 +187,13 @@ shard_mask site::missing_for_sessions() const {
 
 std::optional<stored_row> site::row(collection_ref from, std::uint64_t id, shard_mask missing) const {
   if (missing.none()) return facade.get(from, id);
-  // Only a list can be told which shards to read from a copy.
+  // Use list() with a limit of 1, because get() cannot read the missing shards from a copy.
   const auto found = facade.list(from, {.limit = 1, .sort = {{{}, false}}, .after = {{id - 1}}, .without_shards = missing});
   if (!found) throw query_rejected(found.why());
   return !found->rows.empty() && found->rows.front().id == id ? std::optional(found->rows.front()) : std::nullopt;
 }
 
-// What needs no identity is answered also while the session's shard is unavailable.
+// Public paths skip the lookup of the sign-in session, so that they are served even while the shard that stores the session is unavailable.
 std::optional<stored_session> site::stored_session_in(const request& r) const {
   if (!settings.sessions) return std::nullopt;
   const auto path = r.path().substr(prefix.size());
@@ -201,29 +203,31 @@ std::optional<stored_session> site::stored_session_in(const request& r) const {
 }
 
 bool site::reads_data(const request& r) const {
-  // A group goes on without the microservices that are down, so the feed decides what to wait for.
+  // A consumer group's request does not wait for all shards here, because the group continues without the microservices that are down. The
+  // event feed decides which shards to wait for.
   if (!facade.system().microservices.empty() && r.path().substr(prefix.size()) == "/events")
     if (const auto target = parse_target(r.target); target && target->parameter("group") != nullptr) return false;
   if (const auto known = table.reads_data(r.path().substr(prefix.size()))) return *known;
-  const auto target = parse_target(r.target);  // perhaps it is one that is written in another way: /./orders
+  const auto target = parse_target(r.target);  // the path may be another spelling of a known path, such as /./orders
   return target && target->segments.size() > depth && table.reads_data("/" + target->segments[depth]).value_or(false);
 }
 
 site::fallback site::fallback_for(const request& r) const {
-  if (shards.empty() || !is_reading(r.verb)) return fallback::refusal;
+  if (shards.empty() || !is_reading(r.verb)) return fallback::rejection;
   const auto path = r.path().substr(std::min(prefix.size() + 1, r.path().size()));
   const auto collection = path.substr(0, path.find('/')), rest = path.substr(collection.size());
   const auto* const entry = table.find(collection);
-  if (entry == nullptr) return prefers_partial(r.prefer) && reads_of(r).is_stream ? fallback::omission : fallback::refusal;
+  if (entry == nullptr) return prefers_partial(r.prefer) && reads_of(r).is_stream ? fallback::omission : fallback::rejection;
   const bool is_list = rest.size() <= 1 || rest.starts_with("/search");
   if (entry->context != nullptr && entry->context->is_reference_data && (is_list || parse_number(rest.substr(1)))) return fallback::copy;
-  return is_list && prefers_partial(r.prefer) ? fallback::omission : fallback::refusal;
+  return is_list && prefers_partial(r.prefer) ? fallback::omission : fallback::rejection;
 }
 
 version_scope site::scope_of(const resource_entry& entry, std::uint64_t id) const noexcept {
   const auto all = facade.shards();
-  return {all.empty() ? facade.history() : all[shards_of(facade.system(), entry.ref, static_cast<shard_id>(all.size())).of(id)]->history(),
-          entry.context->version};
+  return {
+      all.empty() ? facade.timeline() : all[shards_of(facade.system(), entry.ref, static_cast<shard_id>(all.size())).of(id)]->timeline(),
+      entry.context->version};
 }
 
 shard_mask site::unavailable_for(const query_scope& reads) const {
@@ -264,7 +268,7 @@ std::optional<site::item> site::item_in(const request& r) const {
   const auto path = r.path().substr(prefix.size());
   const auto slash = path.find('/', 1);
   const auto* const entry = slash == std::string_view::npos ? nullptr : table.find(path.substr(1, slash - 1));
-  if (entry == nullptr || (entry->ref.view && facade.system().views[entry->ref.index].chooses_numbers())) return std::nullopt;
+  if (entry == nullptr || (entry->ref.view && facade.system().views[entry->ref.index].chooses_ids())) return std::nullopt;
   const auto end = path.find('/', slash + 1);
   const auto id = parse_number(path.substr(slash + 1, end - slash - 1));
   return id ? std::optional(item{entry->ref, *id, end == std::string_view::npos}) : std::nullopt;
@@ -283,7 +287,7 @@ router::router(const server_settings& settings, const std::vector<mounted>& all,
   };
   for (const auto& m : all) {
     if (several && !is_plain_prefix(m.prefix))
-      throw std::invalid_argument("'" + m.prefix + "' is not the prefix of a system: a slash and a name");
+      throw std::invalid_argument("'" + m.prefix + "' is not a valid prefix for a system; a slash and a name are expected, such as /hotel");
     const auto above = several ? fixed_paths(settings).size() : 0;
     const auto& added = all_.emplace_back(settings, m, auth, static_cast<route_id>(std::max(above, templates_.size())));
     const auto& table = added.table;
@@ -317,13 +321,13 @@ time_format router::time_format_at(std::string_view target) const noexcept {
 
 void router::handle_other_nodes(const std::function<void(std::function<void()> work)>& run) {
   const auto answer = [&run](const site& s, other_nodes& others) {
-    if (!run) return others.answer_by({});
-    others.answer_by([&s, run](node_request asked, std::function<void(node_response)> done) {
+    if (!run) return others.set_request_handler({});
+    others.set_request_handler([&s, run](node_request asked, std::function<void(node_response)> done) {
       run([&s, asked = std::move(asked), done = std::move(done)] { handle_node(s, asked, done); });
     });
   };
   for (auto& m : all_) {
-    if (run) m.run_slowly = run;
+    if (run) m.run_blocking = run;
     if (auto* const others = m.facade.others()) answer(m, *others);
     for (auto* const shard : m.facade.shards())
       if (auto* const others = shard->others()) answer(m, *others);
@@ -352,9 +356,11 @@ action router::route_server_wide(const request& r) const {
   const auto& table = all_.front().table;
   const auto* const path = table.find_fixed(target->segments);
   if (path == nullptr || !has(path->traits, path_trait::server_wide))
-    return not_found(r, "There is no such path outside the system prefixes; GET / lists them.");
-  auto refused = reject_method(r, path->allow);
-  return on_route(table.id_of(*path), refused ? std::move(*refused) : handle_server_wide(r, target->segments));
+    return not_found(
+        r,
+        "There is no such path. This server has several systems, so a path must begin with a system's prefix; GET / lists the prefixes.");
+  auto rejected = reject_method(r, path->allow);
+  return on_route(table.id_of(*path), rejected ? std::move(*rejected) : handle_server_wide(r, target->segments));
 }
 
 response router::handle_server_wide(const request& r, std::span<const std::string> path) const {
@@ -367,7 +373,7 @@ response router::handle_server_wide(const request& r, std::span<const std::strin
   }
   if (path[0] == "problems") return describe_problems(r, path.size() > 1 ? &path[1] : nullptr);
   if (path[1] == "health") return handle_health(r, path.size() > 2 ? path[2] : std::string_view());
-  if (const auto refused = authorize_operator(first, r)) return render(*refused, r);
+  if (const auto rejected = authorize_operator(first, r)) return render(*rejected, r);
   for (const auto& m : all_) publish_conditions(m, r.now, r.ticks_ms);
   return {200, content::metrics, first.facade.metrics()};
 }

@@ -44,63 +44,70 @@ class event_feed;
 
 namespace crema::http {
 
-class budget_report;
+class quota_report;
 
-/// Sends a command to the system facade; answered() turns the result into a response.
+/// Sends a command to the system facade; render_command_response() turns the result into a response.
 struct ask_plan {
   command_request command;
   const resource_entry* entry = nullptr;
-  /// If set, the command must not run. The client gets this problem, unless the command already ran under the same idempotency key.
-  std::optional<problem> refused = {};
-  std::uint32_t wait_s = 0;  ///< for so long the answer waits while the resource is pending
-  /// Set: the command is a webhook's or a sign-in's, has no `entry`, and this makes its response.
+  /// Set if the request has failed authorization. The command is still sent, but only so that its idempotency key is checked, and cannot
+  /// take effect. The client gets this problem, unless the command was already executed under that key.
+  std::optional<problem> rejected = {};
+  std::uint32_t wait_s = 0;  ///< how long the response may be delayed until the resource leaves its pending state (Prefer: wait)
+  /// If set, builds the response instead of the default rendering. Used for the command of a webhook or a sign-in, which belongs to no
+  /// collection.
   std::function<response(const request&, const command_response&)> respond = {};
 };
-/// A resource is pending, and the client prefers to wait until it is not.
+/// Delays the response while a resource is pending, because the client has sent Prefer: wait.
 struct wait_plan {
   const context_declaration* context = nullptr;
   stored_row row;
   std::uint32_t wait_s = 0;  ///< counted from the request's arrival
-  /// With the state at the end of the wait. Nothing: the resource has gone.
+  /// Builds the response from the row's state at the end of the wait. The argument is nullopt if the resource was removed.
   std::function<response(const std::optional<stored_row>&)> respond;
 };
-/// A query that may be slow: to be run on another thread than the io threads.
+/// A query that may be slow, and so runs in a pool instead of on an I/O thread.
 struct background_plan {
   std::function<response()> run;
-  bool is_scan = false;  ///< it may read a whole collection
+  bool is_scan = false;  ///< the query may read a whole collection
 };
-/// An asynchronous runtime operation without a time limit. It completes on any thread, when the connection may be gone. So it returns a
-/// function that builds the response where the request is available.
+/// A function that builds the response of an asynchronous operation. The operation may complete on any thread, after its connection and
+/// request are gone. So the operation does not build the response itself. It hands this function to the session, which calls it only if the
+/// request still exists.
 using make_response = std::function<response(const request&)>;
+/// An asynchronous operation without a time limit. `start` begins it, and must arrange for `done` to be called once.
 struct operation_plan {
   std::function<void(std::function<void(make_response)> done)> start;
-  bool starts_slowly = false;  ///< `start` may block, so it runs on a background thread
+  bool start_may_block = false;  ///< `start` may block, so it runs on a background thread
 };
-/// Events, page after page; a following stream goes on when more are committed.
+/// Sends events, one page at a time. With `follow`, the stream stays open and sends new events when they are committed.
 struct stream_plan {
   event_query query;
   bool sse = false;
   bool follow = false;
   bool shows_principals = false;
   bool sends_start_position = false;  ///< send the start position before the first event, so that the subscriber can resume there
-  std::string lost;                   ///< SSE: why the subscriber's position is not in this history; nothing else is sent
-  /// Set: the stream has a row of a view in place of events, again whenever this text changes. Nothing: the row has gone.
+  /// If not empty, why the subscriber cannot resume at its position, for example because the data were restored since. The Server-Sent
+  /// Events stream then sends only the event "reset".
+  std::string lost;
+  /// If set, the stream sends a row of a view instead of events, and sends it again whenever the returned text changes. The function
+  /// returns nullopt if the row no longer exists or is no longer visible.
   std::function<std::optional<std::string>()> read_row = {};
 };
-/// Appends the next piece of a long body, and says whether there are more.
+/// Appends the next chunk of a long body. Returns whether more chunks follow.
 using chunk_producer = std::function<result<bool>(std::string& body)>;
-/// A body of any length, produced in chunks off the I/O threads. A rejection of the first chunk becomes the response; a later one closes
-/// the connection.
+/// A body of any length, produced in chunks outside the I/O threads. If the first chunk is rejected, that rejection becomes the response.
+/// If a later chunk is rejected, the connection is closed.
 struct chunked_plan {
   response head;
   chunk_producer next;
 };
 
 struct action;
-/// A webhook. Its reader is an author's code, which may be slow or never return.
+/// Reads a webhook request. The reader is application code, which may be slow or never return, so it runs in the reader_pool.
 struct reader_plan {
-  std::function<result<webhook_verdict>()> read;  ///< owns all that it uses; any thread
-  std::function<action(const request&, result<webhook_verdict>)> then;
+  std::function<result<webhook_result>()> read;  ///< runs on any thread, so it must own the data that it uses
+  std::function<action(const request&, result<webhook_result>)> then;
 };
 
 /// A handler's plan for a request, which the session executes.
@@ -114,16 +121,19 @@ struct action {
   requires std::constructible_from<decltype(what), T&&> action(T&& plan) : what(std::forward<T>(plan)) {}
 };
 
-/// A system on a server. All that it points to outlives the server.
+/// Describes one system that a server should serve. Everything that it points to must outlive the server.
 struct mounted {
-  std::string prefix;  ///< "" (then it is the only one) or "/hotel": stripped from paths, carried by links
+  /// A path such as "/hotel", which is stripped from requests and added to links. It may be empty if the server has only one system.
+  std::string prefix;
   system_facade* facade = nullptr;
-  telemetry::trace_ring* traces = nullptr;                 ///< nullptr: requests leave no span
-  const telemetry::time_series* recent_metrics = nullptr;  ///< nullptr: none is kept
-  feed::event_feed* topics = nullptr;                      ///< nullptr: there are no consumer groups
+  telemetry::trace_ring* traces = nullptr;                 ///< nullptr if requests are not traced
+  const telemetry::time_series* recent_metrics = nullptr;  ///< nullptr if no time series are kept
+  feed::event_feed* topics = nullptr;                      ///< nullptr if there are no consumer groups
   webhook_dependencies webhooks = {};
-  telemetry::metrics* metrics = nullptr;   ///< with the label of the system; nullptr: its conditions are not exported
-  const budget_report* budgets = nullptr;  ///< set by the server
+  /// The registry for this system's metrics, which adds the system's label to each. If it is nullptr, the system's health conditions
+  /// (current problems) are not exported.
+  telemetry::metrics* metrics = nullptr;
+  const quota_report* quotas = nullptr;  ///< set by the server
 };
 
 /// Runs `work` after a delay on a thread that may block, or drops it if the server has stopped. `work` gets the time of a steady clock.
@@ -139,75 +149,85 @@ struct site {
   telemetry::trace_ring* const traces;
   const telemetry::time_series* const recent_metrics;
   feed::event_feed* const topics;
-  const budget_report* const budgets;
+  const quota_report* const quotas;
   const std::string prefix;
-  const std::size_t depth;     ///< of paths: the segments of the prefix
-  const route_id first_route;  ///< its routes' numbers count from here in router::templates()
+  const std::size_t depth;     ///< the number of path segments in the prefix
+  const route_id first_route;  ///< the index of this site's first route in router::templates()
   const std::vector<fixed_path> paths;
   const route_table table;
   const webhook_handler webhooks;
   const pages files;
   const std::vector<std::string> staff_roles;
-  const bool takes_anonymous;
-  std::vector<std::unique_ptr<const site>> shards;  ///< for what only the leader of each knows; empty: there is one
+  const bool allows_anonymous;
+  /// One `site` (the handlers' view of a system) for each shard, used for requests that only that shard's leader can answer. Empty if the
+  /// system has a single shard.
+  std::vector<std::unique_ptr<const site>> shards;
   /// Runs work on a thread that may block, or drops it if the server has stopped. A copy may outlive the server.
-  std::function<void(std::function<void()>)> run_slowly = [](const auto& work) { work(); };
+  std::function<void(std::function<void()>)> run_blocking = [](const auto& work) { work(); };
   delayed_executor run_later;  ///< set before the first request
   mutable condition_monitor conditions;
   std::atomic<bool> is_draining = false;
-  mutable std::once_flag openapi_is_made;  // when it is first asked for: it takes some milliseconds
+  // The OpenAPI document takes some milliseconds to build, so it is built on the first request.
+  mutable std::once_flag openapi_is_made;
   mutable std::string openapi;
 
-  /// For the handlers of paths that a leader answers: they are given the site of one shard.
+  /// Returns the only shard of this object. Call it only in a handler of a leader-only path, because only those handlers are given a `site`
+  /// that covers a single shard.
   shard_operations& shard() const noexcept { return facade.shard(0); }
   bool ready() const noexcept { return facade.ready() && !is_draining; }
   bool is_anonymous(const request& r) const noexcept;
   bool is_webhook(const request& r) const noexcept;
-  /// The session that has to be looked up before the request is routed.
+  /// Returns the sign-in session that the request's token names, if that session must be looked up in its aggregate before the request is
+  /// routed.
   std::optional<stored_session> stored_session_in(const request& r) const;
-  /// As far as this node knows; null: the session has ended. Blocks and throws as row() does.
+  /// Returns the session's principal according to this node's data, or null if the session has ended. May block and throw, like row().
   principal_ptr principal_of(const stored_session& session, shard_mask missing = {}) const;
-  /// The shards that are known to be unavailable, if one of them has sessions. Otherwise none.
+  /// If a shard that stores sign-in sessions is unavailable, returns all unavailable shards. Otherwise returns an empty set.
   shard_mask missing_for_sessions() const;
-  /// Reference data of the `missing` shards are read from their newest copy. Blocks and throws as query_port::get does.
+  /// Reads one row. If the row's shard is in `missing` (unavailable) and the row is reference data, which every shard has a copy of, reads
+  /// the newest copy. May block and throw, like query_port::get.
   std::optional<stored_row> row(collection_ref from, std::uint64_t id, shard_mask missing) const;
   /// The base URL of links, as this client sees the system.
   std::string base(const request& r) const { return base_url(r, prefix); }
-  /// The same without scheme and host.
+  /// Returns the path of base(), without the scheme and the host.
   std::string base_path(const request& r) const { return std::string(forwarded_prefix(r)) + prefix; }
-  /// As `pages` has it, for a request for the root.
+  /// Redirects a browser from the root to the web UI; see pages::browser_redirect.
   std::optional<response> redirect_to_pages(const request& r) const { return files.browser_redirect(r, base_path(r)); }
-  /// As route_table has it, however the path is written.
+  /// Whether the request's path reads stored data. Unlike route_table::reads_data, it also recognizes other spellings of a path, such as
+  /// "/./orders".
   bool reads_data(const request& r) const;
-  /// What a request gets of the rows of an unavailable shard.
-  enum class fallback : std::uint8_t { refusal, omission, copy };
+  /// How a read treats an unavailable shard: the request is rejected, the shard's rows are omitted, or they are read from a copy.
+  enum class fallback : std::uint8_t { rejection, omission, copy };
   fallback fallback_for(const request& r) const;
-  /// For the ETag of this aggregate. The history is that of the shard which its number names, so no other shard is needed.
+  /// Returns the values besides the version that go into this aggregate's ETag: the timeline id, which changes with each restore, and the
+  /// version of the aggregate's context. It needs only the aggregate's own shard.
   version_scope scope_of(const resource_entry& entry, std::uint64_t id) const noexcept;
   struct item {
     collection_ref of;
     std::uint64_t id = 0;
-    bool is_all = false;  ///< nothing follows in the path
+    bool is_whole_path = false;  ///< the path ends with the id, and has no subpath
   };
   /// Parses "/orders/17" and its subpaths. Returns nullopt if the request may need more than that item.
   std::optional<item> item_in(const request& r) const;
-  /// For "/stocks/key/A-17" and its subpaths: what the lookup of the key reads.
+  /// For "/stocks/key/A-17" and its subpaths, returns the data that the lookup of the key reads. Returns nullopt for other paths.
   std::optional<query_scope> key_in(const request& r) const;
-  /// The collection that the path is in, and its row if that is all which the request needs.
+  /// Returns the data that the request reads: the path's collection, narrowed to one row if the request needs only that row.
   query_scope reads_of(const request& r) const;
   query_scope reads_of(const stored_session& session) const;
-  /// Whether a request that reads data needs query_port::await_committed_steps(). A consumer group gets each step when it is recorded.
+  /// Whether a read must first wait until committed transactions have been applied in all shards that it reads
+  /// (query_port::await_committed_steps). A consumer group need not wait, because it receives the remaining events in a later batch.
   bool awaits_steps(const request& r) const { return r.path().substr(prefix.size()) != "/events" || reads_of(r).is_stream; }
-  /// The unavailable ones among the shards of the collection, or of the system.
+  /// Returns the unavailable shards among those that `reads` needs: the shards of its collection, or all shards if it names no collection.
   shard_mask unavailable_for(const query_scope& reads) const;
 };
 
-/// One request on its way through a site. Shared: a background query outlives the call that planned it.
+/// One request, with its parsed target and its principal. It is held by a shared_ptr, because a background query outlives the handler that
+/// planned it.
 struct call {
   const request& r;
   uri target;
-  std::size_t depth;          ///< as of the site
-  principal_ptr requester{};  ///< of an operator, too
+  std::size_t depth;          ///< the number of path segments in the site's prefix
+  principal_ptr requester{};  ///< the authenticated client, which may also be an operator
 
   std::span<const std::string> segments() const noexcept { return std::span(target.segments).subspan(depth); }
   std::size_t size() const noexcept { return target.segments.size() - depth; }
@@ -215,25 +235,28 @@ struct call {
 };
 using call_ptr = std::shared_ptr<const call>;
 
-/// Admits the sender, and returns the action of the path's handler.
+/// Authenticates the client, calls the handler for the request's path, and returns the handler's action.
 action route(const site& s, const request& r);
-/// The response for a command's outcome (commands.cpp).
-response answered(const site& s, const request& r, const ask_plan& plan, const command_response& answer);
-/// The same, where the client prefers to wait and the resource is pending. All arguments but `answer` outlive the plan.
+/// Builds the HTTP response for the result of a command. Defined in commands.cpp.
+response render_command_response(const site& s, const request& r, const ask_plan& plan, const command_response& answer);
+/// Returns a plan that delays a command's response, if the client has sent Prefer: wait and the resource is pending. Otherwise returns
+/// nullopt. All arguments except `answer` must outlive the plan.
 std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_plan& plan, const command_response& answer);
 
-/// The systems that one server serves: one at the root, or several, each below its prefix, with a few paths above them all.
+/// The systems that one server serves. Either one system is at the root, or each of several systems is below its own prefix. In the second
+/// case, a few server-wide paths, such as /actuator/health, cover all systems.
 class router {
  public:
-  /// `to_issuer`: the connection to the issuer, for browser sign-in. Settings outlive the router. Throws std::invalid_argument where there
-  /// is no system, or one of several has no plain prefix.
+  /// `to_issuer` is the connection to the issuer, for browser sign-in. `settings` must outlive the router. Throws std::invalid_argument if
+  /// `all` is empty, or if there are several systems and a prefix is not of the form "/name".
   router(const server_settings& settings, const std::vector<mounted>& all, issuer_transport to_issuer = {});
 
   /// The system that the target belongs to. If nullptr, route_server_wide() serves it.
   const site* find(std::string_view target) const noexcept;
-  /// That system's time format, or the first system's if the target belongs to none.
+  /// Returns the time format of the target's system, or of the first system if the target belongs to no system.
   time_format time_format_at(std::string_view target) const noexcept;
-  /// The list of systems, health and metrics of all of them, the pages on problems. Numbers count from 0 in templates().
+  /// Serves the paths outside all prefixes: the list of systems, their combined health and metrics, and the pages below /problems. The
+  /// route ids of these paths start at 0 in templates().
   action route_server_wide(const request& r) const;
 
   const std::vector<std::string>& templates() const noexcept { return templates_; }
@@ -243,14 +266,15 @@ class router {
   cache_policy cache_policy_of(route_id route) const noexcept;
   /// Starts serving requests from other nodes. `run` executes them on a thread that may block; {} stops serving.
   void handle_other_nodes(const std::function<void(std::function<void()> work)>& run);
-  /// Sets site::run_later of each system.
+  /// Sets site::run_later of each system to `run`.
   void run_later_by(const delayed_executor& run);
-  /// As condition_monitor::sample, for each system.
+  /// Passes a sample of the metrics to each system's condition_monitor, and exchanges health conditions (current problems) with the other
+  /// nodes.
   void sample_conditions(const std::vector<telemetry::reading>& readings) const;
-  /// From now on readiness is DOWN.
+  /// Makes the readiness probe report DOWN from now on.
   void set_draining() noexcept;
 
-  authenticator auth;  // before the sites, which ask it
+  authenticator auth;  // declared before the sites, which refer to it
 
  private:
   response handle_server_wide(const request& r, std::span<const std::string> path) const;
@@ -258,8 +282,8 @@ class router {
 
   std::deque<site> all_;
   std::vector<std::string> templates_;
-  std::vector<path_trait> traits_;                                 // by route
-  std::vector<std::array<std::string, method_count>> span_names_;  // by route
+  std::vector<path_trait> traits_;                                 // indexed by route
+  std::vector<std::array<std::string, method_count>> span_names_;  // indexed by route
 };
 
 }  // namespace crema::http

@@ -1,4 +1,5 @@
-// How a browser signs in and out: with a token by /session, or at the issuer by /session/sign-in and back by /session/callback.
+// The handlers with which a browser signs in and out. It either posts a token to /session, or goes to the issuer through /session/sign-in
+// and returns through /session/callback.
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
@@ -17,7 +18,7 @@ namespace {
 using identity::sign_in_attempt;
 using nlohmann::json;
 
-// The name that people use, if the token has one.
+// Returns the user's display name from the token. Without one, returns the name that the audit log uses.
 std::string shown_name(const identity::principal& requester) {
   for (const auto* const claim : {"name", "preferred_username"})
     if (const auto found = requester.claims.find(claim); found != requester.claims.end() && found->is_string())
@@ -25,7 +26,7 @@ std::string shown_name(const identity::principal& requester) {
   return identity::name_of(requester);
 }
 
-// Trims what copy and paste adds. Returns "" unless the rest is visible ASCII, as tokens are.
+// Trims the whitespace that copy and paste adds. Returns "" if the rest is not all visible ASCII, because it then cannot be a token.
 std::string pasted(const std::string& text) {
   constexpr std::string_view blank = " \t\r\n";
   const auto begin = std::min(text.find_first_not_of(blank), text.size());
@@ -59,10 +60,10 @@ action sign_in(const site& s, const request& r) {
   const auto parsed = parse_body(r, s.settings.json_depth_max);
   if (const auto* const p = std::get_if<problem>(&parsed)) return render(*p, r);
   const auto token = pasted(identity::text_at(std::get<json>(parsed), "token"));
-  if (token.empty()) return render(invalid_field("token", "the text of a token is expected: visible characters of ASCII."), r);
-  if (!s.auth.asks()) return describe_session(s, nullptr);
+  if (token.empty()) return render(invalid_field("token", "a token is expected, which consists only of visible ASCII characters."), r);
+  if (!s.auth.requires_credentials()) return describe_session(s, nullptr);
   const auto admitted = s.auth.admit(token, r.now);
-  if (const auto* const refused = std::get_if<problem>(&admitted)) return render(*refused, r);
+  if (const auto* const rejected = std::get_if<problem>(&admitted)) return render(*rejected, r);
   auto cookie = begin_session(token, s.base_path(r));
   if (!cookie) return render(invalid_field("token", too_long_for_a_cookie), r);
   const auto& requester = *std::get<principal_ptr>(admitted);
@@ -72,11 +73,11 @@ action sign_in(const site& s, const request& r) {
   return answer;
 }
 
-// API keys belong to programs, and stay valid.
+// Deletes the cookie and revokes its token. An API key is not revoked, because programs still use it.
 action sign_out(const site& s, const request& r) {
   response answer{204, {}, {}, end_session(s.base_path(r))};
   const auto token = cookie_value(r, session_cookie);
-  if (token.empty() || !s.auth.asks()) return answer;
+  if (token.empty() || !s.auth.requires_credentials()) return answer;
   const auto admitted = s.auth.admit(token, r.now);
   if (const auto* const requester = std::get_if<principal_ptr>(&admitted)) answer.signed_in_or_out = identity::name_of(**requester);
   auto revoked = s.auth.tokens() ? s.auth.tokens()->revoke(std::string(token), r.now.ms / 1000) : std::string();
@@ -93,7 +94,8 @@ problem no_issuer() {
   return {problem_code::not_found, "Sign-in at an issuer is not configured (security.clientId is not set). POST /session takes a token."};
 }
 
-// Pages of this node only: no other host, no other path by way of "..", and nothing that a cookie or a header could not carry.
+// Prevents an open redirect: accepts only a page of this node's UI. Rejects another host, a path that escapes by "..", and characters that
+// a cookie or a header cannot carry.
 bool leads_to_a_page(std::string_view path) {
   const auto end = std::min(path.find_first_of("?#"), path.size());
   std::string lower(path.substr(0, end));
@@ -103,17 +105,18 @@ bool leads_to_a_page(std::string_view path) {
                      [](char c) { return c > ' ' && c < '\x7f' && c != '"' && c != ',' && c != ';' && c != '\\'; });
 }
 
-// A browser that was refused goes on to the page for signing in, which says so in its language.
+// Ends a sign-in at the token issuer, by deleting the cookie that tracked it. If the sign-in failed, sends the browser to the sign-in page,
+// which explains the failure in the user's language.
 response end_attempt(const site& s, response answer, const request& r) {
-  answer.headers += *attempt_line({}, s.base_path(r), 0);
-  if (answer.status >= 400 && s.redirect_to_pages(r)) answer.header("Refresh", "0;url=" + s.base_path(r) + "/ui/?signIn=refused");
+  answer.headers += *attempt_cookie_line({}, s.base_path(r), 0);
+  if (answer.status >= 400 && s.redirect_to_pages(r)) answer.header("Refresh", "0;url=" + s.base_path(r) + "/ui/?signIn=rejected");
   return answer;
 }
 
-response take_issued(const site& s, const request& r, const std::variant<issuer_client::tokens, problem>& got,
-                     const sign_in_attempt& attempt) {
+response start_session_from_tokens(const site& s, const request& r, const std::variant<issuer_client::tokens, problem>& got,
+                                   const sign_in_attempt& attempt) {
   if (const auto* const p = std::get_if<problem>(&got)) return render(*p, r);
-  const auto chosen = s.auth.choose(std::get<issuer_client::tokens>(got), attempt, r.now);
+  const auto chosen = s.auth.choose_session_token(std::get<issuer_client::tokens>(got), attempt, r.now);
   if (const auto* const p = std::get_if<problem>(&chosen)) return render(*p, r);
   const auto& [token, requester] = std::get<authenticator::issued>(chosen);
   const auto path = s.base_path(r);
@@ -127,24 +130,25 @@ response take_issued(const site& s, const request& r, const std::variant<issuer_
 }  // namespace
 
 json session_document(const site& s, const identity::principal* requester) {
-  json said{{"asks", s.auth.asks()}};
+  json document{{"asks", s.auth.requires_credentials()}};
   if (requester != nullptr) {
-    said.update({{"signedIn", true},
-                 {"name", shown_name(*requester)},
-                 {"roles", requester->roles},
-                 {"own", own_values(*requester, s.table.resources())}});
-    if (requester->until_s <= last_timestamp_ms / 1000) said["until"] = to_iso_text({requester->until_s * 1000});  // else: for ever
-  } else if (s.auth.asks()) {
-    said.update({{"signedIn", false}, {"issuer", s.auth.issuer() != nullptr}});
-    if (s.settings.sessions) said["tokens"] = !s.settings.tokens.keys_file.empty() || !s.settings.machines_file.empty();
+    document.update({{"signedIn", true},
+                     {"name", shown_name(*requester)},
+                     {"roles", requester->roles},
+                     {"own", own_values(*requester, s.table.resources())}});
+    // The member "until" is omitted if the credential never expires.
+    if (requester->until_s <= last_timestamp_ms / 1000) document["until"] = to_iso_text({requester->until_s * 1000});
+  } else if (s.auth.requires_credentials()) {
+    document.update({{"signedIn", false}, {"issuer", s.auth.issuer() != nullptr}});
+    if (s.settings.sessions) document["tokens"] = !s.settings.tokens.keys_file.empty() || !s.settings.machines_file.empty();
   }
-  if (s.settings.sessions) s.settings.sessions->describe_session(s, said);
-  return said;
+  if (s.settings.sessions) s.settings.sessions->describe_session(s, document);
+  return document;
 }
 
 action handle_session(const site& s, const call_ptr& c) {
   const auto& r = c->r;
-  if (const auto refused = check_csrf(r)) return render(*refused, r);
+  if (const auto rejected = check_csrf(r)) return render(*rejected, r);
   if (auto of_store = s.settings.sessions ? s.settings.sessions->handle(s, r) : std::nullopt) return std::move(*of_store);
   if (r.verb == method::post) return sign_in(s, r);
   if (r.verb == method::remove) return sign_out(s, r);
@@ -159,13 +163,13 @@ action begin_oidc_sign_in(const site& s, const call_ptr& c) {
   const auto* const asked = c->target.parameter("to");
   std::string_view to = asked == nullptr ? "/ui/" : std::string_view(*asked);
   const auto path = s.base_path(c->r);
-  if (!path.empty() && to.starts_with(path + "/")) to.remove_prefix(path.size());  // as the browser shows it
+  if (!path.empty() && to.starts_with(path + "/")) to.remove_prefix(path.size());  // `to` may include the prefix, as the browser's URL does
   if (!leads_to_a_page(to)) return render(bad_parameter("to", "a path below /ui/ is expected."), c->r);
   const auto attempt = sign_in_attempt::begin(to, c->r.now.ms / 1000);
-  auto kept = attempt_line(attempt.text(), path, sign_in_attempt::lasts_s);
-  if (!kept) return render(bad_parameter("to", "it is too long for a cookie."), c->r);
+  auto kept = attempt_cookie_line(attempt.text(), path, sign_in_attempt::lifetime_s);
+  if (!kept) return render(bad_parameter("to", "this path is too long to be stored in a cookie."), c->r);
   return operation_plan{[issuer, attempt, back = s.base(c->r) + std::string(callback), kept = std::move(*kept)](const auto& done) {
-    issuer->find_page(attempt, back, [done, kept](const std::variant<std::string, problem>& found) {
+    issuer->find_sign_in_url(attempt, back, [done, kept](const std::variant<std::string, problem>& found) {
       done([found, kept](const request& r) {
         const auto* const page = std::get_if<std::string>(&found);
         return page != nullptr ? redirect(*page, kept) : render(std::get<problem>(found), r);
@@ -178,18 +182,18 @@ action complete_oidc_sign_in(const site& s, const call_ptr& c) {
   const auto& r = c->r;
   const auto& issuer = s.auth.issuer();
   if (!issuer) return render(no_issuer(), r);
-  const auto refuse = [&](std::string why) { return end_attempt(s, render(unauthorized(std::move(why)), r), r); };
+  const auto reject = [&](std::string why) { return end_attempt(s, render(unauthorized(std::move(why)), r), r); };
   const auto attempt = sign_in_attempt::read(cookie_value(r, attempt_cookie), r.now.ms / 1000);
   const auto *const state = c->target.parameter("state"), *const code = c->target.parameter("code");
   if (!attempt || !leads_to_a_page(attempt->then()) || state == nullptr || *state != attempt->state())
-    return refuse("This sign-in did not start in this browser, or is more than ten minutes old. Sign in again.");
-  if (!s.auth.use(*attempt, r.now)) return refuse("This sign-in has already ended. Sign in again.");
-  if (const auto* const error = c->target.parameter("error")) return refuse("The issuer denied the sign-in: " + *error + ".");
-  if (code == nullptr) return refuse("The issuer sent no code. Sign in again.");
+    return reject("This sign-in did not start in this browser, or is more than ten minutes old. Sign in again.");
+  if (!s.auth.consume_attempt(*attempt, r.now)) return reject("This sign-in has already ended. Sign in again.");
+  if (const auto* const error = c->target.parameter("error")) return reject("The issuer denied the sign-in: " + *error + ".");
+  if (code == nullptr) return reject("The token issuer sent no authorization code. Sign in again.");
   return operation_plan{[&s, issuer, attempt = *attempt, code = *code, back = s.base(r) + std::string(callback)](const auto& done) {
     issuer->redeem(code, attempt, back, [&s, done, attempt](const std::variant<issuer_client::tokens, problem>& got) {
       const auto respond = [&s, done, got, attempt] {
-        done([&s, got, attempt](const request& now) { return end_attempt(s, take_issued(s, now, got, attempt), now); });
+        done([&s, got, attempt](const request& now) { return end_attempt(s, start_session_from_tokens(s, now, got, attempt), now); });
       };
       const auto* const issued = std::get_if<issuer_client::tokens>(&got);
       issued != nullptr&& s.auth.lacks_key_of(issued->id) ? s.auth.refresh_keys(respond) : respond();

@@ -15,22 +15,23 @@ namespace crema::http {
 
 namespace {
 
-result<webhook_verdict> read_webhook(const system_declaration& system, const webhook_entry& entry, const webhook_context& given) try {
+result<webhook_result> read_webhook(const system_declaration& system, const webhook_entry& entry, const webhook_context& given) try {
   const std::hash<std::string> hash;
   return process::run_step(
       {entry.declared->path, entry.service->name, 0, process::mix(hash(given.request.target), hash(given.request.body))}, [&] {
-        auto verdict = entry.declared->read(given);
-        if (const auto* const receiver = verdict.command ? system.receiver_of(verdict.command.type()) : nullptr)
-          address_key(*receiver, verdict.command);
-        return verdict;
+        auto result = entry.declared->read(given);
+        if (const auto* const receiver = result.command ? system.receiver_of(result.command.type()) : nullptr)
+          address_key(*receiver, result.command);
+        return result;
       });
 } catch (const process::quarantined&) {
-  return rejection::failed("The reader of this request has crashed or hung before.");
-} catch (const std::exception&) {  // its text may quote the request
-  return webhook_verdict::refused("The request cannot be read.");
+  return rejection::failed("This webhook was not processed, because the function that reads it has crashed or hung before.");
+} catch (const std::exception&) {  // the exception's message is not shown, because it may quote the request
+  return webhook_result::rejected("The request cannot be read.");
 }
 
-// Anybody may have chosen the texts of a hint, and a decider may store them.
+// Returns a text field of the command that is too long or not UTF-8, or null if there is none. It is used for webhook requests that are not
+// verified (hints): any client may have chosen their texts, and an aggregate may store them.
 const field_spec* field_with_bad_text(const value& command) {
   for (const auto& f : command.type().fields) {
     const auto content = f.get(command.data());
@@ -40,11 +41,12 @@ const field_spec* field_with_bad_text(const value& command) {
   return nullptr;
 }
 
-bool is_refusal_by_rules(rejection_kind k) noexcept {
+bool is_rejection_by_rules(rejection_kind k) noexcept {
   return k == rejection_kind::malformed || k == rejection_kind::invalid || k == rejection_kind::not_found || k == rejection_kind::conflict;
 }
 
-// 503, so that the service sends it again.
+// Converts the rejection of a webhook's command into a 503 response, whatever its cause, so that the external service delivers the webhook
+// again.
 problem try_again_later(const rejection& why) {
   auto p = to_problem(why);
   return kind_of(p.code).status == 503 ? p : problem{problem_code::outcome_unknown, why.detail, {}, 1000};
@@ -83,58 +85,59 @@ action webhook_handler::handle(const site& s, const request& r, const webhook_en
   const auto& secrets = present ? *present : none;
   for (const auto& needed : entry.service->service->secrets) {
     if (r.verb != method::post || needed.is_for_calls || secrets.contains(needed.name)) continue;
-    const auto why = "The request cannot be checked: the secret in " + entry.service->name + "." + needed.name + "File is missing.";
-    return conclude(r, entry, webhook_result::unavailable, {}, problem{problem_code::stopped, why, {}, 60000});
+    const auto why =
+        "The webhook cannot be verified, because the secret in " + entry.service->name + "." + needed.name + "File is missing.";
+    return conclude(r, entry, counted_result::unavailable, {}, problem{problem_code::stopped, why, {}, 60000});
   }
   http_request raw{entry.declared->method, r.target.substr(s.prefix.size()), r.all_headers, r.body};
   return reader_plan{[this, &system = s.facade.system(), &entry, raw = std::move(raw), now = r.now, secrets] {
                        return read_webhook(system, entry, {raw, now, secrets, settings_});
                      },
-                     [this, &s, &entry](const request& now, result<webhook_verdict> read) {
+                     [this, &s, &entry](const request& now, result<webhook_result> read) {
                        if (!read)
-                         return on_route(entry.route, conclude(now, entry, webhook_result::unavailable, {}, to_problem(read.why())));
+                         return on_route(entry.route, conclude(now, entry, counted_result::unavailable, {}, to_problem(read.why())));
                        return on_route(entry.route, follow(s, now, entry, std::move(*read)));
                      }};
 }
 
-action webhook_handler::follow(const site& s, const request& r, const webhook_entry& entry, webhook_verdict verdict) const {
-  if (verdict.is == webhook_verdict::kind::ignored) return conclude(r, entry, webhook_result::ignored, verdict.redirect);
-  if (verdict.is == webhook_verdict::kind::refused)
-    return conclude(r, entry, webhook_result::refused, verdict.redirect, problem{problem_code::webhook_refused, verdict.reason});
-  if (verdict.is == webhook_verdict::kind::unreadable)
-    telemetry::log(telemetry::level::warn, "cannot read a webhook", {{"service", entry.service->name}, {"reason", verdict.reason}});
-  return plan_command(s, r, entry, std::move(verdict));
+action webhook_handler::follow(const site& s, const request& r, const webhook_entry& entry, webhook_result result) const {
+  if (result.is == webhook_result::kind::ignored) return conclude(r, entry, counted_result::ignored, result.redirect);
+  if (result.is == webhook_result::kind::rejected)
+    return conclude(r, entry, counted_result::rejected, result.redirect, problem{problem_code::webhook_rejected, result.reason});
+  if (result.is == webhook_result::kind::unreadable)
+    telemetry::log(telemetry::level::warn, "cannot read a webhook", {{"service", entry.service->name}, {"reason", result.reason}});
+  return plan_command(s, r, entry, std::move(result));
 }
 
-action webhook_handler::plan_command(const site& s, const request& r, const webhook_entry& entry, webhook_verdict verdict) const {
-  const auto* const receiver = s.facade.system().receiver_of(verdict.command.type());
+action webhook_handler::plan_command(const site& s, const request& r, const webhook_entry& entry, webhook_result result) const {
+  const auto* const receiver = s.facade.system().receiver_of(result.command.type());
   if (receiver == nullptr)
-    throw std::logic_error("no context handles '" + std::string(verdict.command.type().name) + "', the command of " + entry.declared->path);
-  const bool is_fact = verdict.is != webhook_verdict::kind::hint;
-  const auto as_fact = verdict.is == webhook_verdict::kind::accepted ? webhook_result::accepted : webhook_result::unreadable;
-  if (const auto* const f = is_fact ? nullptr : field_with_bad_text(verdict.command)) {
+    throw std::logic_error("no context handles '" + std::string(result.command.type().name) + "', the command of " + entry.declared->path);
+  const bool is_fact = result.is != webhook_result::kind::hint;
+  const auto as_fact = result.is == webhook_result::kind::accepted ? counted_result::accepted : counted_result::unreadable;
+  if (const auto* const f = is_fact ? nullptr : field_with_bad_text(result.command)) {
     const auto why = "The text for '" + std::string(f->name) + "' is too long, or is not UTF-8.";
-    return conclude(r, entry, webhook_result::refused, verdict.redirect, problem{problem_code::webhook_refused, why});
+    return conclude(r, entry, counted_result::rejected, result.redirect, problem{problem_code::webhook_rejected, why});
   }
   ask_plan plan;
   plan.command.context = receiver->index;
-  if (!receiver->key_of) plan.command.id = verdict.to;
-  plan.command.command = std::move(verdict.command);
+  if (!receiver->key_of) plan.command.id = result.to;
+  plan.command.command = std::move(result.command);
   plan.command.trace = r.trace;
-  // Anybody can send a hint, so it is not recorded as the service's.
+  // Record the external service as the principal only if the request was verified. Any client can send an unverified request (a hint).
   plan.command.principal = principal(principal_kind::webhook, is_fact ? std::string_view(entry.service->name) : std::string_view());
   plan.command.time_limit = std::chrono::milliseconds(s.settings.request_time_limit_ms);
   plan.command.is_external_fact = is_fact;
-  plan.respond = [this, &entry, is_fact, as_fact, redirect = std::move(verdict.redirect)](const request& now, const command_response& a) {
-    if (!a.refused) return conclude(now, entry, is_fact ? as_fact : webhook_result::hint, redirect);
-    if (!is_fact && is_refusal_by_rules(a.refused->kind)) return conclude(now, entry, webhook_result::declined, redirect);
-    return conclude(now, entry, webhook_result::unavailable, redirect, try_again_later(*a.refused));
+  plan.respond = [this, &entry, is_fact, as_fact, redirect = std::move(result.redirect)](const request& now, const command_response& a) {
+    if (!a.rejected) return conclude(now, entry, is_fact ? as_fact : counted_result::hint, redirect);
+    if (!is_fact && is_rejection_by_rules(a.rejected->kind)) return conclude(now, entry, counted_result::declined, redirect);
+    return conclude(now, entry, counted_result::unavailable, redirect, try_again_later(*a.rejected));
   };
   return plan;
 }
 
-// A 200 has no body: it tells nobody whether an aggregate exists.
-response webhook_handler::conclude(const request& r, const webhook_entry& entry, webhook_result result, const std::string& redirect,
+// A successful webhook request gets a response without a body, so that the sender cannot learn whether an aggregate exists.
+response webhook_handler::conclude(const request& r, const webhook_entry& entry, counted_result result, const std::string& redirect,
                                    const std::optional<problem>& why) const {
   if (!counters_.empty()) counters_[entry.service->index][static_cast<std::size_t>(result)].add();
   if (redirect.empty()) return why ? render(*why, r) : response{200};

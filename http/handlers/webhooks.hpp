@@ -1,5 +1,6 @@
-// Requests of external services: webhooks, and browsers that return from a service's page. They need no sign-in. The service's own function
-// interprets the raw request. Thread-safe.
+// Handles the requests of external services: webhooks, and browsers that return from a service's page. These requests need no sign-in. The
+// reader function that the service's declaration provides verifies and interprets the raw request. The router calls this handler.
+// Thread-safe.
 #pragma once
 
 #include <array>
@@ -15,12 +16,12 @@
 
 namespace crema::http {
 
-/// What the webhooks of one system need. All that it points to outlives the server.
+/// What the webhooks of one system need. Everything that it points to must outlive the server.
 struct webhook_dependencies {
-  const system_settings* settings = nullptr;  ///< nullptr: the declared defaults
-  /// Returns a service's current secrets. If unset, or if it returns null, the service has none.
+  const system_settings* settings = nullptr;  ///< if nullptr, the declared defaults apply
+  /// Returns a service's current secrets. If this function is unset or returns null, the service has no secrets.
   std::function<std::shared_ptr<const service_secrets>(const context_declaration&)> secrets{};
-  telemetry::metrics* metrics = nullptr;  ///< nullptr: nothing is counted
+  telemetry::metrics* metrics = nullptr;  ///< if nullptr, webhooks are not counted
 };
 
 class webhook_handler {
@@ -32,19 +33,20 @@ class webhook_handler {
   const system_settings& settings() const noexcept { return settings_; }
 
  private:
-  enum class webhook_result : std::uint8_t { accepted, unreadable, hint, declined, ignored, refused, unavailable };
-  static constexpr std::array result_names{"accepted", "unreadable", "hint", "declined", "ignored", "refused", "unavailable"};
+  enum class counted_result : std::uint8_t { accepted, unreadable, hint, declined, ignored, rejected, unavailable };
+  static constexpr std::array result_names{"accepted", "unreadable", "hint", "declined", "ignored", "rejected", "unavailable"};
 
   action handle(const site& s, const request& r, const webhook_entry& entry) const;
-  action follow(const site& s, const request& r, const webhook_entry& entry, webhook_verdict verdict) const;
-  action plan_command(const site& s, const request& r, const webhook_entry& entry, webhook_verdict verdict) const;
-  /// Counts the request. `redirect`, if set, takes the place of any other answer.
-  response conclude(const request& r, const webhook_entry& entry, webhook_result result, const std::string& redirect,
+  action follow(const site& s, const request& r, const webhook_entry& entry, webhook_result result) const;
+  action plan_command(const site& s, const request& r, const webhook_entry& entry, webhook_result result) const;
+  /// Counts the webhook request in the metrics, and builds its response. If `redirect` is not empty, the response redirects the browser to
+  /// that URL, even if the request has failed.
+  response conclude(const request& r, const webhook_entry& entry, counted_result result, const std::string& redirect,
                     const std::optional<problem>& why = {}) const;
 
   const webhook_dependencies parts_;
   system_settings settings_;
-  std::vector<std::array<telemetry::counter, result_names.size()>> counters_;  // by the index of the service
+  std::vector<std::array<telemetry::counter, result_names.size()>> counters_;  // indexed by the service's context
 };
 
 }  // namespace crema::http

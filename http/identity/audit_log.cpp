@@ -18,18 +18,18 @@ namespace {
 
 using nlohmann::json;
 
-const std::string before_the_first(64, '0');
+const std::string initial_digest(64, '0');
 
 std::runtime_error failure_reason(const std::filesystem::path& file, int error) {
   return std::runtime_error("The audit log " + file.string() + " cannot be written: " + std::system_category().message(error));
 }
 
-bool is_refusal(unsigned status) { return status >= 400 && status < 500; }
+bool is_rejection(unsigned status) { return status >= 400 && status < 500; }
 
 }  // namespace
 
 audit_log::audit_log(const std::filesystem::path& file, std::function<bool(const audit_entry&)> has_room)
-    : has_room_(std::move(has_room)), previous_(before_the_first) {
+    : has_room_(std::move(has_room)), previous_(initial_digest) {
   std::ifstream in(file, std::ios::binary);
   for (std::string line; std::getline(in, line) && !in.eof();) {  // complete lines only: ignore one that a crash cut short
     previous_ = digest_of(line);
@@ -43,13 +43,13 @@ audit_log::~audit_log() { ::close(file_); }
 
 bool audit_log::note(const audit_entry& e) {
   const lock_guard lock(mutex_);
-  if (is_refusal(e.status) && !has_room_(e)) {
+  if (is_rejection(e.status) && !has_room_(e)) {
     ++omitted_;
     return true;
   }
   json line{{"atMs", e.at_ms},    {"who", e.requester}, {"from", e.from},        {"method", e.method},
             {"target", e.target}, {"status", e.status}, {"traceId", e.trace_id}, {"previous", previous_}};
-  if (omitted_ > 0) line["refusalsOmitted"] = omitted_;
+  if (omitted_ > 0) line["rejectionsOmitted"] = omitted_;
   auto text = dump_ascii_json(line);
   auto digest = digest_of(text);
   text += '\n';
@@ -67,11 +67,12 @@ audit_report verify_audit_log(const std::filesystem::path& file, const std::stri
   std::ifstream in(file, std::ios::binary);
   if (!in) throw std::runtime_error("There is no audit log " + file.string() + ".");
   audit_report report;
-  report.last = before_the_first;
+  report.last = initial_digest;
   for (std::string line; std::getline(in, line) && !in.eof();) {
     ++report.lines;
-    const auto said = json_or_discarded(line);
-    if (report.wrong_line == 0 && !(said.is_object() && said.value("previous", json()) == report.last)) report.wrong_line = report.lines;
+    const auto document = json_or_discarded(line);
+    if (report.first_invalid_line == 0 && !(document.is_object() && document.value("previous", json()) == report.last))
+      report.first_invalid_line = report.lines;
     report.last = digest_of(line);
     report.found = report.found || report.last == noted;
   }

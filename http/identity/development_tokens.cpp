@@ -25,7 +25,7 @@ using jwk_ptr = std::unique_ptr<cjose_jwk_t, c_deleter<cjose_jwk_release>>;
 using jws_ptr = std::unique_ptr<cjose_jws_t, c_deleter<cjose_jws_release>>;
 using header_ptr = std::unique_ptr<cjose_header_t, c_deleter<cjose_header_release>>;
 
-constexpr const char* key_id = "trial";  // frozen: key sets that were written earlier name their key so
+constexpr const char* key_id = "trial";  // must never change, because existing key files use this key id
 
 template <class T>
 T require(T made, const cjose_err& why, const std::string& what) {
@@ -59,30 +59,32 @@ jwk_ptr read_key(const fs::path& file) {
   return jwk_ptr(require(cjose_jwk_import(text.data(), text.size(), &why), why, "read " + file.string()));
 }
 
-nlohmann::json to_json(const development_claims& says) {
+nlohmann::json to_json(const development_claims& given) {
   const token_settings expected;
   nlohmann::json claims{{"iss", expected.issuer},
                         {"aud", expected.audience},
-                        {"iat", says.from_s},
-                        {"exp", says.until_s},
-                        {"jti", random_secret("for a token").substr(0, 32)},  // signing out revokes all tokens with equal claims
-                        {expected.roles_claim, says.roles}};
-  for (const auto& [name, value] : says.more) claims[name] = value;
+                        {"iat", given.from_s},
+                        {"exp", given.until_s},
+                        // A unique id. Without it, a sign-out would also revoke other tokens that have equal claims.
+                        {"jti", random_secret("for a token").substr(0, 32)},
+                        {expected.roles_claim, given.roles}};
+  for (const auto& [name, value] : given.more) claims[name] = value;
   return claims;
 }
 
 }  // namespace
 
-std::string make_development_token(const fs::path& directory, const development_claims& says) {
+std::string make_development_token(const fs::path& directory, const development_claims& given) {
   const auto file = directory / "tokens-key.json";
   const auto key = fs::exists(file) ? read_key(file) : make_key(directory, file);
   cjose_err why{};
   const header_ptr header(require(cjose_header_new(&why), why, "make a token"));
   cjose_header_set(header.get(), CJOSE_HDR_ALG, CJOSE_HDR_ALG_ES256, &why);
   cjose_header_set(header.get(), CJOSE_HDR_KID, key_id, &why);
-  const auto said = dump_json(to_json(says));
-  const jws_ptr token(require(
-      cjose_jws_sign(key.get(), header.get(), reinterpret_cast<const std::uint8_t*>(said.data()), said.size(), &why), why, "sign a token"));
+  const auto document = dump_json(to_json(given));
+  const jws_ptr token(
+      require(cjose_jws_sign(key.get(), header.get(), reinterpret_cast<const std::uint8_t*>(document.data()), document.size(), &why), why,
+              "sign a token"));
   const char* text = nullptr;
   require(cjose_jws_export(token.get(), &text, &why), why, "write a token");
   return text;

@@ -6,11 +6,11 @@
 
 namespace crema::identity {
 
-/// As lower-case hexadecimal digits.
+/// Returns the SHA-256 digest of `text`, as lower-case hexadecimal digits.
 std::string digest_of(std::string_view text);
 std::string digest_bytes_of(std::string_view text);
 std::string to_base64(std::string_view bytes);
-/// 32 random bytes, as 64 hexadecimal digits. Throws std::runtime_error, whose text ends with `purpose`.
+/// Returns 32 random bytes, as 64 hexadecimal digits. On failure, throws std::runtime_error with a message that ends with `purpose`.
 std::string random_secret(const std::string& purpose);
 
 }  // namespace crema::identity

@@ -34,11 +34,12 @@ bool is_digest(std::string_view text) {
          text.find_first_not_of("0123456789abcdef", digest_begin.size()) == std::string_view::npos;
 }
 
-// The machine's credential. Throws if the entry has none.
-std::string mark_of(const json& entry) {
+// Returns the digest of the entry's API key, or "certificate:" and the certificate's name. Throws std::invalid_argument if the entry is
+// invalid.
+std::string credential_of(const json& entry) {
   if (!entry.is_object() || text_at(entry, "sub").empty()) throw std::invalid_argument("has no name (sub)");
   const auto key = text_at(entry, "key"), certificate = text_at(entry, "certificate");
-  if (key.empty() == certificate.empty()) throw std::invalid_argument("needs either a key or a certificate");
+  if (key.empty() == certificate.empty()) throw std::invalid_argument("needs either a key or a certificate, but not both");
   if (!key.empty() && !is_digest(key))
     throw std::invalid_argument(with_program_name("has a key that is not a digest (sha256:…); crema key makes one"));
   if (entry.contains("exp") && !time_at(entry, "exp"))
@@ -53,7 +54,7 @@ std::unordered_map<std::string, std::shared_ptr<const principal>> machines_in(js
   try {
     for (auto& entry : entries) {
       ++number;
-      auto mark = mark_of(entry);
+      auto mark = credential_of(entry);
       const auto until_s = time_at(entry, "exp").value_or(std::numeric_limits<std::int64_t>::max());
       if (!found.emplace(std::move(mark), make_principal(principal_kind::key, std::move(entry), "roles", until_s)).second)
         throw std::invalid_argument("has the same key or certificate as an earlier machine");
@@ -82,7 +83,7 @@ std::string add_machine(const std::filesystem::path& file, const machine& m) {
     for (auto& other : read_entries(file))
       if (!other.is_object() || text_at(other, "sub") != m.name) all.push_back(std::move(other));
   all.push_back(std::move(entry));
-  (void)machines_in(all, file);  // what a node would refuse is not written
+  (void)machines_in(all, file);  // validate first, so that a node can always load the file
   storage::replace_file(file, dump_json(json{{"machines", std::move(all)}}, 2) + "\n");
   return key;
 }
@@ -101,23 +102,25 @@ machine_list::machines machine_list::read() const {
   } catch (const std::invalid_argument& e) { throw std::invalid_argument(std::string("security.machinesFile: ") + e.what()); }
 }
 
-verdict machine_list::verify_credential(const std::string& known_by, std::int64_t now_s, const char* unknown) const {
+verification_result machine_list::verify_credential(const std::string& credential, std::int64_t now_s, const char* unknown) const {
   std::shared_ptr<const principal> requester;
   {
     const lock_guard lock(mutex_);
-    if (const auto found = known_.find(known_by); found != known_.end()) requester = found->second;
+    if (const auto found = known_.find(credential); found != known_.end()) requester = found->second;
   }
   if (!requester) return {nullptr, unknown};
-  if (now_s >= requester->until_s) return {nullptr, "It has expired."};
+  if (now_s >= requester->until_s) return {nullptr, "The machine's API key or certificate registration has expired."};
   return {std::move(requester), {}};
 }
 
-verdict machine_list::verify_api_key(std::string_view key, std::int64_t now_s) const {
+verification_result machine_list::verify_api_key(std::string_view key, std::int64_t now_s) const {
   return verify_credential(std::string(digest_begin) + digest_of(key), now_s, "The API key is unknown.");
 }
 
-verdict machine_list::verify_client_certificate(const std::string& name, std::int64_t now_s) const {
-  return verify_credential("certificate:" + name, now_s, "The certificate does not belong to a registered machine.");
+verification_result machine_list::verify_client_certificate(const std::string& name, std::int64_t now_s) const {
+  return verify_credential(
+      "certificate:" + name, now_s,
+      "The certificate does not belong to a registered machine. Ask an operator to add its name to security.machinesFile.");
 }
 
 }  // namespace crema::identity

@@ -22,32 +22,33 @@ namespace crema::identity {
 struct machine {
   std::string name;
   std::vector<std::string> roles;
-  std::vector<std::pair<std::string, std::string>> more;  ///< claims of ownership, as in a token
-  std::string certificate;                                ///< the certificate's name (CN); empty: it gets a key
-  std::int64_t until_s = 0;                               ///< since 1970; 0: for ever
+  std::vector<std::pair<std::string, std::string>> more;  ///< further claims, as in a token, that identify the rows that this client owns
+  std::string certificate;                                ///< the certificate's common name (CN); if empty, the machine gets an API key
+  std::int64_t until_s = 0;                               ///< the expiry, in seconds since 1970; 0 if the credential never expires
 };
 
-/// Adds the machine to the file, or replaces one of the same name. Creates the file if needed. Returns the API key, of which only the
-/// digest is stored; empty if the machine uses a certificate. Throws std::invalid_argument for a malformed file, storage::storage_error.
+/// Adds the machine to the file, or replaces the machine of the same name. Creates the file if needed. Returns the new API key, or an empty
+/// string if the machine uses a certificate. The file stores only the key's digest. Throws std::invalid_argument if the file is malformed,
+/// and storage::storage_error if it cannot be written.
 std::string add_machine(const std::filesystem::path& file, const machine& m);
 
 bool is_api_key(std::string_view text) noexcept;
 
 class machine_list {
  public:
-  /// Throws std::invalid_argument, which names the setting and the entry.
+  /// Reads the file. If it is invalid, throws std::invalid_argument with a message that names the setting and the entry.
   explicit machine_list(std::filesystem::path file);
 
-  /// Reads the file again. Throws as the constructor does; then the old list stays. Any thread.
+  /// Reads the file again. If it is invalid, throws std::invalid_argument and keeps the previous list. Thread-safe.
   void reload();
-  /// Any thread.
-  verdict verify_api_key(std::string_view key, std::int64_t now_s) const;
-  verdict verify_client_certificate(const std::string& name, std::int64_t now_s) const;
+  /// Returns the principal of the machine that has this API key, or the reason why the key is rejected. Thread-safe.
+  verification_result verify_api_key(std::string_view key, std::int64_t now_s) const;
+  verification_result verify_client_certificate(const std::string& name, std::int64_t now_s) const;
 
  private:
-  using machines = std::unordered_map<std::string, std::shared_ptr<const principal>>;  ///< by credential, as in the file
+  using machines = std::unordered_map<std::string, std::shared_ptr<const principal>>;  ///< keyed by credential_of()
   machines read() const;
-  verdict verify_credential(const std::string& known_by, std::int64_t now_s, const char* unknown) const;
+  verification_result verify_credential(const std::string& credential, std::int64_t now_s, const char* unknown) const;
 
   const std::filesystem::path file_;
   mutable mutex mutex_;

@@ -49,9 +49,9 @@ std::string name_of(const principal& requester) {
 
 std::string stable_name_of(const principal& requester) {
   if (!requester.subject.empty()) return requester.subject;
-  auto said = requester.claims;
-  for (const auto* const of_the_token : {"exp", "iat", "nbf", "jti"}) said.erase(of_the_token);
-  return dump_ascii_json(said);
+  auto document = requester.claims;
+  for (const auto* const of_the_token : {"exp", "iat", "nbf", "jti"}) document.erase(of_the_token);
+  return dump_ascii_json(document);
 }
 
 std::optional<std::int64_t> time_at(const json& claims, const char* name) {

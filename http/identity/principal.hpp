@@ -14,7 +14,7 @@
 
 namespace crema::identity {
 
-/// The roles with full access to the data and to the node, respectively.
+/// The built-in roles. A manager has full access to the data, and an operator has full access to the node.
 inline constexpr std::string_view manager = "manager", operator_role = "operator";
 
 struct principal {
@@ -22,23 +22,23 @@ struct principal {
   std::vector<std::string> roles;
   nlohmann::json claims;        ///< an object with all claims
   std::int64_t until_s = 0;     ///< expiry, in seconds since 1970
-  crema::principal recorded{};  ///< the part that is stored with its changes
+  crema::principal recorded{};  ///< the kind and id that the journal stores with this principal's changes
 
   bool has(std::string_view role) const { return std::find(roles.begin(), roles.end(), role) != roles.end(); }
 };
 
-struct verdict {
+struct verification_result {
   std::shared_ptr<const principal> requester;
-  std::string refused;  ///< on failure: the reason, which the client sees
+  std::string rejected;  ///< if `requester` is null, the reason, which is shown to the client
 };
 
-/// Empty: there is none.
+/// Returns the string member `name` of the object, or an empty string if the member is missing or is not a string.
 std::string text_at(const nlohmann::json& object, const char* name);
 /// The principal's name for the audit log: the token's subject, or else its roles.
 std::string name_of(const principal& requester);
-/// Stays the same when the token is renewed: its `sub`, or else all its other claims.
+/// Returns a name that stays the same when the token is renewed: the claim `sub`, or else all claims except the times and the token id.
 std::string stable_name_of(const principal& requester);
-/// Seconds since 1970.
+/// Returns the claim `name` as seconds since 1970, or nullopt if it is missing or is not a number.
 std::optional<std::int64_t> time_at(const nlohmann::json& claims, const char* name);
 
 /// `roles_claim`: the path of the roles claim, such as "realm_access.roles". Its value is a string or a list of strings.

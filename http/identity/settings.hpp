@@ -10,20 +10,21 @@
 namespace crema::identity {
 
 struct token_settings {
-  std::filesystem::path keys_file;  ///< a JSON Web Key Set; empty: no token is required
-  std::string keys_url;             ///< where it comes from, if it is not given as a file
+  std::filesystem::path keys_file;  ///< a JSON Web Key Set; if empty, tokens are not accepted
+  std::string keys_url;             ///< the URL from which the key set is fetched, if no file is configured
   std::chrono::seconds keys_every{300};
   std::string issuer = "crema", audience = "crema";
   std::string roles_claim = "roles";  ///< the path of the roles claim: "realm_access.roles"
   std::int64_t leeway_s = 60;         ///< allowed clock skew
-  /// Set with `keys_url`: fetches the keys, unless it has just done so. Does not block. Then calls `done`, on any thread.
+  /// Set if `keys_url` is set. Fetches the keys again, unless they were fetched moments ago, and then calls `done` on any thread. Does not
+  /// block.
   std::function<void(std::function<void()> done)> refresh_keys = {};
 };
 
 /// Settings for browser sign-in at the issuer (OpenID Connect).
 struct sign_in_settings {
-  std::string client_id;          ///< empty: browser sign-in is off
-  std::string client_secret;      ///< empty: a public client
+  std::string client_id;          ///< if empty, sign-in at the issuer is off
+  std::string client_secret;      ///< empty for a public OAuth client, which has no secret
   std::string scopes = "openid";  ///< the OAuth scopes to request
 };
 

@@ -42,14 +42,14 @@ bool is_for(const json& claims, const std::string& audience) {
   return found->is_array() ? std::find(found->begin(), found->end(), audience) != found->end() : *found == audience;
 }
 
-// Validates the input before it is passed to cjose, which ends the process on other characters.
+// Input must pass this check before it goes to cjose, which aborts the process on other characters.
 bool is_base64url(std::string_view text) {
   return text.size() % 4 != 1 && std::all_of(text.begin(), text.end(), [](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
          });
 }
 
-// Nothing: it is no base64url.
+// Returns nullopt if the text is not valid base64url.
 std::optional<std::string> decoded(std::string_view text) {
   if (!is_base64url(text)) return std::nullopt;
   std::uint8_t* bytes = nullptr;
@@ -73,17 +73,18 @@ std::optional<token_parts> parts_of(std::string_view token) {
   return parts;
 }
 
-// Not an object: it is no token.
+// Returns the token's header. If the token is malformed, the result is not a JSON object.
 json header_of(const std::optional<token_parts>& parts) { return parts ? json_or_discarded(decoded(parts->header).value_or("")) : json(); }
 
-// A signature may have several encodings, but the signed text has only one.
+// Returns the header and the claims, which identify a token for revocation. The signature is left out, because it may have several valid
+// encodings.
 std::string_view signed_text(std::string_view token) { return token.substr(0, token.rfind('.')); }
 
 std::string revocation_line(const std::string& digest, std::int64_t until_s) { return digest + ' ' + std::to_string(until_s) + '\n'; }
 
 using edwards_ptr = std::unique_ptr<EVP_PKEY, c_deleter<EVP_PKEY_free>>;
 
-// cjose does not know these keys (RFC 8037).
+// Imports an Ed25519 key (RFC 8037) with OpenSSL, because cjose does not support these keys.
 edwards_ptr edwards_key(const json& key) {
   if (text_at(key, "kty") != "OKP" || text_at(key, "crv") != "Ed25519") return nullptr;
   const auto x = decoded(text_at(key, "x"));
@@ -118,7 +119,7 @@ bool is_signed_by(const cjose_jwk_t* key, const std::string& token) {
   return jws && cjose_jws_verify(jws.get(), key, &ignored);
 }
 
-constexpr std::size_t secret_digits = 64;  // of random_secret()
+constexpr std::size_t secret_digits = 64;  // the length of a result of random_secret()
 
 // RFC 4648, section 5.
 std::string to_base64url(std::string_view bytes) {
@@ -131,9 +132,9 @@ std::string to_base64url(std::string_view bytes) {
 }  // namespace
 
 struct token_verifier::key {
-  std::string type, id, algorithm;  // the last two may be empty: not said
-  jwk_ptr is;                       // of the types RSA and EC …
-  edwards_ptr edwards;              // … and of OKP
+  std::string type, id, algorithm;  // `id` and `algorithm` are empty if the key set omits them
+  jwk_ptr is;                       // set for the key types RSA and EC
+  edwards_ptr edwards;              // set for the key type OKP
 };
 
 token_verifier::token_verifier(token_settings settings) : settings_(std::move(settings)), keys_(read_keys()) {}
@@ -171,9 +172,9 @@ std::shared_ptr<const token_verifier::keys> token_verifier::read_keys() const {
   return found;
 }
 
-verdict token_verifier::verify_credential(const std::string& token, std::int64_t now_s) const {
+verification_result token_verifier::verify_credential(const std::string& token, std::int64_t now_s) const {
   std::shared_ptr<const keys> known;
-  verdict v;
+  verification_result v;
   {
     const lock_guard lock(mutex_);
     known = keys_;
@@ -186,7 +187,8 @@ verdict token_verifier::verify_credential(const std::string& token, std::int64_t
   if (!is_new) return v;
   const lock_guard lock(mutex_);
   if (revoked_.has(signed_text(token))) return {nullptr, "The token was revoked when its user signed out."};
-  if (seen_.size() >= seen_max)  // only a part, or all users would have to be verified again at once
+  // Evict only a part of the cache. Otherwise the tokens of all users would have to be verified again at once.
+  if (seen_.size() >= seen_max)
     std::erase_if(seen_, [&, n = 0](const auto& s) mutable { return s.second.requester->until_s <= now_s || ++n % 8 == 0; });
   if (keys_ == known) seen_.emplace(token, seen_token{v.requester, digest_of(signed_text(token))});
   return v;
@@ -204,8 +206,8 @@ bool token_verifier::lacks_key_of(const std::string& token) const {
   return !id.empty() && std::ranges::count(*known, id, &key::id) == 0;
 }
 
-verdict token_verifier::verify_id_token(const std::string& token, const std::string& client_id, const std::string& nonce,
-                                        std::int64_t now_s) const {
+verification_result token_verifier::verify_id_token(const std::string& token, const std::string& client_id, const std::string& nonce,
+                                                    std::int64_t now_s) const {
   unique_lock lock(mutex_);
   const auto known = keys_;
   lock.unlock();
@@ -238,10 +240,10 @@ std::string token_verifier::validity_error(const principal& p, std::int64_t now_
   return from && now_s + settings_.leeway_s < *from ? "The token is not valid yet." : std::string();
 }
 
-verdict token_verifier::check(const std::string& token, const keys& known, const std::string& audience) const {
+verification_result token_verifier::check(const std::string& token, const keys& known, const std::string& audience) const {
   const auto parts = parts_of(token);
   const auto header = header_of(parts);
-  if (!header.is_object()) return {nullptr, "It is not a signed token (JWT)."};
+  if (!header.is_object()) return {nullptr, "The credential is not a signed token (JWT)."};
   if (header.contains("crit")) return {nullptr, "The token has unsupported critical headers (crit)."};
   const auto algorithm = text_at(header, "alg"), id = text_at(header, "kid");
   const auto type = key_type_of(algorithm);
@@ -316,7 +318,7 @@ sign_in_attempt::sign_in_attempt(std::string_view secret, std::int64_t until_s, 
     : text_(std::string(secret) + "." + std::to_string(until_s) + "." + std::string(then)), then_(then), until_s_(until_s) {}
 
 sign_in_attempt sign_in_attempt::begin(std::string_view then, std::int64_t now_s) {
-  return {random_secret("for the sign-in"), now_s + lasts_s, then};
+  return {random_secret("for the sign-in"), now_s + lifetime_s, then};
 }
 
 std::optional<sign_in_attempt> sign_in_attempt::read(std::string_view text, std::int64_t now_s) {
@@ -327,7 +329,7 @@ std::optional<sign_in_attempt> sign_in_attempt::read(std::string_view text, std:
   const auto parsed = std::from_chars(rest.data(), rest.data() + rest.size(), until_s);
   const auto dot = static_cast<std::size_t>(parsed.ptr - rest.data());
   if (parsed.ec != std::errc{} || dot >= rest.size() || rest[dot] != '.') return std::nullopt;
-  if (until_s <= now_s || until_s > now_s + lasts_s) return std::nullopt;
+  if (until_s <= now_s || until_s > now_s + lifetime_s) return std::nullopt;
   return sign_in_attempt(secret, until_s, rest.substr(dot + 1));
 }
 

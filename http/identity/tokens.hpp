@@ -22,23 +22,23 @@ namespace crema::identity {
 // Revoked, unexpired credentials, such as the tokens of signed-out users. Stores only digests, each until expiry. Thread-safe.
 class revocation_list {
  public:
-  static constexpr std::size_t entries_max = 10'000;  ///< beyond it, the earliest to expire is evicted
+  static constexpr std::size_t entries_max = 10'000;  ///< a full list evicts the entry that expires first
 
-  /// Returns false if it was already listed.
+  /// Revokes the credential `text` until `until_s`. Returns false if it was already revoked.
   bool add(std::string_view text, std::int64_t until_s, std::int64_t now_s);
   bool has(std::string_view text) const;
 
-  // For other nodes. These leave out what has expired.
-  /// A line for each entry: its digest, a space, and its expiry in seconds.
+  // Returns the unexpired entries, for other nodes. Each line has an entry's digest, a space, and its expiry in seconds since 1970.
   std::string lines(std::int64_t now_s) const;
-  /// Equal for equal entries.
+  /// Returns a checksum of the unexpired entries. Two nodes with the same entries get the same checksum.
   std::string digest(std::int64_t now_s) const;
-  /// Returns the digests that are new. Stops at a malformed line. Full lists converge to the entries that expire last.
+  /// Adds the entries that lines() has returned on another node, up to the first malformed line. Returns the digests that were new. A full
+  /// list keeps the entries that expire last, so the lists of all nodes converge.
   std::unordered_set<std::string> add_lines(std::string_view lines, std::int64_t now_s);
 
  private:
   mutable mutex mutex_;
-  std::unordered_map<std::string, std::int64_t> until_s_ GUARDED_BY(mutex_);  // by digest
+  std::unordered_map<std::string, std::int64_t> until_s_ GUARDED_BY(mutex_);  // each entry's expiry, by its digest
 };
 
 /// Whether the text is a JSON Web Key Set with a public key that tokens can be checked with.
@@ -46,23 +46,25 @@ bool has_keys(const std::string& text);
 
 class token_verifier {
  public:
-  /// Throws std::invalid_argument, which names the setting.
+  /// Reads the keys. If they are invalid, throws std::invalid_argument with a message that names the setting.
   explicit token_verifier(token_settings settings);
   ~token_verifier();
   token_verifier(const token_verifier&) = delete;
   token_verifier& operator=(const token_verifier&) = delete;
 
-  /// Reads the keys again. Throws as the constructor does; then the old ones stay. Any thread.
+  /// Reads the keys again. If they are invalid, throws std::invalid_argument and keeps the previous keys. Thread-safe.
   void reload();
-  /// Thread-safe. Recently verified tokens are cached.
-  verdict verify_credential(const std::string& token, std::int64_t now_s) const;
+  /// Returns the token's principal, or the reason why the token is rejected. Recently verified tokens are cached. Thread-safe.
+  verification_result verify_credential(const std::string& token, std::int64_t now_s) const;
   /// Whether the token names a key id that is not known. Thread-safe.
   bool lacks_key_of(const std::string& token) const;
   /// Verifies the ID token of a sign-in against the client id and nonce. Thread-safe.
-  verdict verify_id_token(const std::string& token, const std::string& client_id, const std::string& nonce, std::int64_t now_s) const;
-  /// Revokes a token at sign-out, in all its encodings. Returns its line for other nodes, or nothing for an invalid token. Thread-safe.
+  verification_result verify_id_token(const std::string& token, const std::string& client_id, const std::string& nonce,
+                                      std::int64_t now_s) const;
+  /// Revokes a token at sign-out, whichever encoding its signature has. Returns the line to send to other nodes (see
+  /// revocation_list::lines), or an empty string if the token is invalid. Thread-safe.
   std::string revoke(const std::string& token, std::int64_t now_s);
-  /// As revocation_list::add_lines. Thread-safe.
+  /// Adds the revocations that another node has sent; see revocation_list::add_lines. Thread-safe.
   void add_revocations(std::string_view lines, std::int64_t now_s);
   const revocation_list& revoked() const noexcept { return revoked_; }
 
@@ -73,7 +75,7 @@ class token_verifier {
 
   static keys keys_in(const std::string& text);
   std::shared_ptr<const keys> read_keys() const;
-  verdict check(const std::string& token, const keys& known, const std::string& audience) const;
+  verification_result check(const std::string& token, const keys& known, const std::string& audience) const;
   std::string validity_error(const principal& p, std::int64_t now_s) const;
 
   const token_settings settings_;
@@ -81,9 +83,10 @@ class token_verifier {
   std::shared_ptr<const keys> keys_ GUARDED_BY(mutex_);
   struct seen_token {
     std::shared_ptr<const principal> requester;
-    std::string digest;  ///< as revoked_ would have it
+    std::string digest;  ///< the digest under which revoked_ would list the token
   };
-  mutable std::unordered_map<std::string, seen_token> seen_ GUARDED_BY(mutex_);  ///< by their tokens; none of them has ended
+  /// The cache of verified tokens. A token is removed from it when it is revoked.
+  mutable std::unordered_map<std::string, seen_token> seen_ GUARDED_BY(mutex_);
   revocation_list revoked_;
 };
 
@@ -92,9 +95,9 @@ class token_verifier {
 /// Immutable.
 class sign_in_attempt {
  public:
-  static constexpr std::int64_t lasts_s = 600;
+  static constexpr std::int64_t lifetime_s = 600;
 
-  /// `then`: where the browser goes afterwards; without a space.
+  /// Starts a new attempt. `then` is the path to which the browser goes after the sign-in. It must not contain a space.
   static sign_in_attempt begin(std::string_view then, std::int64_t now_s);
   /// Parses the output of text(). Returns nullopt if it is invalid or expired.
   static std::optional<sign_in_attempt> read(std::string_view text, std::int64_t now_s);
@@ -106,7 +109,7 @@ class sign_in_attempt {
   std::string state() const;
   std::string nonce() const;
   std::string verifier() const;
-  std::string challenge() const;  ///< of the verifier, by the method S256
+  std::string challenge() const;  ///< the PKCE challenge for verifier(), by the method S256
 
  private:
   sign_in_attempt(std::string_view secret, std::int64_t until_s, std::string_view then);

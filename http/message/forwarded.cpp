@@ -20,7 +20,7 @@ bool is_port(std::string_view text) noexcept {
   return port && *port >= 1 && *port <= 65535;
 }
 
-// Where the port begins (its colon), or the size.
+// Returns the position of the colon before the port, or the size of the text if it has no port.
 std::size_t end_of_host(std::string_view authority) noexcept {
   const auto bracket = authority.starts_with('[') ? authority.rfind(']') : 0;
   const auto colon = authority.find(':', bracket == std::string_view::npos ? 0 : bracket);
@@ -29,19 +29,20 @@ std::size_t end_of_host(std::string_view authority) noexcept {
 
 std::string_view first_of_list(std::string_view text) noexcept { return trimmed(text.substr(0, text.find(','))); }
 
-// "/api/v1" → itself; what is not a plain path is dropped, since it would end up inside links.
+// Returns the prefix if it is a plain path such as "/api/v1". Otherwise returns an empty string, because the prefix is copied into links
+// without escaping.
 std::string_view usable_prefix(std::string_view text) noexcept {
   while (!text.empty() && text.back() == '/') text.remove_suffix(1);
   if (text.empty() || text.front() != '/' || text.starts_with("//")) return {};
   return std::ranges::all_of(text, [](char c) { return is_unreserved(c) || c == '/'; }) ? text : std::string_view{};
 }
 
-// `for=`, `proto=` and `host=` of one proxy; without quotes, the address without its port.
+// The parameters `for`, `proto` and `host` that one proxy has added to Forwarded. Quotes and the port of the address are removed.
 struct forwarded_element {
-  std::string_view by_whom, proto, host;
+  std::string_view for_address, proto, host;
 };
 
-// "[2001:db8::1]:4711", "192.0.2.1:80" → the address.
+// Removes the port and the brackets from an address such as "[2001:db8::1]:4711" or "192.0.2.1:80".
 std::string_view address_of_node(std::string_view node) noexcept {
   if (node.starts_with('[')) return node.substr(1, std::min(node.find(']'), node.size()) - 1);
   return node.substr(0, node.find(':'));
@@ -53,7 +54,7 @@ forwarded_element parse_element(std::string_view text) {
     auto pair = take(text, ';');
     const auto name = take(pair, '=');
     const auto value = unquoted(trimmed(pair));
-    if (equal_ignoring_case(name, "for")) e.by_whom = address_of_node(value);
+    if (equal_ignoring_case(name, "for")) e.for_address = address_of_node(value);
     if (equal_ignoring_case(name, "proto")) e.proto = value;
     if (equal_ignoring_case(name, "host")) e.host = value;
   }
@@ -139,14 +140,14 @@ void read_forwarded(request& r, const address_list& trusted) {
   std::vector<forwarded_element> elements;
   for (std::string_view rest = r.forwarded; !rest.empty();)
     if (const auto element = take(rest, ','); !element.empty()) elements.push_back(parse_element(element));
-  // Never empty: the request was forwarded, even if its client is unknown.
+  // Never leave the field empty: it must show that the request was forwarded, even if the client is unknown.
   r.x_forwarded_for = "unknown";
   for (auto at = elements.rbegin(); at != elements.rend(); ++at) {  // from the right: the client may have forged earlier elements
     r.x_forwarded_proto = at->proto;
     r.x_forwarded_host = at->host;
-    if (!parse_address(at->by_whom)) break;
-    r.x_forwarded_for = at->by_whom;
-    if (!trusted.contains(at->by_whom)) break;
+    if (!parse_address(at->for_address)) break;
+    r.x_forwarded_for = at->for_address;
+    if (!trusted.contains(at->for_address)) break;
   }
 }
 
@@ -186,7 +187,7 @@ std::string_view client_address(const request& r, const address_list& trusted) {
   if (!r.trusted_peer) return r.remote_address;
   std::string_view rest = r.x_forwarded_for;
   std::string_view client = r.remote_address;
-  while (!rest.empty()) {  // from the right: earlier entries came from the client
+  while (!rest.empty()) {  // read from the right, because the client may have forged earlier entries
     const auto comma = rest.rfind(',');
     auto entry = trimmed(comma == std::string_view::npos ? rest : rest.substr(comma + 1));
     if (entry.empty() && comma != std::string_view::npos) {

@@ -1,4 +1,4 @@
-// The machine's clocks. A handler takes the time from its request, if that has one.
+// Reads the machine's clocks. A handler should use request::now and request::ticks_ms instead, if the request has them.
 #pragma once
 
 #include <chrono>

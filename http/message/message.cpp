@@ -18,7 +18,8 @@ void request::clear() {
   pending_shards.reset();
   body.clear();
   all_headers.clear();
-  // Otherwise a client could make each field keep the size of a whole header, one request after another.
+  // Free large strings. Otherwise a client could grow one field after another to the size of a whole header, and the connection would keep
+  // all that memory.
   constexpr std::size_t kept_bytes_max = 256;
   const auto clear_all = [](auto&... text) { ((text.capacity() > kept_bytes_max ? std::string().swap(text) : text.clear()), ...); };
   clear_all(target, host, accept, content_type, content_encoding, expect, authorization, if_match, if_none_match, idempotency_key,
@@ -101,7 +102,7 @@ bool prefers_partial(std::string_view prefer) noexcept {
   return false;
 }
 
-std::string_view without_searched_values(std::string_view target, std::string& room) {
+std::string_view redact_target(std::string_view target, std::string& room) {
   const auto query = target.find('?');
   if (query == std::string_view::npos) return target;
   const auto path = target.substr(0, query);

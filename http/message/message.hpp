@@ -34,49 +34,55 @@ constexpr std::string_view name_of(method m) noexcept {
 
 struct request {
   http::method verb = method::get;
-  unsigned version = 11;  ///< 10 or 11
+  unsigned version = 11;  ///< 10 for HTTP/1.0, or 11 for HTTP/1.1
   std::string target;     ///< as sent, until check_header() (connection/parser.hpp) has brought it into origin form
   std::string body;
 
-  // The headers that Crema uses. Empty: not sent (an empty Idempotency-Key is told apart by has_idempotency_key).
+  // The headers that Crema uses. A header that was not sent is empty. has_idempotency_key distinguishes an empty Idempotency-Key from a
+  // missing one.
   std::string host, accept, content_type, content_encoding, expect, authorization;
   std::string if_match, if_none_match, idempotency_key, traceparent, tracestate, last_event_id, user_agent;
   std::string x_forwarded_for, x_forwarded_proto, x_forwarded_host, x_forwarded_port, x_forwarded_prefix, x_real_ip, via;
   std::string forwarded, transfer_encoding, accept_encoding, origin, access_control_request_method, sec_fetch_site, crema_read;
   std::string cookie, crema_page, prefer;
-  std::vector<http_header> all_headers;  ///< of a request for a webhook; else only the other Crema-* headers, which modules read
+  /// For a webhook, all headers. For other requests, only the Crema-* headers that have no member above; modules read these.
+  std::vector<http_header> all_headers;
   unsigned host_count = 0;
   bool has_idempotency_key = false;
-  bool idempotency_key_repeats = false;  ///< there are several; which one is meant cannot be told
+  bool idempotency_key_repeats = false;  ///< the request has several Idempotency-Key headers, which is an error
   bool has_transfer_encoding = false;
 
   // Set by the session.
-  std::string remote_address;    ///< of the peer, numeric
-  std::string certificate_name;  ///< from the verified client certificate; empty: none
-  std::string local_authority;   ///< "127.0.0.1:8080": stands in where no usable Host was sent
-  bool trusted_peer = false;     ///< X-Forwarded-* and Forwarded are trusted
-  bool over_tls = false;         ///< or is sent there
+  std::string remote_address;    ///< the peer's numeric IP address
+  std::string certificate_name;  ///< the name in the verified client certificate; empty without a certificate
+  /// This server's address, such as "127.0.0.1:8080". Links use it if the request has no usable Host.
+  std::string local_authority;
+  bool trusted_peer = false;     ///< the peer is a trusted proxy, so X-Forwarded-* and Forwarded apply
+  bool over_tls = false;         ///< the port uses TLS; also true for a plain request that is redirected to https
   bool client_has_gone = false;  ///< the peer had disconnected when an operation_plan ended
   bool is_staff = false;
-  bool has_budget = false;  ///< it is not, and budgets are enabled
-  bool is_on_site = false;  ///< a stranger at an address that staff use
+  bool has_quota = false;   ///< the client is not staff, and quotas are enabled
+  bool is_on_site = false;  ///< the client is anonymous and shares its IP address with staff, as on a public Wi-Fi; it gets a larger quota
   trace_context trace;
   timestamp now;
-  time_format times = time_format::rfc3339;                      ///< of `now` in an error
-  std::int64_t ticks_ms = 0;                                     ///< monotonic, for time-based limits
-  client_id network;                                             ///< only if it is anonymous: by its address
-  std::shared_ptr<const identity::principal> session_principal;  ///< of a stored session; null: none, or invalid
-  /// The row that a GET names, or that there is none, where the session has fetched it from another node.
+  time_format times = time_format::rfc3339;  ///< the format of `now` in an error response
+  std::int64_t ticks_ms = 0;                 ///< monotonic, for time-based limits
+  client_id network;                         ///< the client's id by address; set only for a guest
+  /// The principal of the request's stored session; null if the request has no valid stored session.
+  std::shared_ptr<const identity::principal> session_principal;
+  /// Set if the session has already fetched the requested row from another node. The inner value is nullopt if that row does not exist.
   std::optional<std::optional<stored_row>> fetched;
-  shard_mask missing_shards;  ///< are unavailable: their rows are left out, or read from a copy (site::fallback_for)
-  shard_mask pending_shards;  ///< their rows may lack a committed step (query_port::await_committed_steps)
+  /// The shards that are unavailable for this read. Their rows are omitted, or read from a copy in another shard (site::fallback_for).
+  shard_mask missing_shards;
+  /// The shards that may not yet have applied their part of a committed transaction, so that their rows may be outdated.
+  shard_mask pending_shards;
 
-  // For a request that another node forwarded. A session does not change these two.
-  bool from_node = false;  ///< that node has admitted the sender
+  // These two members are set only for a request that another node has forwarded.
+  bool from_node = false;  ///< another node has authenticated the client and forwarded the request
   std::string base;        ///< the base URL of links
 
   std::string_view path() const noexcept { return std::string_view(target).substr(0, target.find('?')); }
-  /// Resets it for the connection's next request. Keeps the fields that the session set.
+  /// Resets the request for the connection's next request. Keeps the fields that describe the connection, such as remote_address.
   void clear();
 };
 
@@ -86,17 +92,18 @@ inline void append_header(std::string& lines, std::string_view name, std::string
 
 struct response {
   unsigned status = 200;
-  std::string_view content_type = {};  ///< a constant
+  std::string_view content_type = {};  ///< must point to static storage
   std::string body = {};
-  std::string headers = {};                          ///< more header lines, each with its CRLF
-  bool close = false;                                ///< the connection cannot go on after this
-  std::optional<std::uint64_t> version = {};         ///< of the aggregate that the body shows
-  std::string tag = {};                              ///< its entity tag, without quotes: see representation.hpp
+  std::string headers = {};                          ///< additional header lines, each ending with CRLF
+  bool close = false;                                ///< the connection must be closed after this response
+  std::optional<std::uint64_t> version = {};         ///< the version of the aggregate that the body shows
+  std::string tag = {};                              ///< the ETag, without quotes; see representation.hpp
   bool has_immutable_content = false;                ///< the content at this path is immutable
-  std::string_view constant = {};                    ///< in place of `body`: bytes that are there as long as the program runs
-  std::string_view encoding = {};                    ///< what the body is encoded in, as Content-Encoding names it; empty: nothing
-  std::optional<std::string> signed_in_or_out = {};  ///< the principal, for the audit log
-  version_scope scope = {};                          ///< of `version`
+  std::string_view constant = {};                    ///< if not empty, these bytes in static storage are sent instead of `body`
+  std::string_view encoding = {};                    ///< the value of Content-Encoding; empty if the body is not compressed
+  std::optional<std::string> signed_in_or_out = {};  ///< the name of the user that signed in or out, for the audit log
+  /// The timeline and the context version that `version` belongs to; both go into the ETag.
+  version_scope scope = {};
 
   std::string_view content() const noexcept { return constant.empty() ? std::string_view(body) : constant; }
   void drop_content() noexcept {
@@ -129,10 +136,10 @@ inline response redirect(std::string_view to, std::string headers = {}) {
   return {302, {}, {}, std::move(headers)};
 }
 
-/// GET and HEAD.
+/// Whether the method is GET or HEAD.
 constexpr bool is_reading(method m) noexcept { return m == method::get || m == method::head; }
 
-/// Every status that this server answers; the last row is for any other.
+/// Every status that this server sends, with its reason phrase. The last row is the fallback for any other status.
 inline constexpr std::pair<unsigned, std::string_view> statuses[] = {{200, "OK"},
                                                                      {201, "Created"},
                                                                      {204, "No Content"},
@@ -170,40 +177,41 @@ constexpr std::string_view reason_phrase(unsigned status) noexcept { return stat
 
 /// ASCII case-insensitive equality, as header fields need it.
 bool equal_ignoring_case(std::string_view a, std::string_view b) noexcept;
-/// Takes the part before `separator` off `rest`, trimmed. A separator between quotes is text (RFC 9110, 5.6.4).
+/// Removes the text up to the next `separator` from `rest`, and returns it trimmed. A separator inside a quoted string does not count (RFC
+/// 9110, 5.6.4).
 std::string_view take(std::string_view& rest, char separator) noexcept;
 std::string_view unquoted(std::string_view text) noexcept;
 
 /// The value of the first preference of this name in a Prefer header.
 std::optional<std::string_view> preference_in(std::string_view prefer, std::string_view name) noexcept;
-/// The seconds of the preference `wait` in a Prefer header (RFC 7240). Nothing: there is none, or it is no number.
+/// Returns the seconds of the preference `wait` in a Prefer header (RFC 7240), or nullopt if it is missing or is not a number.
 std::optional<std::uint64_t> preferred_wait_s(std::string_view prefer) noexcept;
 /// Whether a Prefer header has the preference `partial`.
 bool prefers_partial(std::string_view prefer) noexcept;
-/// Whether its path may be that of a webhook, below any prefix.
+/// Whether the target may be the path of a webhook, below any system's prefix.
 inline bool names_webhook(std::string_view target) noexcept {
   return target.substr(0, target.find('?')).find("/webhooks/") != std::string_view::npos;
 }
 
-/// A request target, taken apart and decoded.
+/// A request target, split into its parts and percent-decoded.
 struct uri {
-  std::vector<std::string> segments;                            ///< decoded; "/" has none, a trailing slash adds none
+  std::vector<std::string> segments;                            ///< the path's segments; "/" has none, and a trailing slash adds none
   std::vector<std::pair<std::string, std::string>> parameters;  ///< decoded, in order
   std::string query;                                            ///< as sent, without '?'
 
   const std::string* parameter(std::string_view name) const noexcept;
 };
 
-/// Origin form ("/orders?page=1"). Nothing where it is not a valid one (a bad escape, a stray character).
+/// Parses a target in origin form, such as "/orders?page=1". Returns nullopt if it has an invalid escape or an illegal character.
 std::optional<uri> parse_target(std::string_view target);
 
-/// A positive integer of at most 63 bits, without sign or leading zero.
+/// Parses a positive integer of at most 63 bits, without a sign or a leading zero. Returns nullopt for any other text.
 std::optional<std::uint64_t> parse_id(std::string_view text) noexcept;
-/// A number of at most 63 bits.
+/// Parses a non-negative integer of at most 63 bits. Returns nullopt for any other text.
 std::optional<std::uint64_t> parse_number(std::string_view text) noexcept;
 
-/// Redacts a target for logs and spans: removes search values, which may be personal, and the parameters of sign-ins and of returns from a
-/// service. `room` holds the result if it differs.
-std::string_view without_searched_values(std::string_view target, std::string& room);
+/// Redacts a target for logs and spans. It masks the values of search parameters, which may be personal data, and the parameters of
+/// sign-ins and of browsers that return from an external service. If anything is masked, the result points into `room`.
+std::string_view redact_target(std::string_view target, std::string& room);
 
 }  // namespace crema::http

@@ -15,7 +15,7 @@ namespace crema::http {
 
 namespace {
 
-// "0.5" → 0.5; anything unreadable is 1, as if it had not been said.
+// Parses a q-value such as "0.5". A malformed value counts as 1, which is the default.
 double quality(std::string_view text) noexcept {
   if (text.empty() || (text[0] != '0' && text[0] != '1')) return 1;
   double q = text[0] - '0';
@@ -25,7 +25,7 @@ double quality(std::string_view text) noexcept {
   return std::min(q, 1.0);
 }
 
-// One member of a list with weights: "gzip;q=0.5". Without one its weight is 1.
+// Parses one member of a weighted list, such as "gzip;q=0.5". The default weight is 1.
 std::pair<std::string_view, double> parse_weighted(std::string_view member) {
   const auto name = take(member, ';');
   double q = 1;
@@ -66,7 +66,7 @@ bool is_preferred(const preference& named, const preference& other) noexcept {
   return other.specificity < 3 || named.q > other.q || (named.q == other.q && named.order < other.order);
 }
 
-// A text rather than JSON of either kind.
+// Whether Accept prefers text/`subtype` to both application/json and application/hal+json.
 bool prefers_text(std::string_view accept, std::string_view subtype) {
   const auto named = preference_for(accept, "text", subtype);
   return is_preferred(named, preference_for(accept, "application", "hal+json")) &&
@@ -75,27 +75,29 @@ bool prefers_text(std::string_view accept, std::string_view subtype) {
 
 std::string_view state_of(std::string_view tag) noexcept { return tag.substr(0, tag.find('-')); }
 
-// A tag without a scope is of the present one.
+// An ETag normally also identifies the timeline (the history since the last restore). A tag without that part, such as a bare version
+// number, is treated as current.
 bool is_in_scope(std::string_view tag, version_scope scope) noexcept {
   take(tag, '-');
   auto named = state_of(tag);
-  const auto history = take(named, '.');
-  if (history.empty() || history.size() != scope.history.size() || history.starts_with('h')) return true;
-  return history == scope.history && parse_number(named).value_or(1) == scope.context_version;
+  const auto timeline = take(named, '.');
+  if (timeline.empty() || timeline.size() != scope.timeline.size() || timeline.starts_with('h')) return true;
+  return timeline == scope.timeline && parse_number(named).value_or(1) == scope.context_version;
 }
 
-// For If-Match: one of them, not a weak one, begins as this tag does: with its version, or its hash where it has none.
+// For If-Match: whether a strong tag in the list has the same first part as `tag`. That part is the version, or the hash if the resource
+// has no version.
 bool names_state(const tag_list& list, std::string_view tag, version_scope scope) noexcept {
   const auto names_it = [&](const auto& t) { return !t.weak && state_of(t.text) == state_of(tag) && is_in_scope(t.text, scope); };
   return list.any || std::ranges::any_of(list.tags, names_it);
 }
 
-problem other_state(const tag_list& wanted, const std::string& tag) {
-  return {problem_code::stale,
-          "The current ETag is \"" + tag + "\"" + (names_representation(wanted, tag) ? "; a weak one (W/) never matches." : ".")};
+problem etag_mismatch(const tag_list& wanted, const std::string& tag) {
+  return {problem_code::stale, "If-Match does not match the resource. The current ETag is \"" + tag + "\"" +
+                                   (names_representation(wanted, tag) ? "; a weak ETag (W/) never matches." : ".")};
 }
 
-// Fast rather than small: JSON of rows shrinks to a tenth at either library's lowest level.
+// Use the fastest level. It already shrinks the JSON of rows to about a tenth, with either library.
 constexpr int gzip_level = 1, zstd_level = 1;
 
 [[noreturn]] void fail_to_compress(std::string_view what) {
@@ -140,10 +142,11 @@ std::string zstd(std::string_view text) {
 }  // namespace
 
 bool prefers_plain_json(std::string_view accept) {
-  if (accept.empty() || accept == "*/*") return false;  // by far the most frequent
+  if (accept.empty() || accept == "*/*") return false;  // a fast path for the most common case
   const auto json = preference_for(accept, "application", "json");
   const auto hal = preference_for(accept, "application", "hal+json");
-  if (json.q <= 0) return false;  // also where neither is acceptable: there is no 406
+  // Use HAL even if neither type is acceptable, because the server never sends 406.
+  if (json.q <= 0) return false;
   if (json.q != hal.q) return json.q > hal.q;
   return json.specificity == 3 && (hal.specificity != 3 || json.order < hal.order);
 }
@@ -157,7 +160,7 @@ bool prefers_event_stream(std::string_view accept) {
 }
 
 std::optional<std::string_view> media_parameter(std::string_view accept, std::string_view name) {
-  if (accept.find('=') == std::string_view::npos) return std::nullopt;  // by far the most frequent
+  if (accept.find('=') == std::string_view::npos) return std::nullopt;  // a fast path for the most common case
   while (!accept.empty()) {
     auto range = take(accept, ',');
     take(range, ';');
@@ -212,8 +215,8 @@ std::string make_tag(std::optional<std::uint64_t> version, std::string_view medi
   std::string tag;
   text_appender out(tag);
   if (version) out.append_number(*version).append("-");
-  if (version && !scope.history.empty()) {
-    out.append(scope.history);
+  if (version && !scope.timeline.empty()) {
+    out.append(scope.timeline);
     if (scope.context_version != 1) out.append(".").append_number(scope.context_version);
     out.append("-");
   }
@@ -281,11 +284,11 @@ void validate(response& r, const request& q, bool kept, coding as, version_scope
   if (!q.if_match.empty()) {
     const auto wanted = parse_tags(q.if_match);
     if (!wanted || !names_state(*wanted, r.tag, scope)) {
-      r = render(wanted ? other_state(*wanted, r.tag) : unreadable_tags("If-Match"), q);
+      r = render(wanted ? etag_mismatch(*wanted, r.tag) : unreadable_tags("If-Match"), q);
       return;
     }
   }
-  const auto known = parse_tags(q.if_none_match);  // one that cannot be read is not one: what is here goes out whole
+  const auto known = parse_tags(q.if_none_match);  // a malformed If-None-Match is ignored, so the full response is sent
   if (known && names_representation(*known, r.tag)) {
     r.status = 304;
     r.drop_content();

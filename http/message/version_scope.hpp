@@ -5,9 +5,10 @@
 
 namespace crema::http {
 
-/// Within one scope, an aggregate's version identifies its state. A restore reuses versions, and a refold changes their states.
+/// The two values that an ETag needs besides the aggregate's version, because one version can stand for different states. A restore reuses
+/// versions, and changes the timeline id. Rebuilding states with new code may change them, and changes the bounded context's version.
 struct version_scope {
-  std::string_view history{};  ///< empty while the node does not know it
+  std::string_view timeline{};  ///< empty until the node knows its timeline
   std::uint32_t context_version = 1;
 };
 

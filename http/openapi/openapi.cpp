@@ -42,13 +42,17 @@ json shared_headers() {
   add("Location", formatted("uri"), "The URL of the new resource.");
   add("Idempotency-Replayed", one_of({"true"}), "This is the stored response to an earlier request with the same Idempotency-Key.");
   add("Crema-Pending-Shards", matching("^[0-9]+(, [0-9]+)*$"),
-      "Of a change of reference data: the shards that have not confirmed their copy yet. Of a read: the shards whose rows or events may "
+      "After a change of reference data: the shards that have not yet confirmed that they store it. After a read: the shards whose rows or "
+      "events may "
       "lack a committed change.");
   add("Preference-Applied", text, "`wait=` and the maximum wait that was applied, in seconds.");
-  add("Link", text, "RFC 8288. Of a list: its pages first, prev, next and last. Of a change: the children that it creates, as related.");
-  add("Crema-Stale-Shards", text, "These shards are unavailable: `0, 3`. Their rows are from a copy, which may lack their last changes.");
-  add("Crema-Missing-Shards", text, "The response lacks the data of these shards, which are unavailable: `0, 3`.");
-  add("Crema-History", text, "The history id of the offsets. Every restore or recovery starts a new history.");
+  add("Link", text,
+      "Links by RFC 8288. For a list: the pages `first`, `prev`, `next` and `last`. For a change: the child resources that it creates, as "
+      "`related`.");
+  add("Crema-Stale-Shards", text,
+      "The unavailable shards, such as `0, 3`. Their rows were read from a copy, which may lack their last changes.");
+  add("Crema-Missing-Shards", text, "The unavailable shards whose data the response lacks, such as `0, 3`.");
+  add("Crema-Timeline", text, "The timeline id of the offsets. Every restore or recovery starts a new timeline.");
   add("Crema-From", text, "The start of a stream requested with `from=end`. Use it as `from` to reconnect before the first event.");
   add("Allow", text, "The methods that this resource supports.");
   add("Retry-After", count, "Seconds to wait before retrying.");
@@ -62,15 +66,18 @@ json shared_parameters(const server_settings& settings) {
   const auto tag_list = with_example(matching(R"(^(\*|[, ]*((W/)?"[!#-~]*" *,[, ]*)*(W/)?"[!#-~]*"[, ]*)?$)"), "*");
   const json key = {{"type", "string"}, {"minLength", 1}, {"maxLength", 255}, {"pattern", "^[!-~]([ -~]*[!-~])?$"}};
   const std::pair<const char*, json> all[] = {
-      {"id", parameter("path", "id", true, positive, "The number of the resource.")},
+      {"id", parameter("path", "id", true, positive, "The id of the resource.")},
       {"page", parameter("query", "page", false, with(between(0, std::int64_t{1} << 40), "default", 0), "The page number, from 0.")},
       {"size", parameter("query", "size", false, with(positive, "default", settings.page_size_default), how_many)},
-      {"cursor", parameter("query", "cursor", false, text, "From a link of the same list, in place of `page`.")},
+      {"cursor",
+       parameter("query", "cursor", false, text, "The position of a page, taken from a paging link of the same list. It replaces `page`.")},
       {"finderSize", parameter("query", "size", false, with(positive, "default", settings.page_size_max), how_many)},
-      {"If-Match", parameter("header", "If-Match", false, tag_list, "Only if the resource has one of these ETags; else 412.")},
-      {"If-None-Match", parameter("header", "If-None-Match", false, tag_list, "Only if the resource has none of these ETags; else 412.")},
+      {"If-Match", parameter("header", "If-Match", false, tag_list,
+                             "Execute the request only if the resource has one of these ETags. Otherwise the response is 412.")},
+      {"If-None-Match", parameter("header", "If-None-Match", false, tag_list,
+                                  "Execute the request only if the resource has none of these ETags. Otherwise the response is 412.")},
       {"ifChanged", parameter("header", "If-None-Match", false, with_example(text, "\"1-0\""),
-                              "Only if the response has none of these ETags; else 304.")},
+                              "Send the body only if its ETag is not in this list. Otherwise the response is 304.")},
       {"PreferPartial", parameter("header", "Prefer", false, with_example(text, "partial"),
                                   "`partial`: leave out the rows or events of unavailable shards, instead of answering 503.")},
       {"Prefer", parameter("header", "Prefer", false, with_example(text, "wait=5"),
@@ -83,19 +90,22 @@ json shared_parameters(const server_settings& settings) {
 }
 
 json shared_schemas(time_format times) {
-  auto problem = object({}, {{"type", described(formatted("uri-reference"), "A page that explains this kind of problem.")},
-                             {"status", {{"type", "integer"}, {"minimum", 400}, {"maximum", 599}}},
-                             {{"title", "detail", "path"}, text},
-                             {"instance", formatted("uri-reference")},
-                             {"timestamp", time_schema(times)},
-                             {"error", described(text, "The reason phrase of the status.")},
-                             {"message", described(text, "The same text as `detail`.")},
-                             {"traceId", trace_id},
-                             {"outcome", described(text, "For a request that changes something: `not-done` is certain, `unknown` is not.")},
-                             {"field", described(text, "The invalid field, parameter or header.")},
-                             {"pending", described(list_of(schema_ref("pendingEffect")), "Of a barrier: the unfinished work.")}});
+  auto problem = object(
+      {}, {{"type", described(formatted("uri-reference"), "A page that explains this kind of problem.")},
+           {"status", {{"type", "integer"}, {"minimum", 400}, {"maximum", 599}}},
+           {{"title", "detail", "path"}, text},
+           {"instance", formatted("uri-reference")},
+           {"timestamp", time_schema(times)},
+           {"error", described(text, "The reason phrase of the status.")},
+           {"message", described(text, "The same text as `detail`.")},
+           {"traceId", trace_id},
+           {"outcome",
+            described(text, "For a write: `not-done` if the request certainly has no effect, or `unknown` if it may have been executed.")},
+           {"field", described(text, "The invalid field, parameter or header.")},
+           {"pending",
+            described(list_of(schema_ref("pendingEffect")), "For a request to /actuator/barrier: the work that is still unfinished.")}});
   problem["required"] = {"type", "status", "title", "detail", "instance", "timestamp", "error", "message", "path", "traceId"};
-  const auto total = described(at_least(0), "Omitted if counting the matches would be slow.");
+  const auto total = described(at_least(0), "The total for the whole list. Omitted if counting the matches would be slow.");
   return {{"problem", described(problem, "RFC 9457, plus the error fields of the original services.")},
           {"page", object({{"size", at_least(0)}, {"number", at_least(0)}}, {{"totalElements", total}, {"totalPages", total}})},
           {"link", link_schema()},
@@ -156,7 +166,8 @@ void name_row_schemas(json& document) {
   replace_references(document, renamed);
 }
 
-// A later release may loosen them, and Python's generated clients check them in answers as well.
+// Removes value limits from a response schema. A later release may loosen them, and generated Python clients would then reject valid
+// responses.
 void drop_limits(json& part) {
   for (const auto* rule : {"minimum", "maximum", "minLength", "maxLength", "pattern"})
     if (part.is_object() && part.contains(rule) && part[rule].is_primitive()) part.erase(rule);
@@ -165,7 +176,7 @@ void drop_limits(json& part) {
 }
 
 // Request schemas stay strict. All other schemas describe responses, and become extensible.
-void let_answers_grow(json& document) {
+void make_responses_extensible(json& document) {
   std::set<std::string> sent;
   for (const auto& item : document["paths"])
     for (const auto& operation : item)
@@ -207,7 +218,7 @@ nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_
   for (const auto& extension : settings.extensions) extension->describe(document);
   openapi::drop_unused(document);
   openapi::name_row_schemas(document);
-  openapi::let_answers_grow(document);
+  openapi::make_responses_extensible(document);
   return document;
 }
 

@@ -16,15 +16,17 @@ namespace crema::http::openapi {
 using nlohmann::json;
 
 inline json schema_ref(const std::string& name) { return {{"$ref", "#/components/schemas/" + name}}; }
-/// A row may be called "session", like a built-in schema. So it has this prefix until all other names are known.
+/// A row may have the same name as a built-in schema, such as "session". So a row's schema has this temporary prefix until all other names
+/// are known.
 inline constexpr std::string_view row_prefix = "row:";
 inline std::string row_component(const std::string& singular) { return std::string(row_prefix) + singular; }
-/// Generators put schemas and parameters into one namespace, and a row may be called "size".
+/// Adds a suffix to a parameter's name. Code generators put schemas and parameters into one namespace, and a row may be called "size", for
+/// example.
 inline std::string parameter_component(const std::string& name) { return name + "Parameter"; }
 inline json parameter_ref(const std::string& name) { return {{"$ref", "#/components/parameters/" + parameter_component(name)}}; }
 inline json header_ref(const std::string& name) { return {{"$ref", "#/components/headers/" + name}}; }
 
-/// The same object, with one more member.
+/// Returns a copy of `part` with the member `name` added or replaced.
 inline json with(json part, const char* name, json member) {
   part[name] = std::move(member);
   return part;
@@ -57,22 +59,24 @@ struct members {
   std::vector<std::string_view> names;
   json schema;
 };
-/// An object that may have other members, too …
+/// Returns the schema of an object that allows additional members.
 json open_object(const std::vector<members>& required, const std::vector<members>& optional = {});
-/// … and one that may not.
+/// Returns the schema of an object that allows only the listed members.
 json object(const std::vector<members>& required, const std::vector<members>& optional = {});
 json link_schema();
 json time_schema(time_format times);
 
 /// The response schema of a resource. Fields that no command accepts are read-only.
 json row_schema(const system_declaration& system, const resource_declaration& resource);
-/// The same row with a required `id`.
+/// Returns the row's schema with a required, read-only `id` added.
 json with_id(json row);
-/// The body of one command; a transition's carries the status that chooses it. `row`: the resource's schema.
+/// Returns the schema of one command's request body. For a state transition, it includes the `status` that selects the command. `row` is
+/// the resource's schema.
 json body_schema(const json& row, const verb_declaration& verb);
-/// One object for the bodies of several commands, because generators handle alternatives badly. `x-crema-commands` keeps each of them.
+/// Merges the body schemas of several commands into one object schema, because code generators handle `oneOf` badly. The original schemas
+/// are kept in `x-crema-commands`.
 json merged_body_schema(const std::vector<json>& commands);
-/// The value of a finder's parameter.
+/// Returns the schema of a query parameter that is compared with this field, as in a finder or a filter.
 json parameter_schema(const field_spec& field);
 /// A well-formed body, built from the fields' examples. Null if a required field has none.
 json example_body(const verb_declaration& verb);
@@ -86,11 +90,11 @@ json operator_schemas();
 json parameter(const char* in, std::string_view name, bool required, json schema, const std::string& description);
 /// A schema under one media type.
 inline json content(const char* media_type, const json& schema) { return {{media_type, {{"schema", schema}}}}; }
-/// `headers` name components. Every answer has a traceparent.
+/// Returns an OpenAPI response object. `headers` are names in components/headers. traceparent and Cache-Control are always added.
 json answer(const std::string& description, json media = nullptr, std::initializer_list<const char*> headers = {});
 
 void add_webhooks(json& document, const system_declaration& system, const system_settings& settings);
-/// Every other path of the system, with its tag and the schemas that only it uses.
+/// Adds all paths except the webhooks, together with their tags and the schemas that only they use.
 void add_paths(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings);
 
 }  // namespace crema::http::openapi

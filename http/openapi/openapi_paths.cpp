@@ -1,4 +1,5 @@
-// The paths of an OpenAPI document: a system's collections, its events, what describes it, the session, and what operators use.
+// Generates the paths of an OpenAPI document: a system's collections, its events, the API descriptions, the session, and the operator
+// endpoints.
 #include <algorithm>
 #include <cctype>
 
@@ -30,22 +31,22 @@ json answer(const std::string& description, json media, std::initializer_list<co
 
 namespace {
 
-// What can happen to any request, whatever its path.
+// The error statuses that any request can get, whatever its path.
 constexpr unsigned of_any_request[] = {400, 405, 408, 413, 414, 417, 429, 431, 500, 501, 503};
 
 struct operation {
   std::string tag, summary;
   json responses = json::object();
-  std::vector<unsigned> problems{};  // besides those of any request
+  std::vector<unsigned> problems{};  // error statuses in addition to of_any_request
   json parameters = json::array();
   json body = nullptr;
-  std::string description{};  // empty: the summary
-  json security = nullptr;    // null: as the document says
+  std::string description{};  // if empty, the summary is used
+  json security = nullptr;    // if null, the document's default applies
 };
 
 json problem_ref(unsigned status) { return {{"$ref", "#/components/responses/problem" + std::to_string(status)}}; }
 
-// The library calls this wherever an operation is assigned to a part of the document.
+// nlohmann::json calls this function whenever an operation is assigned to a part of the document.
 void to_json(json& out, const operation& o) {
   out = {{"tags", json::array({o.tag})}, {"summary", o.summary}, {"description", o.description.empty() ? o.summary + "." : o.description}};
   if (!o.parameters.empty()) out["parameters"] = o.parameters;
@@ -56,7 +57,8 @@ void to_json(json& out, const operation& o) {
   for (const auto status : of_any_request) responses.emplace(std::to_string(status), problem_ref(status));
 }
 
-// "get /orders/{id}/events" → "getOrdersByIdEvents": what code generators call the operation. Stable, and unique as paths are.
+// Returns the name that code generators give the operation: "get /orders/{id}/events" → "getOrdersByIdEvents". It depends only on the
+// method and the path, so it is stable.
 std::string operation_id(std::string method, const std::string& path) {
   bool upper = true;
   for (const char c : path) {
@@ -69,7 +71,8 @@ std::string operation_id(std::string method, const std::string& path) {
 }
 
 json as_json(const json& schema) { return content("application/json", schema); }
-// Only the default of the two JSON types. Given both, oapi-codegen compares the whole Content-Type, and the charset makes it match neither.
+// Lists only HAL, which is the default of the two JSON types. If both types are listed, oapi-codegen compares the whole Content-Type, and
+// the charset makes both comparisons fail.
 json as_hal(const std::string& name) { return content("application/hal+json", schema_ref(name)); }
 json or_csv(json media) {
   constexpr auto options = "`text/csv;items=LIST` has a line for each item of a list. `text/csv;decimal=comma` has decimal commas.";
@@ -84,7 +87,7 @@ void add_tag(json& document, const std::string& name, const char* description) {
   document["tags"].push_back({{"name", name}, {"description", description}});
 }
 
-// A GET whose answer has an entity tag: with the conditions on it, and what they lead to.
+// Adds the conditional headers, the ETag, and the responses 304 and 412 to a GET operation.
 operation conditional(operation o) {
   o.parameters.push_back(parameter_ref("If-Match"));
   o.parameters.push_back(parameter_ref("ifChanged"));
@@ -114,7 +117,7 @@ constexpr std::pair<verb, const char*> verb_methods[] = {
 
 bool offers(const resource_declaration& r, verb on) { return std::ranges::count(r.verbs, on, &verb_declaration::on) > 0; }
 
-// `size`: the component of this parameter.
+// `size` names the component that describes the page size parameter.
 operation page_operation(const resource_declaration& r, const std::string& summary, const char* size) {
   std::string names = "id|created";
   for (const auto& f : r.row->fields)
@@ -134,7 +137,7 @@ operation page_operation(const resource_declaration& r, const std::string& summa
       r.collection, summary, found, {422}, json::array({parameter_ref("page"), parameter_ref(size), sort, parameter_ref("PreferPartial")})};
 }
 
-// Behind the other parameters, as generated clients take these by position.
+// Adds the cursor and the filters. They come after the other parameters, because generated clients take parameters by position.
 operation with_filters(operation o, const resource_declaration& r, const finder_declaration* f = nullptr) {
   if (f == nullptr || !f->sum_of) o.parameters.push_back(parameter_ref("cursor"));
   if (f != nullptr && !f->fields.empty()) {
@@ -162,19 +165,21 @@ json indexed_fields(const resource_declaration& r) {
   return names;
 }
 
-// The schema of a row in a plain array or a stream. There it has an id in every system.
+// Returns the schema name of a row in a plain array or a stream. Such a row has an `id`, even in a Spring-compatible system.
 std::string plain_row_name(const system_declaration& system, const resource_declaration& r) {
   return system.is_spring_compatible ? r.singular + "WithId" : row_component(r.singular);
 }
 
-// A field without a sum gets no type, because code generators handle the type `null` badly.
+// In the result of a query that sums rows, a field that is neither summed nor grouped by is always null. Its schema has no type, because
+// code generators handle the type `null` badly.
 json sum_schema(const system_declaration& system, const resource_declaration& r, const finder_declaration& sum) {
   auto schema = row_schema(system, r);
   if (system.is_spring_compatible) schema = with_id(std::move(schema));
   for (const auto* const member : {"$schema", "title"}) schema.erase(member);
   for (std::size_t at = 0; at < r.row->fields.size(); ++at)
     if (const auto& f = r.row->fields[at]; !f.hidden && !is_in_sum(*r.row, sum, at))
-      schema["properties"][std::string(f.name)] = {{"description", "Always null: the sum does not add it up or group by it."}};
+      schema["properties"][std::string(f.name)] = {
+          {"description", "Always null, because this finder neither adds up this field nor groups by it."}};
   allow_additions(schema);
   return schema;
 }
@@ -196,18 +201,21 @@ operation finder_operation(const system_declaration& system, const resource_decl
   }
   if (!f.plain_array) return o;
   const auto item = f.sum_of ? sum_schema(system, r, f) : schema_ref(plain_row_name(system, r));
-  o.responses["200"] =
-      answer("One page; the others are in the Link header.", or_csv(as_json(list_of(item))), {"Link", "Crema-Missing-Shards"});
+  o.responses["200"] = answer("One page. The Link header has the URLs of the other pages.", or_csv(as_json(list_of(item))),
+                              {"Link", "Crema-Missing-Shards"});
   o.description = "An array, oldest first. Without `sort`, pages count from the newest row.";
   if (!f.sum_of) return o;
   o.description = "An array: the integers and the money of the rows that " +
                   (f.fields.empty() ? "the filters select" : r.finders[*f.sum_of].name + " finds") + ", added up";
   for (const auto at : f.group_by) o.description.append(at == f.group_by.front() ? " for each " : " and ").append(r.row->fields[at].name);
-  o.description += ". A filter on a summed field selects sums; any other selects rows. An `id` is the position in this response.";
+  o.description +=
+      ". A filter on a summed field applies to the sums, and any other filter applies to the rows before they are added up. The `id` of a "
+      "sum is only its position in this response.";
   return o;
 }
 
-// The commands of a PATCH share one schema. An action has a name of its own, as a PATCH may offer the same command with a status.
+// All PATCH commands of a resource share one schema. An action's schema gets a suffix, because a PATCH may offer the same command with an
+// additional `status`.
 std::string schema_name(const resource_declaration& r, const verb_declaration& v) {
   if (v.on == verb::patch && std::ranges::count(r.verbs, verb::patch, &verb_declaration::on) > 1) return r.singular + "Patch";
   return std::string(v.command->name) + (v.on == verb::action ? "Action" : "");
@@ -234,8 +242,8 @@ json command_body(const resource_declaration& r, verb on) {
   return body_of(std::move(media));
 }
 
-// No declaration says which rules answer a client, and generators handle alternative schemas badly. So the resource keeps its schema, which
-// is that of its media type only, and the description has the other responses.
+// A command may respond with an application-defined answer instead of the resource. Which commands do so is not known here, and code
+// generators handle alternative schemas badly. So the response lists only the resource's schema, and this text describes the other case.
 constexpr auto if_rule_answers =
     " If the command's rule gives an answer, the response is 200 instead: an `application/json` object with the fields of that answer, and "
     "without an ETag.";
@@ -258,7 +266,7 @@ operation command_operation(const resource_declaration& r, verb on) {
   } else if (on == verb::remove) {
     o.summary = "Remove or cancel a resource in /" + r.collection;
     o.description = o.summary + ".";
-    o.responses["204"] = answer("Done, and durable.", nullptr, {"Idempotency-Replayed"});
+    o.responses["204"] = answer("The command has succeeded, and the change is durable.", nullptr, {"Idempotency-Replayed"});
   } else {
     o.summary = (on == verb::patch ? "Update a resource in /" : "Replace a resource in /") + r.collection;
     o.description = o.summary + ". You may send the full representation: read-only fields are ignored if they have their current values.";
@@ -272,7 +280,7 @@ operation command_operation(const resource_declaration& r, verb on) {
 operation action_operation(const resource_declaration& r, const verb_declaration& v) {
   operation o{
       r.collection, "Run the action " + v.action + " on a resource in /" + r.collection, json::object(), {404, 409, 412, 415, 422, 504}};
-  o.description = o.summary + ". A resource has the link `" + v.action + "` while this is possible." + if_rule_answers;
+  o.description = o.summary + ". A resource has the link `" + v.action + "` while its state allows the action." + if_rule_answers;
   o.parameters = json::array({parameter_ref("If-Match"), parameter_ref("If-None-Match"), parameter_ref("Idempotency-Key")});
   o.body = body_of(as_json(schema_ref(schema_name(r, v))));  // required, so that generated clients send its media type
   o.responses["200"] =
@@ -280,19 +288,19 @@ operation action_operation(const resource_declaration& r, const verb_declaration
   return o;
 }
 
-// From what a POST made to what can be done with it. OpenAPI cannot take a number out of a URL by itself; tools that can, read the pattern.
+// Adds OpenAPI links from a created resource to the operations on it. OpenAPI has no way to extract the id from the Location header, so a
+// Spring-compatible system uses a regex extension that some tools understand.
 void add_links(json& document, const system_declaration& system, json& created, const std::string& item) {
-  const auto* const number_at = system.is_spring_compatible ? "$response.header.Location#regex:/([0-9]+)$" : "$response.body#/id";
+  const auto* const id_at = system.is_spring_compatible ? "$response.header.Location#regex:/([0-9]+)$" : "$response.body#/id";
   for (const auto* method : {"get", "patch", "put", "delete"}) {
     if (!document["paths"][item].contains(method)) continue;
     const auto id = operation_id(method, item);
     created["links"][id] = {{"$ref", "#/components/links/" + id}};
-    document["components"]["links"][id] = {
-        {"operationId", id}, {"description", "The created resource."}, {"parameters", {{"id", number_at}}}};
+    document["components"]["links"][id] = {{"operationId", id}, {"description", "The created resource."}, {"parameters", {{"id", id_at}}}};
   }
 }
 
-// The same operations as by number.
+// Copies the operations of /{collection}/{id}, and of its actions, to /{collection}/key/{key}.
 void add_paths_by_key(json& paths, const resource_declaration& r) {
   const auto key = parameter("path", "key", true, {{"type", "string"}, {"minLength", 1}}, "The key of the resource.");
   std::vector<std::string> below{""};
@@ -322,7 +330,8 @@ void add_collection(json& document, const system_declaration& system, const reso
       conditional({r.collection, "Get a resource from " + all, ok("The resource.", as_hal(row_component(r.singular))), {404}});
   add_head_and_options(paths[all]);
   add_head_and_options(paths[item]);
-  paths[all]["get"] = with(with_filters(list, r), "x-crema-indexed", indexed_fields(r));  // too many to repeat for HEAD
+  // Added last, because the filters are too many to repeat for HEAD.
+  paths[all]["get"] = with(with_filters(list, r), "x-crema-indexed", indexed_fields(r));
   for (const auto& [on, method] : verb_methods)
     if (offers(r, on)) paths[on == verb::create ? all : item][method] = command_operation(r, on);
   for (const auto& v : r.verbs)
@@ -330,12 +339,12 @@ void add_collection(json& document, const system_declaration& system, const reso
       paths[item + "/" + v.action] = {{"parameters", json::array({parameter_ref("id")})}, {"post", action_operation(r, v)}};
   if (offers(r, verb::create)) add_links(document, system, paths[all]["post"]["responses"]["201"], item);
   paths[all + "/search"]["get"] =
-      conditional({r.collection, "The finders of " + all, ok("A link for each, as a URI template.", as_hal("linksOnly"))});
+      conditional({r.collection, "The finders of " + all, ok("A link for each finder, as a URI template.", as_hal("linksOnly"))});
   for (const auto& f : r.finders)
     if (!f.is_index) paths[all + "/search/" + f.name]["get"] = with_filters(conditional(finder_operation(system, r, f)), r, &f);
 }
 
-// To each operation that changes the collection.
+// Adds the response header `name` to each operation that changes the collection.
 void add_response_header(json& paths, const resource_declaration& r, const char* name) {
   const auto add = [name](json& o) {
     for (const auto* status : {"200", "201", "204"})
@@ -348,7 +357,7 @@ void add_response_header(json& paths, const resource_declaration& r, const char*
     if (v.on == verb::action) add(paths[item + "/" + v.action]["post"]);
 }
 
-// To each operation that reads rows of the context's collection.
+// Adds the headers about pending and stale shards to each operation that reads rows of the context's collection.
 void add_headers_of_reads(json& paths, const context_declaration& c) {
   std::vector<std::string> below{"", "/{id}"};
   for (const auto& f : c.resource->finders)
@@ -362,7 +371,7 @@ void add_headers_of_reads(json& paths, const context_declaration& c) {
   }
 }
 
-// To each operation that answers with one resource of the collection.
+// Adds Prefer: wait to each operation that responds with one resource of the collection.
 void add_waiting(json& paths, const resource_declaration& r) {
   const auto add = [](json& o, const char* status) {
     o["parameters"].push_back(parameter_ref("Prefer"));
@@ -376,7 +385,7 @@ void add_waiting(json& paths, const resource_declaration& r) {
     if (v.on == verb::action) add(paths[item + "/" + v.action]["post"], "200");
 }
 
-// To each operation that a grant of the role `anonymous` covers, if authentication is on.
+// If authentication is on, adds the anonymous security scheme to each operation that a grant of the role `anonymous` covers.
 void add_anonymous_access(json& document, const resource_declaration& r, const server_settings& settings) {
   if (!settings.anonymous || document["security"].empty()) return;
   auto security = document["security"];
@@ -406,8 +415,8 @@ void add_anonymous_access(json& document, const resource_declaration& r, const s
 
 operation webhook_operation(const std::string& service, bool is_post) {
   operation o{"webhooks", is_post ? "A webhook of " + service : "The URL to which " + service + " redirects the browser"};
-  o.description = o.summary + ". The service defines what it sends; this is not for other clients.";
-  o.responses["200"] = answer("It is durable, or nothing had to be done.");
+  o.description = o.summary + ". The service defines the format of the request. Other clients should not use this endpoint.";
+  o.responses["200"] = answer("The webhook's effect is durable, or the webhook needed no change.");
   o.responses["303"] = answer("Redirects the browser.");
   o.responses["303"]["headers"]["Location"] = described({{"schema", formatted("uri-reference")}}, "The redirect target.");
   if (is_post) o.body = body_of(content("application/octet-stream", formatted("binary")));
@@ -433,8 +442,10 @@ json event_schema(const system_declaration& system) {
   auto schema =
       open_object({{"eventType", event_names(system)},
                    {"timestamp", system.is_spring_compatible ? described(text, "UTC, as 20210119130159.") : formatted("date-time")},
-                   {"id", described(number, "The number of the aggregate.")},
-                   {"offset", described(number, "Strictly increasing; with `Prefer: partial`, only within a shard.")},
+                   {"id", described(number, "The id of the aggregate.")},
+                   {"offset", described(number,
+                                        "The event's position in the stream. Offsets increase strictly; with `Prefer: partial`, they "
+                                        "increase only within each shard.")},
                    {"traceId", trace_id},
                    {"context", context_names(system)}});
   schema["properties"]["principal"] = schema_ref("recordedPrincipal");
@@ -449,7 +460,7 @@ operation stream_operation(const std::string& tag, const std::string& summary, u
   const std::string place = "([0-9a-f]{16}-)?[0-9]{1,18}(,[0-9]{1,2}:[0-9]{1,18})*";
   o.parameters.push_back(
       query("from", matching("^(end|" + place + ")$"),
-            "The first offset to read, optionally prefixed with its history id and a hyphen, like the ids of "
+            "The first offset to read, optionally prefixed with its timeline id and a hyphen, like the ids of "
             "server-sent events. `end`: only new events. The position of a partial stream also lists the shards that lag."));
   o.parameters.push_back(query("follow", boolean_schema,
                                "Whether the stream continues with new events; by default server-sent events do, and NDJSON does not."));
@@ -458,8 +469,9 @@ operation stream_operation(const std::string& tag, const std::string& summary, u
   o.parameters.push_back(parameter_ref("PreferPartial"));
   const json lines = {{"type", "string"}, {"contentMediaType", "application/json"}, {"contentSchema", schema_ref("event")}};
   const auto media = with(content("application/x-ndjson", lines), "text/event-stream", {{"schema", text}});
-  o.responses["200"] = answer("One event per line. With `Prefer: partial`, a line with `missingShards` reports each change of those.",
-                              media, {"Crema-History", "Crema-From", "Crema-Missing-Shards"});
+  o.responses["200"] = answer(
+      "One event per line. With `Prefer: partial`, a line with `missingShards` is sent whenever the set of unavailable shards changes.",
+      media, {"Crema-Timeline", "Crema-From", "Crema-Missing-Shards"});
   return o;
 }
 
@@ -467,7 +479,8 @@ void add_groups(json& paths, const server_settings& settings) {
   const auto name = with(not_empty, "maxLength", 255);
   auto& get = paths["/events"]["get"];
   for (const auto& more :
-       {query("group", name, "The next batch of this consumer group, as NDJSON. Not together with `from`, `follow`, `type` and `id`."),
+       {query("group", name,
+              "Fetch the next batch of this consumer group, as NDJSON. Cannot be combined with `from`, `follow`, `type` and `id`."),
         query("member", name, "With `group`: the reader's name, which operators see."),
         query("size", between(1, settings.page_size_max), "With `group`: the maximum number of events. Default: 100."),
         query("waitMs", at_least(0), "With `group`: how long to wait for a batch, up to 30 seconds.")})
@@ -486,11 +499,13 @@ void add_events(json& document, const system_declaration& system, const server_s
   auto& paths = document["paths"];
   const auto filters = json::array({query("type", event_names(system), "Only events of this type."),
                                     query("context", context_names(system), "Only events of this context."),
-                                    query("id", positive, "Only events of aggregates with this number.")});
+                                    query("id", positive, "Only events of aggregates with this id.")});
   paths["/events"]["get"] = stream_operation("events", "The events of the whole system", 409, filters);
   paths["/events"]["get"]["responses"]["200"]["headers"]["Crema-Pending-Shards"] = header_ref("Crema-Pending-Shards");
   add_groups(paths, settings);
-  const auto tree = ok("Every conversation in which the resource took part.", as_json(schema_ref("causalTree")));
+  const auto tree =
+      ok("The commands, events and messages of every conversation in which the resource took part, as a tree of causes and effects.",
+         as_json(schema_ref("causalTree")));
   for (const auto& c : system.contexts) {
     if (!c.resource) continue;
     const auto& name = c.resource->collection;
@@ -507,8 +522,9 @@ void add_events(json& document, const system_declaration& system, const server_s
     const json lines = {
         {"type", "string"}, {"contentMediaType", "application/json"}, {"contentSchema", schema_ref(plain_row_name(system, v.resource))}};
     const auto media = with(content("application/x-ndjson", lines), "text/event-stream", {{"schema", text}});
-    const auto follow =
-        query("follow", boolean_schema, "Whether changes follow; by default they do in server-sent events, and not in NDJSON.");
+    const auto follow = query("follow", boolean_schema,
+                              "Whether the stream stays open and sends the row again after changes. The default is true for server-sent "
+                              "events, and false for NDJSON.");
     auto& events = paths["/" + name + "/{id}/events"];
     events["parameters"] = json::array({parameter_ref("id")});
     events["get"] =
@@ -575,7 +591,7 @@ void add_session(json& document) {
                    query("error", text, "The issuer's error code.")}));
 }
 
-// The same behind the bearer token.
+// Marks the operation as a management operation, and adds the credentials that it needs.
 operation managing(operation o, const server_settings& settings) {
   o.tag = "management";
   o.problems.insert(o.problems.end(), {401, 403});
@@ -593,7 +609,7 @@ constexpr std::pair<const char*, const char*> backlog_changes[] = {
     {"/actuator/calls/retry", "Retry the matching calls now"},
     {"/actuator/calls/drop", "Move the matching calls to the dead letters"}};
 
-// "order/11"
+// Returns the schema of an aggregate's name, such as "order/11".
 json aggregate_names(const system_declaration& system) {
   std::string contexts;
   for (const auto& c : system.contexts) contexts += (contexts.empty() ? "" : "|") + c.name;
@@ -623,7 +639,7 @@ void add_management(json& paths, const server_settings& settings) {
                        std::vector<unsigned> problems, const char* body = nullptr) {
     operation o{{}, summary, responses, std::move(problems)};
     if (std::string_view(method) == "post") o.body = body == nullptr ? empty : body_of(as_json(schema_ref(body)));
-    if (std::string_view(method) != "get")  // for input that it does not understand
+    if (std::string_view(method) != "get")  // a management action rejects input that it does not understand
       for (const unsigned status : {400U, 415U, 422U})
         if (std::ranges::count(o.problems, status) == 0) o.problems.push_back(status);
     paths[path][method] = managing(std::move(o), settings);
@@ -636,13 +652,15 @@ void add_management(json& paths, const server_settings& settings) {
         {404, 409, 415});
   for (const auto& [path, summary] : backlog_changes)
     add("post", path, summary,
-        done("What was done to each entry. Check `skipped`, `unknown`, `more` and `failedShards`.", "backlogOutcome"), {415, 422, 504},
-        "emptyRequest");
+        done("The result for each matching entry. To see whether the change is complete, check `skipped`, `unknown`, `more` and "
+             "`failedShards`.",
+             "backlogOutcome"),
+        {415, 422, 504}, "emptyRequest");
   add("post", "/actuator/calls/resume", "Resume calls after a restore", nothing, {400, 415});
   add("post", "/actuator/calls/{call}/resolve", "Resolve a call with its service's response, or as unknown", nothing, {404, 409, 415, 422},
       "callResolution");
   const auto settled = done("The items are settled.", "settlementOutcome");
-  add("post", "/actuator/losses/resolve", "Resolve an open item whose books balance", settled, {404, 409, 504}, "resolveRequest");
+  add("post", "/actuator/losses/resolve", "Resolve an open item whose invariants hold", settled, {404, 409, 504}, "resolveRequest");
   add("post", "/actuator/losses/write-off", "Write off one open item, or all", settled, {404, 504}, "writeOffRequest");
   const std::string node = "/actuator/cluster/{node}";
   add("delete", node, "Remove a permanently lost node from the cluster", nothing, {404, 409});
@@ -650,22 +668,24 @@ void add_management(json& paths, const server_settings& settings) {
   add("post", node + "/add", "Return a drained node to service", nothing, {404, 409, 415});
   add("post", node + "/lead", "Transfer leadership to a node", nothing, {404, 409, 415});
   add("delete", "/actuator/groups/{name}", "Delete a consumer group that has no members", nothing, {404, 409});
-  add("delete", "/actuator/senders/{sender}", "Lift the refusal of a sender, on all nodes", nothing, {404});
+  add("delete", "/actuator/senders/{sender}", "Lift the rejection of a sender, on all nodes", nothing, {404});
   add("get", "/actuator/barrier", "Wait until all acknowledged changes have had their effects",
       done("All effects are complete.", "barrier"), {400, 409});
   paths["/actuator/barrier"]["parameters"].push_back(
       query("timeoutMs", with(between(1, barrier_timeout_ms_max), "default", barrier_timeout_ms_default), "The longest time to wait."));
-  add("get", "/actuator/erasures", "Erasures of personal data", done("The newest comes first.", "erasures"), {});
-  add("post", "/actuator/erasures", "Forget a person", {{"202", answer("The erasure has begun.", as_json(schema_ref("erasure")))}},
+  add("get", "/actuator/erasures", "Erasures of personal data", done("The erasures, newest first.", "erasures"), {});
+  add("post", "/actuator/erasures", "Erase a person's data", {{"202", answer("The erasure has begun.", as_json(schema_ref("erasure")))}},
       {415, 422}, "erasureRequest");
   paths["/actuator/erasures"]["post"]["parameters"].push_back(query("dryRun", boolean_schema, "Only find what would be erased."));
   const std::string lines = "/actuator/imports/{name}/lines";
-  add("post", lines, "Import a batch of lines", done("What was imported. Check `stopped`.", "importOutcome"), {413});
+  add("post", lines, "Import a batch of lines",
+      done("The numbers of imported and skipped lines. If `stopped` is present, the import has stopped at that line.", "importOutcome"),
+      {413});
   paths[lines]["post"]["requestBody"] = body_of(content("application/octet-stream", formatted("binary")));
   paths[lines]["post"]["parameters"].push_back(
       query("firstLine", with(between(1, import_number_max), "default", 1), "The number of the body's first line in its file."));
   add("post", "/actuator/backup", "Take a backup", done("The copy is complete.", "backup"), {409, 415, 422}, "backupRequest");
-  if (!settings.faults_enabled) return;  // then these paths are not there
+  if (!settings.faults_enabled) return;  // the remaining paths exist only with faults.enabled
   const auto fault = schema_ref("fault");
   add("get", "/actuator/faults", "Injected faults", ok("The faults, and how often each fired.", as_json(list_of(fault))), {404});
   add("post", "/actuator/faults", "Inject a fault", {{"201", answer("The fault is active.", as_json(fault), {"Location"})}},
@@ -673,14 +693,15 @@ void add_management(json& paths, const server_settings& settings) {
   add("delete", "/actuator/faults", "Remove all faults", done("The number of removed faults.", "removed"), {404});
   add("get", "/actuator/faults/{id}", "One injected fault", done("The fault, and how often it fired.", "fault"), {404});
   add("delete", "/actuator/faults/{id}", "Remove a fault", nothing, {404});
-  add("get", "/makeZombie", "Make the node a zombie", ok("The node is a zombie.", as_text()), {});
+  add("get", "/makeZombie", "Make the node a zombie, which fails its liveness check", ok("The node is a zombie.", as_text()), {});
 }
 
 operation operator_report(const std::string& summary, json media) { return {"operations", summary, ok(summary + ".", std::move(media))}; }
 
 operation health_probe(const char* summary, const char* schema) {
   const auto media = as_json(schema_ref(schema));
-  // The request may also be refused before the probe runs. With two JSON types, each must be spelled as it is sent: see as_hal().
+  // A 503 is either the probe's result, or a problem if the request was rejected before the probe ran. With two JSON types, each must be
+  // spelled exactly as it is sent: see as_hal().
   const json down = {{std::string(http::content::json), media.front()}, {"application/problem+json", {{"schema", schema_ref("problem")}}}};
   return {"operations", summary, with(ok("UP.", media), "503", answer("DOWN.", down))};
 }
@@ -708,7 +729,7 @@ void add_operations(json& document, std::span<const fixed_path> rows, const serv
   add_management(paths, settings);
 }
 
-// Each is for all paths that begin so.
+// Adds each parameter in the table below to all paths that begin with its prefix.
 void add_parameters(json& paths, const system_declaration& system) {
   std::vector<std::string> slugs;
   for (const auto& k : problem_kinds()) slugs.emplace_back(k.slug);
@@ -719,17 +740,17 @@ void add_parameters(json& paths, const system_declaration& system) {
       {"/actuator/history",
        query("last", with(positive, "default", telemetry::time_series::points_max), "The number of most recent values to return.")},
       {"/actuator/history", query("node", not_empty, "Only this node of a cluster.")},
-      {"/actuator/holds", context},
+      {"/actuator/locks", context},
       {"/actuator/actors", context},
       {"/actuator/actors", query("aggregate", aggregate_names(system), "Only this aggregate, with the messages in its mailbox.")},
       {"/actuator/traces/{id}", parameter("path", "id", true, trace_id, "The id of the trace.")},
       {"/actuator/contexts/{name}", parameter("path", "name", true, not_empty, "The name of the context.")},
       {"/actuator/cluster/{node}", parameter("path", "node", true, not_empty, "The name of the node.")},
       {"/actuator/groups/{name}", parameter("path", "name", true, not_empty, "The name of the group.")},
-      {"/actuator/senders/{sender}", parameter("path", "sender", true, not_empty, "Its `id` in the list.")},
+      {"/actuator/senders/{sender}", parameter("path", "sender", true, not_empty, "The sender's `id` in /actuator/senders.")},
       {"/actuator/imports/{name}", parameter("path", "name", true, not_empty, "The name of the import.")},
-      {"/actuator/faults/{id}", parameter("path", "id", true, positive, "The number shown in the list.")},
-      {"/actuator/calls/{call}", parameter("path", "call", true, not_empty, "Its `id` in the list, such as 4711-1.")},
+      {"/actuator/faults/{id}", parameter("path", "id", true, positive, "The fault's `id` in /actuator/faults.")},
+      {"/actuator/calls/{call}", parameter("path", "call", true, not_empty, "The call's `id` in /actuator/calls, such as 4711-1.")},
       {"/actuator/deadletters", shard},
       {"/actuator/faults", shard}};
   for (auto& [path, item] : paths.items())

@@ -20,7 +20,7 @@ void add_trace_schemas(json& all) {
   all["causalStep"] = object(
       {{"aggregate", text},
        {"cause", one_of({"request", "ask", "message", "timer", "notification", "replay", "call", "result", "webhook"})},
-       {"state", one_of({"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "fired", "ended", "refused"})},
+       {"state", one_of({"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "fired", "ended", "rejected"})},
        {"steps", several("causalStep")}},
       {{{"message", "dueAt", "traceId", "previousTraceId", "nextTraceId", "spanId", "key", "node"}, text},
        {"principal", schema_ref("recordedPrincipal")},
@@ -29,26 +29,29 @@ void add_trace_schemas(json& all) {
        {{"events", "notes"}, list_of(text)},
        {{"queuedMs", "handledMs", "committedMs"}, decimal},
        {{"sequence", "version", "causation", "failedTries", "shard"}, number},
-       {"marksComplete", described(boolean_schema, "False if a node that ran one of its steps does not answer, or has lost its spans.")},
+       {"marksComplete",
+        described(boolean_schema,
+                  "Whether `marks` is complete. False if a node that ran one of the steps does not answer, or no longer has its spans.")},
        {"deadLetter", object({{"id", number}, {"attempts", number}})}});
   all["callTry"] = object({{"kind", one_of({"call", "lookup"})}, {{"startMs", "durationMs"}, decimal}, {"failed", boolean_schema}},
                           {{"status", number}, {"note", text}});
-  all["mark"] = object({{"kind", one_of({"queue", "fault", "crash", "restart", "redelivery", "refusal", "conflict", "repeat"})},
+  all["mark"] = object({{"kind", one_of({"queue", "fault", "crash", "restart", "redelivery", "rejection", "conflict", "repeat"})},
                         {"count", number},
                         {"startMs", decimal}},
                        {{"durationMs", decimal}, {"note", text}});
-  all["causalTree"] =
-      object({{{"aggregate", "startedAt"}, text}, {"durationMs", decimal}, {"complete", boolean_schema}, {"steps", several("causalStep")}},
-             {{"hiddenContexts", described(list_of(text), "Their steps are left out, because the reader may not read all their rows.")}});
+  all["causalTree"] = object(
+      {{{"aggregate", "startedAt"}, text}, {"durationMs", decimal}, {"complete", boolean_schema}, {"steps", several("causalStep")}},
+      {{"hiddenContexts",
+        described(list_of(text), "The contexts whose steps are omitted, because the reader may not read all rows of these contexts.")}});
   const auto kind = one_of({"request", "timer", "wait", "handle", "ask", "serve", "commit", "view", "notify", "call", "lookup", "queue",
-                            "fault", "crash", "restart", "redelivery", "refusal", "conflict", "repeat"});
+                            "fault", "crash", "restart", "redelivery", "rejection", "conflict", "repeat"});
   all["span"] =
       object({{{"traceId", "spanId", "name"}, text}, {"kind", kind}, {{"startUs", "durationUs"}, number}, {"failed", boolean_schema}},
              {{{"parentSpanId", "previousTraceId", "aggregate", "note", "node"}, text}, {"shard", number}});
   all["spans"] = object({{"spans", several("span")}});
 }
 
-// Which components there are depends on the node: one that follows in a cluster has no actors.
+// All components are optional, because they depend on the node. For example, a follower in a cluster runs no actors.
 json health_schema() {
   const auto status = one_of({"UP", "DEGRADED", "DOWN"});
   std::map<std::string, std::vector<members>> details = {
@@ -65,9 +68,9 @@ json health_schema() {
       {"clock", {{{"jumps", "machineOffsetMs", "recordsAheadMs"}, number}, {"lastJump", object({{"at", text}, {"byMs", number}})}}},
       {"builds", {{"unfinished", several("build")}}},
       {"asks", {{"openCircuits", list_of(number)}}},
-      {"duties", {{"details", map_of(object({{"status", status}}, {{{"succeededUntil", "dueAt", "lastError"}, text}}))}}},
+      {"backgroundJobs", {{"details", map_of(object({{"status", status}}, {{{"succeededUntil", "dueAt", "lastError"}, text}}))}}},
       {"viewCopy", {{"connected", boolean_schema}, {"behind", number}}},
-      {"budgets", {{"details", map_of(text)}}},
+      {"quotas", {{"details", map_of(text)}}},
       {"backup", {{"ageMs", number}, {"appendOnly", boolean_schema}}},
       {"contexts", {{"details", map_of(one_of({"UP", "STOPPED"}))}}},
       {"security", {{"insecure", boolean_schema}}}};
@@ -88,9 +91,9 @@ json condition_schema() {
                  {{"subject", "summary", "detail", "remedy"}, text},
                  {"severity", one_of({"critical", "warning", "info"})},
                  {"since", formatted("date-time")}},
-                {{"command", described(text, "Starts the node that is down; see cluster.startCommand.")},
-                 {"waiting", object({}, {{"messages", number}, {{"views", "books"}, list_of(text)}})},
-                 {"nodes", described(list_of(text), "The nodes that report it.")}});
+                {{"command", described(text, "A shell command that starts the node that is down; see cluster.startCommand.")},
+                 {"waiting", object({}, {{"messages", number}, {{"views", "invariants"}, list_of(text)}})},
+                 {"nodes", described(list_of(text), "The nodes that report this condition.")}});
 }
 
 json circuit_schema() { return one_of({"CLOSED", "OPEN", "HALF_OPEN"}); }
@@ -115,41 +118,48 @@ void add_supervision_schemas(json& all) {
 void add_actor_schemas(json& all) {
   const members age{"ageMs", number}, oldest{"oldestAgeMs", number};
   const auto message = object({{"message", text}, {"kind", one_of({"request", "ask", "message"})}, age});
-  all["activeActor"] = object({{"aggregate", text},
-                               {"state", one_of({"stuck", "running", "waiting", "queued", "restarting", "idle"})},
-                               {"mailbox", described(number, "Unfinished messages, including the running one.")},
-                               {{"partition", "restarts"}, number},
-                               oldest},
-                              {{"node", text},
-                               {"heldBy", described(text, "The root of the chain that holds it.")},
-                               {"shard", number},
-                               {"step", object({{"message", text}, age})},
-                               {"messages", described(list_of(message), "The oldest 100, if the request names an aggregate.")}});
-  all["stuckStep"] = object({{{"step", "context", "message"}, text},
-                             age,
-                             {"abandoned", described(boolean_schema, "It exceeded runtime.stepTimeoutMs, and its thread is lost.")},
-                             {"stack", list_of(text)}},
-                            {{{"aggregate", "node"}, text}, {"shard", number}});
-  all["actors"] = object({{"actors", described(several("activeActor"), "At most 100 of each shard, the oldest message first.")},
-                          {"more", number},
-                          {"contexts", list_of(object({{"name", text}, {"waiting", number}, oldest}))},
-                          {"stuck", several("stuckStep")}});
+  all["activeActor"] =
+      object({{"aggregate", text},
+              {"state", one_of({"stuck", "running", "waiting", "queued", "restarting", "idle"})},
+              {"mailbox", described(number, "Unfinished messages, including the running one.")},
+              {{"partition", "restarts"}, number},
+              oldest},
+             {{"node", text},
+              {"lockedBy", described(text, "The coordinator of the transaction that has locked this aggregate.")},
+              {"shard", number},
+              {"step", object({{"message", text}, age})},
+              {"messages",
+               described(list_of(message), "The oldest 100 messages in the mailbox. Present only if the request names an aggregate.")}});
+  all["stuckStep"] =
+      object({{{"step", "context", "message"}, text},
+              age,
+              {"abandoned",
+               described(boolean_schema, "Whether the step has exceeded runtime.stepTimeoutMs, so that the node has given up its thread.")},
+              {"stack", list_of(text)}},
+             {{{"aggregate", "node"}, text}, {"shard", number}});
+  all["actors"] = object(
+      {{"actors", described(several("activeActor"), "At most 100 actors of each shard. The actor with the oldest message comes first.")},
+       {"more", number},
+       {"contexts", list_of(object({{"name", text}, {"waiting", number}, oldest}))},
+       {"stuck", several("stuckStep")}});
 }
 
 void add_context_schemas(json& all) {
   all["context"] = object({{"name", text},
                            {"state", one_of({"running", "starting", "stopped", "unavailable"})},
                            {{"active", "outbox", "mailbox", "restarts", "deadLetters"}, number},
-                           {"timers", described(number, "The part of `outbox` that is not due yet.")},
+                           {"timers", described(number, "How many of the messages in `outbox` are timers that are not due yet.")},
                            {"links", several("contextLink")}},
                           {{"builds", several("build")}, {"kind", one_of({"service"})}});
   const auto rate = [](const std::string& what) { return described(decimal, what + " per second, during the last 5 seconds."); };
-  all["contextLink"] = object({{"name", described(text, "The receiving context.")}},
-                              {{"asks", described(boolean_schema, "It is asked. Its circuit breaker counts the asks.")},
-                               {"messages", rate("Messages of policies")},
-                               {"notifications", rate("Notifications")},
-                               {"calls", rate("Calls")},
-                               {"events", rate("Events for its views")}});
+  all["contextLink"] = object(
+      {{"name", described(text, "The receiving context.")}},
+      {{"asks", described(boolean_schema,
+                          "Whether the receiving context gets asks over this link. Their number is in the report of its circuit breaker.")},
+       {"messages", rate("Messages of policies")},
+       {"notifications", rate("Notifications")},
+       {"calls", rate("Calls")},
+       {"events", rate("Events for its views")}});
   all["build"] = object({{"name", text}, {"state", one_of({"clearing", "building", "removing", "failed"})}, {{"done", "total"}, number}});
   all["contextState"] = object({{"name", text}, {"state", one_of({"running", "stopped"})}});
   const members window{{"calls", "failed", "slow"}, number};
@@ -157,21 +167,22 @@ void add_context_schemas(json& all) {
       object({{"state", circuit_schema()},
               {{"inFlight", "queued"}, number},
               {"window", object({window})},
-              {"total", object({{{"passed", "refused", "timedOut", "failed"}, number}})},
+              {"total", object({{{"passed", "rejected", "timedOut", "failed"}, number}})},
               {"limits", object({{{"maxConcurrent", "maxQueued", "callTimeoutMs", "failureRatePercent", "openMs"}, number}})}},
              {{"opened", object({{"at", text}, window}, {{"lastError", text}})}, {"unreachable", text}});
   all["circuitBreakers"] = object({{"circuitBreakers", map_of(schema_ref("circuitBreaker"))}});
 }
 
-// Pending steps, durable messages and dead letters: why each is still there.
+// The schemas of locks, durable messages and dead letters. Each entry says why it is still waiting.
 void add_waiting_schemas(json& all) {
   const members tries{{"tries", "nextTryInMs"}, number};
-  all["hold"] = object({{{"aggregate", "since"}, text},
-                        {"state", one_of({"waiting for another shard", "chain in progress"})},
-                        {"root", described(text, "The aggregate at which the chain began.")},
-                        {"waiting", described(number, "The messages that wait for the aggregate.")}},
-                       {{"rootShard", number}, {"oldestWaiter", described(text, "The root of the oldest chain that waits.")}});
-  all["holds"] = object({{"holds", several("hold")}, {"more", number}});
+  all["lock"] =
+      object({{{"aggregate", "since"}, text},
+              {"state", one_of({"waiting for another shard", "transaction in progress"})},
+              {"coordinator", described(text, "The aggregate at which the transaction began.")},
+              {"waiting", described(number, "The messages that wait for the aggregate.")}},
+             {{"coordinatorShard", number}, {"oldestWaiter", described(text, "The coordinator of the oldest transaction that waits.")}});
+  all["locks"] = object({{"locks", several("lock")}, {"more", number}});
   const auto state = one_of({"failing", "receiver down", "context stopped", "paused", "circuit open", "queued", "in transit", "not due"});
   all["waitingMessage"] = object(
       {{{"id", "from", "to", "message"}, text}, {"kind", one_of({"message", "call", "result", "webhook", "timer"})}, {"state", state}},
@@ -179,9 +190,9 @@ void add_waiting_schemas(json& all) {
   all["outbox"] = object({{"messages", several("waitingMessage")}, {"more", number}});
   all["barrier"] = object({{"status", one_of({"complete"})}});
   all["pendingEffect"] = object({{"kind", one_of({"message", "call", "notification", "timer", "commit decision", "view", "build",
-                                                  "view copy", "books", "reference data", "shard"})},
+                                                  "view copy", "invariants", "reference data", "shard"})},
                                  {"state", text},
-                                 {"blocked", described(boolean_schema, "It cannot finish until an operator acts.")}},
+                                 {"blocked", described(boolean_schema, "Whether the work cannot finish until an operator acts.")}},
                                 {{{"name", "lastError"}, text}});
   all["deadLetter"] = object({{{"id", "aggregate", "attempts"}, number},
                               {{"context", "message", "error", "at", "traceId"}, text},
@@ -193,12 +204,13 @@ void add_waiting_schemas(json& all) {
   all["backlogEntry"] =
       object({{"id", text}, {"outcome", one_of({"done", "skipped", "unknown"})}}, {{{"message", "from", "to", "reason"}, text}});
   all["failedShard"] = object({{"shard", number}, {"outcome", one_of({"skipped", "unknown"})}, {"reason", text}});
-  all["backlogOutcome"] =
-      object({{"dryRun", boolean_schema},
-              {{"done", "skipped", "unknown"}, number},
-              {"more", described(number, "Matching entries beyond runtime.backlogChangeMax. Repeat the request for them.")},
-              {"entries", several("backlogEntry")},
-              {"failedShards", several("failedShard")}});
+  all["backlogOutcome"] = object({{"dryRun", boolean_schema},
+                                  {{"done", "skipped", "unknown"}, number},
+                                  {"more", described(number,
+                                                     "The number of matching entries that were left unchanged because of "
+                                                     "runtime.backlogChangeMax. Repeat the request to change them.")},
+                                  {"entries", several("backlogEntry")},
+                                  {"failedShards", several("failedShard")}});
 }
 
 void add_call_schemas(json& all) {
@@ -206,7 +218,7 @@ void add_call_schemas(json& all) {
                                    {"state", one_of({"running", "paused", "stopped"})},
                                    {"circuit", one_of({"CLOSED", "OPEN", "HALF_OPEN"})},
                                    {"waiting", described(number, "Calls that have no result yet.")}},
-                                  {{"oldestAgeMs", number}, {{"missingSetting", "unauthorized", "refusal"}, text}});
+                                  {{"oldestAgeMs", number}, {{"missingSetting", "unauthorized", "rejection"}, text}});
   const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "queued", "in transit"});
   all["waitingCall"] = object({{{"id", "service", "call", "aggregate", "since"}, text},
                                {"key", described(text, "The idempotency key that every attempt sends.")},
@@ -255,7 +267,7 @@ void add_fault_schemas(json& all) {
 json time_series_schema() {
   const char* const meanings[] = {"Completed customer requests per second, excluding event streams.",
                                   "Customer requests per second with a 5xx response.",
-                                  "Median latency of these requests, in milliseconds.",
+                                  "Median latency of customer requests, in milliseconds.",
                                   "99th percentile latency, in milliseconds.",
                                   "Mean commit duration.",
                                   "Events per second.",
@@ -274,7 +286,10 @@ json time_series_schema() {
       {{"stepSeconds", number},
        {"to", described(formatted("date-time"), "When the last value of each series was taken.")},
        {"series", described(object(series), "All series have the same length, oldest value first. Missing values are null.")}},
-      {{"nodes", described(list_of(text), "The nodes that have answered. Of durations, the longest counts; all else is added up.")}});
+      {{"nodes",
+        described(
+            list_of(text),
+            "The nodes that have answered. For a duration, the series shows the maximum of these nodes. All other values are added up.")}});
 }
 
 json setting_schema() {
@@ -287,22 +302,26 @@ json setting_schema() {
                 {{{"min", "max"}, number}, {"unit", text}, {{"choices", "alsoFrom"}, list_of(text)}});
 }
 
-void add_book_schemas(json& all) {
-  const members status{"status", one_of({"balanced", "pending", "broken"})};
+void add_invariant_schemas(json& all) {
+  const members status{"status", one_of({"satisfied", "pending", "violated"})};
   const members sides{{"left", "right"}, object({{"name", text}, {"sum", number}})};
-  all["bookDifference"] = object({status, {{"of", "since"}, text}, {{"left", "right"}, number}});
-  all["countedBook"] =
-      object({status, {{"name", "says"}, text}, sides, {{"open", "broken"}, number}, {"differences", several("bookDifference")}},
+  all["invariantDifference"] = object({status, {{"of", "since"}, text}, {{"left", "right"}, number}});
+  all["countedInvariant"] =
+      object({status, {{"name", "says"}, text}, sides, {{"open", "violated"}, number}, {"differences", several("invariantDifference")}},
              {{"groups", number},
-              {"writtenOff", described(object({{{"numbers", "difference"}, number}}), "By this difference, left exceeds right.")},
-              {"comparedUntil", described(text, "The outside records have been read up to this time.")},
-              {"overdue", described(text, "Why the book is not known to balance.")}});
-  const auto books = object(
-      {status, {{"upTo", "behind", "pendingSeconds"}, number}, {"at", {{"type", {"string", "null"}}}}, {"books", several("countedBook")}});
-  all["books"] = with_example(books, json_or_throw(R"({
+              {"writtenOff",
+               described(object({{{"ids", "difference"}, number}}),
+                         "What operators have written off. `difference` is the amount by which the left side exceeds the right side.")},
+              {"comparedUntil", described(text, "The time up to which the records of the external service have been compared.")},
+              {"overdue", described(text, "Why the invariant is not known to hold.")}});
+  const auto invariants = object({status,
+                                  {{"upTo", "behind", "pendingSeconds"}, number},
+                                  {"at", {{"type", {"string", "null"}}}},
+                                  {"invariants", several("countedInvariant")}});
+  all["invariants"] = with_example(invariants, json_or_throw(R"({
     "status": "pending", "upTo": 60, "at": "2021-02-25T04:28:24.716Z", "behind": 0, "pendingSeconds": 60,
-    "books": [{"name": "drinks", "says": "Each valid order has a drink.", "status": "pending",
-               "left": {"name": "orders", "sum": 12}, "right": {"name": "drinks", "sum": 11}, "open": 1, "broken": 0,
+    "invariants": [{"name": "drinks", "says": "Each valid order has a drink.", "status": "pending",
+               "left": {"name": "orders", "sum": 12}, "right": {"name": "drinks", "sum": 11}, "open": 1, "violated": 0,
                "differences": [{"of": "order/17", "left": 1, "right": 0, "since": "2021-02-25T04:28:24.716Z", "status": "pending"}]}]})"));
 }
 
@@ -310,18 +329,20 @@ void add_loss_schemas(json& all) {
   const members id{"id", described(not_empty, "The aggregate with which the conversation began, such as order/10.")};
   const members reason{"reason", with(not_empty, "maxLength", 1000)};
   const auto event = object({{{"aggregate", "type"}, text}, {"offset", number}, {"fields", json{{"type", "object"}}}});
-  all["lossItem"] = object({id,
-                            {{"at", "lostBy"}, text},
-                            {"aggregates", described(list_of(text), "They have the surviving steps, or had the lost ones.")},
-                            {"fenced", described(list_of(text), "These aggregates take no command while the item is open.")},
-                            {"events", described(list_of(event), "The surviving events and messages, without their personal fields.")},
-                            {"numbers", described(map_of(list_of(number)), "By book: the numbers that may not balance.")}},
-                           {{"settlement", object({{"how", one_of({"resolved", "writtenOff"})}, {{"at", "by", "reason"}, text}})}});
+  all["lossItem"] =
+      object({id,
+              {{"at", "lostBy"}, text},
+              {"aggregates", described(list_of(text), "The aggregates that took part, whether their steps survived or were lost.")},
+              {"fenced", described(list_of(text), "The aggregates that reject all commands while the item is open.")},
+              {"events", described(list_of(event), "The surviving events and messages, without their personal fields.")},
+              {"aggregateIds", described(map_of(list_of(number)), "For each invariant, the ids of the aggregates that may violate it.")}},
+             {{"settlement", object({{"how", one_of({"resolved", "writtenOff"})}, {{"at", "by", "reason"}, text}})}});
   const members complete{"complete", described(boolean_schema, "False if a shard has more than 1,000 open items.")};
   all["losses"] = object({{{"open", "settled"}, several("lossItem")}, complete});
   all["resolveRequest"] = with_example(object({id}, {reason}), {{"id", "order/10"}});
-  all["writeOffRequest"] = with_example(object({reason}, {id, {"all", described(boolean_schema, "True, in place of `id`.")}}),
-                                        {{"all", true}, {"reason", "The payments were lost with a disk."}});
+  all["writeOffRequest"] = with_example(
+      object({reason}, {id, {"all", described(boolean_schema, "Set this to true, and omit `id`, to write off all open items.")}}),
+      {{"all", true}, {"reason", "The payments were lost with a disk."}});
   all["settlementOutcome"] = object({{"settled", list_of(text)}, complete});
 }
 
@@ -343,19 +364,21 @@ json operator_schemas() {
   all["condition"] = condition_schema();
   all["conditions"] = object({{"status", one_of({"UP", "DEGRADED"})}, {"conditions", several("condition")}});
   all["status"] = object({{"status", up}});
-  all["refusedSender"] = object({{"id", text}, {"remainingMs", number}},
-                                {{"name", described(text, "Known once a command of the sender has been refused.")},
-                                 {"reason", described(text, "Its last failure. Omitted if the node of that failure does not answer.")}});
+  all["rejectedSender"] = object(
+      {{"id", text}, {"remainingMs", number}},
+      {{"name", described(text, "The sender's name. It is known once a command of the sender has been rejected.")},
+       {"reason", described(text, "The last failure that the sender caused. Omitted if the node on which it happened does not answer.")}});
   all["info"] = object(
       {{{"name", "version", "system", "timeZoneRules"}, text}, {{"contexts", "unused"}, list_of(text)}, {"collections", map_of(text)}});
   all["permission"] = object({{"role", text}, {"may", list_of(text)}}, {{"own", text}});
   all["permissions"] = object({{"asked", boolean_schema}, {"collections", map_of(several("permission"))}});
   all["erasureRequest"] = object({{"subjects", list_of(text)}});
-  all["erasure"] = object({{{"id", "requestedAt"}, text},
-                           {"state", one_of({"searching", "redacting", "rechecking", "purging", "complete", "previewed"})},
-                           {"aggregates", number},
-                           {"waitsFor", list_of(text)}},
-                          {{"wouldErase", described(list_of(text), "Only of a dry run: the paths of the person's resources.")}});
+  all["erasure"] = object(
+      {{{"id", "requestedAt"}, text},
+       {"state", one_of({"searching", "redacting", "rechecking", "purging", "complete", "previewed"})},
+       {"aggregates", number},
+       {"waitsFor", list_of(text)}},
+      {{"wouldErase", described(list_of(text), "The paths of the resources that an erasure would change. Present only for a dry run.")}});
   all["erasures"] = object({{"fields", list_of(text)}, {"erasures", several("erasure")}});
   all["importedBlock"] =
       object({{"firstLine", number}, {"imported", described(text, "One bit for each line, in hexadecimal; the lowest bit comes first.")}},
@@ -372,7 +395,7 @@ json operator_schemas() {
   add_call_schemas(all);
   add_cluster_schemas(all);
   add_fault_schemas(all);
-  add_book_schemas(all);
+  add_invariant_schemas(all);
   add_loss_schemas(all);
   add_group_schemas(all);
   return all;

@@ -11,7 +11,7 @@ namespace crema::http::openapi {
 
 namespace {
 
-// Texts may have no control characters but tab and newline.
+// A text must not contain control characters, except tab and newline.
 constexpr std::string_view no_controls = "^[^\\u0000-\\u0008\\u000B-\\u001F]*$";
 
 void add_null(json& schema) {
@@ -46,43 +46,43 @@ json property_of(const field_spec& f, time_format times) {
   return f.example.empty() ? property : with_example(property, json_or_throw(f.example));
 }
 
-json answered_property(const field_spec& f, time_format times);
-json sent_property(const field_spec& f, bool may_be_null);
+json response_property(const field_spec& f, time_format times);
+json request_property(const field_spec& f, bool may_be_null);
 
-// `required` lists the members that are always answered, in the order of their declaration.
-void add_answered(json& object, const field_list& fields, time_format times) {
+// Adds the fields to a response schema. `required` lists the members that every response has, in the order of their declaration.
+void add_response_properties(json& object, const field_list& fields, time_format times) {
   object["required"] = json::array();
   for (const auto& f : fields) {
     if (f.hidden) continue;
-    object["properties"][std::string(f.name)] = answered_property(f, times);
+    object["properties"][std::string(f.name)] = response_property(f, times);
     if (!f.sparse) object["required"].push_back(f.name);
   }
   object["additionalProperties"] = false;
 }
 
-void add_sent(json& object, const field_list& fields) {
+void add_request_properties(json& object, const field_list& fields) {
   object.erase("required");
   for (const auto& f : fields) {
     if (f.hidden) continue;
-    object["properties"][std::string(f.name)] = sent_property(f, !f.required && !f.omittable);
+    object["properties"][std::string(f.name)] = request_property(f, !f.required && !f.omittable);
     if (f.required) object["required"].push_back(f.name);
   }
   object["additionalProperties"] = false;
 }
 
-json answered_property(const field_spec& f, time_format times) {
+json response_property(const field_spec& f, time_format times) {
   auto property = property_of(f, times);
-  if (f.kind == field_kind::date && !f.required) add_null(property);  // a day that is not known yet
-  if (f.personal) property.erase("minLength");                        // a row may belong to nobody
-  if (f.kind == field_kind::record) add_answered(property, f.parts, times);
+  if (f.kind == field_kind::date && !f.required) add_null(property);  // an optional date is null until it is known
+  if (f.personal) property.erase("minLength");                        // a personal field is empty if the row has no person
+  if (f.kind == field_kind::record) add_response_properties(property, f.parts, times);
   if (f.kind == field_kind::list) {
-    property["items"] = answered_property(f.parts.front(), times);
+    property["items"] = response_property(f.parts.front(), times);
     property.erase("minItems");  // applies only to requests
   }
   return property;
 }
 
-// Null where a part that is required has no example.
+// Builds an example value for the field. Returns null if a required part has no example.
 json example_of(const field_spec& f);
 
 json example_of(const field_list& fields) {
@@ -108,12 +108,13 @@ json example_of(const field_spec& f) {
   return object;
 }
 
-json sent_property(const field_spec& f, bool may_be_null) {
-  auto property = property_of(f, time_format::rfc3339);  // it is accepted whichever form the answers have
+json request_property(const field_spec& f, bool may_be_null) {
+  // Requests may always use RFC 3339, whichever time format the responses have.
+  auto property = property_of(f, time_format::rfc3339);
   drop_null(property);
   if (f.kind == field_kind::text) property["pattern"] = f.sanitized_pattern.empty() ? no_controls : f.sanitized_pattern;
-  if (f.kind == field_kind::record) add_sent(property, f.parts);
-  if (f.kind == field_kind::list) property["items"] = sent_property(f.parts.front(), f.parts.front().nullable);
+  if (f.kind == field_kind::record) add_request_properties(property, f.parts);
+  if (f.kind == field_kind::list) property["items"] = request_property(f.parts.front(), f.parts.front().nullable);
   if (may_be_null) add_null(property);
   if (f.kind == field_kind::decimal) describe(property, "At most six decimal places.");
   for (const auto other : f.aliases) describe(property, "May be sent as `" + std::string(other) + "` too.");
@@ -127,7 +128,8 @@ bool taken_by_a_command(const resource_declaration& r, std::string_view name) {
   });
 }
 
-// A schema that allows the values of both. What one command takes has precedence over what another one only ignores.
+// Returns a schema that allows the values of both `a` and `b`. If only one of them is read-only, returns the other, because a command that
+// accepts a field takes precedence over a command that ignores it.
 json widened(const json& a, const json& b) {
   if (a.contains("readOnly") != b.contains("readOnly")) return a.contains("readOnly") ? b : a;
   auto common = json::object();
@@ -164,7 +166,7 @@ json object(const std::vector<members>& required, const std::vector<members>& op
 json link_schema() { return object({{"href", text}}, {{"templated", boolean_schema}}); }
 
 json time_schema(time_format times) {
-  // Spring's offset has no colon, so it is not a date-time.
+  // Spring writes the UTC offset without a colon, so its times do not have the format date-time.
   return with_example(times == time_format::rfc3339 ? formatted("date-time") : text, to_iso_text({1614227304716}, times));
 }
 
@@ -177,7 +179,7 @@ json with_id(json row) {
 json row_schema(const system_declaration& system, const resource_declaration& r) {
   auto schema = json_schema(*r.row);
   auto& properties = schema["properties"];
-  add_answered(schema, r.row->fields, time_format_of(system));
+  add_response_properties(schema, r.row->fields, time_format_of(system));
   for (const auto& f : r.row->fields)
     if (!f.hidden && !taken_by_a_command(r, f.name)) properties[std::string(f.name)]["readOnly"] = true;
   properties["_links"] = with(map_of(link_schema()), "readOnly", true);
@@ -202,7 +204,7 @@ json body_schema(const json& row, const verb_declaration& v) {
   const auto& type = *v.command;
   json schema = {{"title", type.name}, {"type", "object"}};
   auto& properties = schema["properties"] = json::object();
-  add_sent(schema, type.fields);
+  add_request_properties(schema, type.fields);
   if (!v.status.empty()) {
     properties["status"] = one_of({v.status});
     schema["x-crema-status"] = v.status;
@@ -232,7 +234,8 @@ json merged_body_schema(const std::vector<json>& commands) {
     for (const auto& name : command.value("required", json::array()))
       if (++required_by[name.get<std::string>()] == commands.size()) schema["required"].push_back(name);
   }
-  // A Go client sends null for each nullable field that is not set, also to a command that does not know the field.
+  // Make the writable fields non-nullable. A generated Go client sends null for each nullable field that is not set, even to a command that
+  // does not know the field.
   for (auto& property : properties)
     if (!property.contains("readOnly")) drop_null(property);
   return with(schema, "x-crema-commands", commands);
@@ -245,7 +248,7 @@ json parameter_schema(const field_spec& f) {
     schema["pattern"] = no_controls;
     schema.erase("minLength");
   }
-  // A value beyond the field's limits is a fair question: it finds nothing.
+  // A client may search for a value outside the field's limits. The search is valid, and finds nothing.
   if (f.kind == field_kind::integer) schema.update(between(INT64_MIN, INT64_MAX));
   if (f.kind == field_kind::decimal)
     for (const auto* limit : {"minimum", "maximum"}) schema.erase(limit);

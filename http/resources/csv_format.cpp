@@ -10,14 +10,15 @@ namespace crema::http {
 
 namespace {
 
-// With a blank in place of the T, LibreOffice 7.4 reads a text.
+// Keeps the T between date and time. With a space instead, LibreOffice 7.4 reads the cell as text, and not as a time.
 std::string local_time_cell(std::int64_t ms, const std::string& time_zone) {
   const auto text = to_iso_text(to_local({ms}, time_zone));
   return text.substr(0, text.find('.'));
 }
 
-// A spreadsheet reads digits as a number, also in quotes: it drops a leading 0 or +, and rounds a long one. ="010" stays a text, and is a
-// harmless formula because it has no quote inside. Any other text that would be a formula gets an apostrophe.
+// A spreadsheet reads a string of digits as a number, even in quotes: it drops a leading 0 or +, and rounds a long number. So such a text
+// is written as ="010", which stays a text. That formula is harmless, because the text contains no quote. Any other text that a spreadsheet
+// would evaluate as a formula is prefixed with an apostrophe.
 std::string text_cell(const field_spec& f, const std::string& text) {
   constexpr std::string_view begin_formulas = "=+-@\t\r";
   constexpr std::size_t shown_digits_max = 11;
@@ -42,7 +43,8 @@ result<csv_format> csv_format::of(const record_type& row, std::string_view accep
   auto tables = flat_tables_of(row);
   const auto table = std::ranges::find(tables, std::string(media_parameter(accept, "items").value_or("")), &flat_table::list);
   if (table == tables.end()) return unknown_list(tables);
-  // The sum of a repeated amount would count it once for each item. Integers stay, because they may identify the row.
+  // Omit the row's amounts that would be repeated on each item's line, because a sum would count them once per item. Integers are kept,
+  // because they may identify the row.
   std::erase_if(table->columns, [&](const auto& c) {
     return table->repeats(c) && !c.is_key() && (c.is != flat_table::role::plain || c.holds(field_kind::decimal));
   });
@@ -80,7 +82,7 @@ std::string csv_format::cell_of(const flat_table::line& line, const flat_table::
   return std::move(*cell);
 }
 
-// A spreadsheet may split at commas, semicolons and tabs alike, whichever the file uses.
+// Quotes a cell that contains a comma, a semicolon or a tab. A spreadsheet may split at any of these, whichever separator the file uses.
 void csv_format::append_cell(std::string& out, const flat_table::column& c, std::string_view text) const {
   if (text.find_first_of(",;\t\"\r\n") == std::string_view::npos)
     out += text;

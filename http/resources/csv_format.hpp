@@ -15,12 +15,12 @@ class csv_format {
   /// Reads the parameters `items`, `decimal` and `times` of the Accept header. Rejects an unknown list or decimal sign.
   static result<csv_format> of(const record_type& row, std::string_view accept, std::string_view time_zone);
 
-  /// Leaves out the fields that are null in every row of this sum.
+  /// For a query that sums rows, leaves out the columns that are neither summed nor grouped by, because they are always null.
   void omit_unused(const record_type& row, const finder_declaration& sum);
 
-  /// The first line: `id,productName,price.amount,price.currency`
+  /// Appends the header line, such as `id,productName,price.amount,price.currency`.
   void append_names(std::string& out) const;
-  /// One line, or one for each item.
+  /// Appends one line for the row. If the parameter `items` names a list, appends one line for each item of that list instead.
   void append_row(std::string& out, const stored_row& row) const;
 
  private:
@@ -29,7 +29,7 @@ class csv_format {
 
   flat_table table_;
   std::string time_zone_;
-  bool has_local_times_ = true;  // false: exact and in UTC, for programs
+  bool has_local_times_ = true;  // if false, times are exact and in UTC, for programs
   bool has_decimal_comma_ = false;
 };
 

@@ -13,7 +13,7 @@ namespace crema::http {
 
 namespace {
 
-// Neighbours in a feed are mostly of one second.
+// Caches the text of the last second, because consecutive events usually have their timestamps in the same second.
 std::string_view compact_text_of(timestamp t) {
   thread_local std::int64_t second = 0;
   thread_local std::string text;
@@ -65,7 +65,7 @@ struct added_members {
 }
 
 void append_feed_entry(std::string& out, const query_port& facade, const stored_event& e, bool sse, bool shows_principal) {
-  if (sse) out.append("id: ").append(place_of(facade, {e.offset})).append("\ndata: ");
+  if (sse) out.append("id: ").append(position_text(facade, {e.offset})).append("\ndata: ");
   append_event(out, facade.system(), e, shows_principal);
   out.append(sse ? "\n\n" : "\n");
 }
@@ -79,7 +79,7 @@ void append_partial_entry(std::string& out, const query_port& facade, const stor
     return;
   }
   out.back() = ',';
-  out.append("\"_next\":\"").append(place_of(facade, next)).append("\"}\n");
+  out.append("\"_next\":\"").append(position_text(facade, next)).append("\"}\n");
 }
 
 void append_missing_shards(std::string& out, const system_declaration& system, shard_id shards, shard_mask missing, bool sse) {
@@ -89,8 +89,8 @@ void append_missing_shards(std::string& out, const system_declaration& system, s
   out.append(sse ? "}\n\n" : "}\n");
 }
 
-std::string place_of(const query_port& facade, const event_position& position) {
-  std::string text(facade.history());
+std::string position_text(const query_port& facade, const event_position& position) {
+  std::string text(facade.timeline());
   text.append(text.empty() ? "" : "-").append(std::to_string(position.from));
   for (const auto& [shard, from] : position.lagging)
     text.append(",").append(std::to_string(shard)).append(":").append(std::to_string(from));
@@ -99,14 +99,14 @@ std::string place_of(const query_port& facade, const event_position& position) {
 
 std::string event_id_before(const query_port& facade, event_position position) {
   --position.from;
-  return place_of(facade, position);
+  return position_text(facade, position);
 }
 
-std::optional<place> parse_place(std::string_view text, std::size_t shards) {
-  place p;
+std::optional<resume_position> parse_position(std::string_view text, std::size_t shards) {
+  resume_position p;
   if (const auto dash = text.find('-'); dash != std::string_view::npos) {
-    p.history = text.substr(0, dash);
-    if (p.history.size() != 16 || p.history.find_first_not_of("0123456789abcdef") != std::string_view::npos) return std::nullopt;
+    p.timeline = text.substr(0, dash);
+    if (p.timeline.size() != 16 || p.timeline.find_first_not_of("0123456789abcdef") != std::string_view::npos) return std::nullopt;
     text.remove_prefix(dash + 1);
   }
   const auto from = parse_number(text.substr(0, text.find(',')));
@@ -126,7 +126,7 @@ std::optional<place> parse_place(std::string_view text, std::size_t shards) {
 void append_feed_reset(std::string& out, const query_port& facade, const std::string& why) {
   out.append("event: reset\ndata: {\"reason\":");
   append_json_text(out, why);
-  out.append(",\"history\":\"").append(facade.history()).append("\"}\n\n");
+  out.append(",\"timeline\":\"").append(facade.timeline()).append("\"}\n\n");
 }
 
 }  // namespace crema::http

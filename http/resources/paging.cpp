@@ -14,13 +14,14 @@ namespace crema::http {
 namespace {
 
 constexpr std::uint64_t page_number_max = std::uint64_t{1} << 40;  // page × size stays far from an overflow
-constexpr std::size_t cursor_bytes_max = 1000;                     // a position for each of 64 shards fits
+constexpr std::size_t cursor_bytes_max = 1000;                     // enough for one position in each of 64 shards
 constexpr std::array<std::string_view, 4> paging_names{"page", "size", "sort", "cursor"};
-constexpr std::array<std::string_view, 5> comparison_suffixes{"[eq]", "[gt]", "[gte]", "[lt]", "[lte]"};  // as `comparison`
+// In the order of the enum `comparison`.
+constexpr std::array<std::string_view, 5> comparison_suffixes{"[eq]", "[gt]", "[gte]", "[lt]", "[lte]"};
 
 rejection malformed(std::string name, std::string detail) { return {rejection_kind::malformed, std::move(detail), std::move(name), 0}; }
 
-// The direction that the text ends with, which is taken off. Nothing: it names none.
+// Removes a trailing ",asc" or ",desc" from the text, and returns true for descending. Returns nullopt if the text has neither.
 std::optional<bool> take_direction(std::string_view& text) {
   const auto comma = text.rfind(',');
   if (comma == std::string_view::npos) return std::nullopt;
@@ -39,7 +40,7 @@ rejection unknown_sort_field(std::string_view name, const record_type& row) {
                                did_you_mean(name, known));
 }
 
-// "customerId,qty,desc" to the keys. Repeated and empty fields are ignored.
+// Parses a value of `sort`, such as "customerId,qty,desc", and appends its keys. Repeated and empty fields are ignored.
 std::optional<rejection> add_sort_keys(std::string_view text, const record_type& row, std::vector<sort_key>& keys) {
   const bool descending = take_direction(text).value_or(false);
   while (!text.empty()) {
@@ -82,7 +83,7 @@ void add_parameters_of(const resource_declaration& resource, const finder_declar
     all.push_back({std::string(f.name).append(i > 0 || is_taken ? comparison_suffixes[i] : ""), field, static_cast<comparison>(i)});
 }
 
-// `known`: the parameters that are no filters.
+// `known` lists the valid parameters that are not filters, such as `page`.
 rejection unknown_parameter(const std::string& name, const resource_declaration& resource, const finder_declaration* finder,
                             std::vector<std::string_view> known) {
   std::string plain, ranged;
@@ -109,7 +110,7 @@ std::optional<filter_parameter> find_filter(const std::string& name, const resou
   return meant == candidates.end() ? std::nullopt : std::optional(std::move(*meant));
 }
 
-// Compares the day on which a time falls.
+// Turns a comparison with a date into comparisons with the start and the end of that day in `time_zone`.
 void add_day_filter(const filter_parameter& p, std::int64_t yyyymmdd, const std::string& time_zone, std::vector<row_filter>& filters) {
   const calendar_date date{static_cast<std::int32_t>(yyyymmdd)};
   const auto begin_ms = to_instant(date, {}, time_zone).ms, end_ms = to_instant(date, std::chrono::hours(24), time_zone).ms;
@@ -141,7 +142,7 @@ std::uint64_t cursor_hash(std::string_view bytes, std::uint64_t hash = 0xcbf29ce
   return hash;
 }
 
-// A position has a literal by its place among the others, so these are part of the order.
+// A cursor stores an enum value by its index, so the hash includes the enum's literals. If they change, old cursors are rejected.
 std::uint64_t hash_of_order(const std::vector<sort_key>& sort, const resource_declaration& resource) {
   auto hash = cursor_hash(resource.collection);
   for (const auto& key : sort) {
@@ -170,13 +171,14 @@ std::optional<rejection> choose_page(const uri& target, std::uint32_t size_max, 
   }
   if (const auto* text = target.parameter("page")) {
     const auto number = parse_number(*text);
-    if (!number || *number > page_number_max) return malformed("page", "page: a number from 0 is expected.");
+    if (!number || *number > page_number_max) return malformed("page", "page: a page number is expected; the first page is 0.");
     p.number = *number;
   }
   if (const auto* text = target.parameter("cursor")) {
-    if (target.parameter("page") != nullptr) return malformed("page", "page: the cursor says which page is meant; leave one of them out.");
+    if (target.parameter("page") != nullptr)
+      return malformed("page", "page: 'page' and 'cursor' cannot be combined, because the cursor already selects a page.");
     p.cursor = decode_cursor(*text, p);
-    if (!p.cursor) return foreign_cursor();
+    if (!p.cursor) return cursor_mismatch();
     p.number = p.cursor->number;
   }
   return std::nullopt;
@@ -217,7 +219,7 @@ result<paging> parse_paging(const uri& target, const resource_declaration& resou
   if (finder != nullptr)
     for (auto i = first_parameter(*finder); i < finder->fields.size(); ++i) others.push_back(finder->parameter(*resource.row, i).name);
   for (const auto& [name, text] : target.parameters) {
-    if (name.empty() && text.empty()) continue;  // "?" or "&&"
+    if (name.empty() && text.empty()) continue;  // an empty parameter, as in "?" or "&&"
     std::optional<rejection> why;
     if (name == "sort") {
       why = add_sort_keys(text, *resource.row, p.sort);
@@ -229,7 +231,8 @@ result<paging> parse_paging(const uri& target, const resource_declaration& resou
       why = add_filter(*filter, text, *resource.row, time_zone, p.filters);
     }
     if (why) return std::move(*why);
-    if (std::ranges::count(paging_names, name) == 0) p.list_hash += cursor_hash(text, cursor_hash(name));  // in any order
+    // Addition makes the hash independent of the order of the parameters.
+    if (std::ranges::count(paging_names, name) == 0) p.list_hash += cursor_hash(text, cursor_hash(name));
   }
   if (p.sort.empty() && !is_sum) {
     p.newest_page_first = finder != nullptr && finder->plain_array;

@@ -15,56 +15,63 @@
 
 namespace crema::http {
 
-/// A client can forge one. That gains nothing: it only says where to begin among the rows that the rest of the request selects.
+/// The position at which a page begins. A client can forge a cursor, but gains nothing: the cursor only says where to begin among the rows
+/// that the rest of the request selects.
 struct page_cursor {
-  std::uint64_t number = 0;  ///< of the page that it leads to
+  std::uint64_t number = 0;  ///< the number of the page that the cursor leads to
   bool backwards = false;
-  std::vector<page_position> from{};  ///< empty: the end of the list
-  std::uint32_t rows_max = 0;         ///< of the last page, which may be short; else 0
+  std::vector<page_position> from{};  ///< where reading begins; if empty, at the end of the list
+  std::uint32_t rows_max = 0;         ///< the number of rows on the last page, which may be short; 0 for other pages
 };
 
 struct paging {
   std::uint64_t number = 0;
   std::uint32_t size = 20;
-  std::vector<sort_key> sort{};  ///< as asked for, or as a range implies
+  std::vector<sort_key> sort{};  ///< the order that was requested, or that a range filter implies
   std::vector<row_filter> filters{};
   std::optional<page_cursor> cursor{};
-  bool has_cursors = false;        ///< not for sums, whose rows have no lasting numbers
-  bool newest_page_first = false;  ///< a plain array without `sort`; each page shows its oldest row first
-  std::uint64_t list_hash = 0;     ///< of what selects and orders the rows
+  bool has_cursors = false;  ///< false for sums, whose rows have no stable ids
+  /// Whether the first page has the newest rows. True if the response is a plain JSON array and the request has no `sort`. Within each
+  /// page, rows are still ordered from oldest to newest.
+  bool newest_page_first = false;
+  std::uint64_t list_hash = 0;  ///< a hash of the filters and the order, which ties a cursor to its list
 
   bool is_backwards() const noexcept { return cursor && cursor->backwards; }
-  /// Backwards, it asks for the reversed order.
+  /// Returns the request for the store. If the cursor points backwards, the request has the reversed order.
   page_request to_request() const;
-  /// For a link. Empty: the values that are sorted by are too long for a URL.
+  /// Encodes a cursor for a link. Returns an empty string if the values of the sort fields are too long for a URL.
   std::string encode(const page_cursor& to) const;
 };
 
-/// Called only if a filter needs the zone.
+/// Returns the system's time zone. It is called only if a filter needs the zone.
 using time_zone_source = std::function<std::string()>;
 
-/// Sizes above `size_max` are cut to it. `finder` may be null; its own parameters are left to the caller. Rejects a malformed, unknown or
-/// repeated parameter by name. A date that is compared with a time means that day in `time_zone`.
+/// Parses the paging, sort and filter parameters. A size above `size_max` is reduced to `size_max`. `finder` may be null; the caller parses
+/// the finder's own parameters. A malformed, unknown or repeated parameter is rejected, and the rejection names it. If a filter compares a
+/// time field with a date, the date means that whole day in `time_zone`.
 result<paging> parse_paging(const uri& target, const resource_declaration& resource, const finder_declaration* finder,
                             std::uint32_t size_default, std::uint32_t size_max, const time_zone_source& time_zone);
 
-/// The part before the next separator, taken off `rest`. Unlike a header field, a query knows no quotes.
+/// Removes the text up to the next `separator` from `rest`, and returns it. Unlike take(), it gives quotes no special meaning, because a
+/// query has no quoted strings.
 std::string_view take_part(std::string_view& rest, char separator);
 
 struct filter_parameter {
-  std::string name;  ///< "amt", "amt[gte]"
+  std::string name;  ///< such as "amt" or "amt[gte]"
   std::size_t field = 0;
   comparison is = comparison::equal;
 };
-/// `finder` may be null.
+/// Returns all filters that a list of this resource accepts. `finder` may be null.
 std::vector<filter_parameter> filter_parameters(const resource_declaration& resource, const finder_declaration* finder);
 /// The field that describes a filter's operand: for money, its amount.
 inline const field_spec& operand_field(const field_spec& f) { return f.is_money ? f.parts.front() : f; }
 
-/// By the first indexed field that has a range. Empty: there is none.
+/// Returns an ascending order by the first indexed field that has a range filter, so that the index can serve the query. Returns an empty
+/// list if there is no such field.
 std::vector<sort_key> order_of_range(const resource_declaration& resource, const std::vector<row_filter>& filters);
 
-/// The position of the first field that a client supplies. A `finder_up_to` that is limited to one status supplies that status itself.
+/// Returns the index of the first field of a finder (a declared query) whose value the client must supply. It is normally 0. It is 1 if the
+/// finder is limited to one status, because the first field then has that fixed value.
 inline std::size_t first_parameter(const finder_declaration& f) noexcept { return f.up_to && !f.among.empty() ? 1 : 0; }
 
 }  // namespace crema::http

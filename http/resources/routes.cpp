@@ -6,7 +6,7 @@ namespace crema::http {
 
 namespace {
 
-// "/actuator/faults/{id}" for ["actuator", "faults", "7"].
+// Whether the segments match the path's template. For example, ["actuator", "faults", "7"] matches "/actuator/faults/{id}".
 bool fits(const fixed_path& p, std::span<const std::string> segments) noexcept {
   auto path = p.path;
   if (segments.empty()) return path == "/";
@@ -37,7 +37,7 @@ const verb_declaration* resource_entry::find(verb v, std::string_view status) co
   return nullptr;
 }
 
-bool resource_entry::takes(verb v) const noexcept {
+bool resource_entry::offers_verb(verb v) const noexcept {
   return std::any_of(declared->verbs.begin(), declared->verbs.end(), [v](const auto& d) { return d.on == v; });
 }
 
@@ -76,7 +76,8 @@ const resource_entry* route_table::find(std::string_view collection) const noexc
 
 std::optional<bool> route_table::reads_data(std::string_view path) const noexcept {
   const auto first = path.substr(0, path.find('/', 1));
-  if (first.size() > 1 && by_collection_.contains(first.substr(1))) return path.substr(first.size()) != "/search";  // a list of finders
+  // /search only lists the finders, and reads no data.
+  if (first.size() > 1 && by_collection_.contains(first.substr(1))) return path.substr(first.size()) != "/search";
   for (const auto& fixed : fixed_)
     if (fixed.path.substr(0, fixed.path.find('/', 1)) == (first.empty() ? "/" : first)) return has(fixed.traits, path_trait::reads_data);
   return std::nullopt;
@@ -99,10 +100,10 @@ void route_table::add(const system_declaration& system, collection_ref ref, cons
   e.search_route = add_template(base + "/search");
   for (const auto& f : declared.finders) e.finder_routes.push_back(f.is_index ? unmatched : add_template(base + "/search/" + f.name));
   e.collection_allow = e.item_allow = read_only;
-  if (e.takes(verb::create)) e.collection_allow += ", POST";
-  if (e.takes(verb::patch)) e.item_allow += ", PATCH";
-  if (e.takes(verb::replace)) e.item_allow += ", PUT";
-  if (e.takes(verb::remove)) e.item_allow += ", DELETE";
+  if (e.offers_verb(verb::create)) e.collection_allow += ", POST";
+  if (e.offers_verb(verb::patch)) e.item_allow += ", PATCH";
+  if (e.offers_verb(verb::replace)) e.item_allow += ", PUT";
+  if (e.offers_verb(verb::remove)) e.item_allow += ", DELETE";
   resources_.push_back(std::move(e));
 }
 

@@ -1,5 +1,5 @@
-// Every path that exists: those that all systems have, and those that come from the declaration. Made once at start; immutable afterwards,
-// any thread may read it. A route's number indexes templates(), which name it in metrics, and traits_of().
+// The table of all paths of a system: the built-in paths, and the paths that come from its declaration. The table is built once at startup
+// and is then immutable, so any thread may read it. A route's id is an index into templates(), which has the route's name for metrics.
 #pragma once
 
 #include <cstdint>
@@ -22,22 +22,23 @@ inline constexpr route_id unmatched = 0;
 inline constexpr std::string_view read_only = "GET, HEAD, OPTIONS";
 inline constexpr std::string_view accept_patch = "Accept-Patch: application/merge-patch+json, application/json\r\n";
 
-/// Properties of a path. A path without any serves data: it needs read permission, and only private caches may store the response.
+/// Properties of a path. A path without any trait serves data: it needs read permission, and only private caches may store the response.
 enum class path_trait : std::uint16_t {
   none = 0,
-  public_access = 1,   ///< public: links, schemas, probes
+  public_access = 1,   ///< needs no authentication: links, schemas and probes
   is_document = 2,     ///< has no user data, so shared caches may store it
   no_store = 4,        ///< must not be cached
-  is_operation = 8,    ///< for operators: no-store, leaves no span, and each change is audited
+  is_operation = 8,    ///< for operators: responses are not cached, no span is recorded, and each change is audited
   is_management = 16,  ///< needs http.managementToken if authentication is off
-  for_managers = 32,   ///< an operation that managers may read, too
-  by_leader = 64,      ///< it shows or changes actors, which only the leader of a cluster has
-  reads_data = 128,    ///< of the system: see route_table::reads_data
-  is_page = 256,       ///< leaves no span; what is below it belongs to it
-  is_fault = 512,      ///< there only where faults.enabled is set
+  for_managers = 32,   ///< an operator endpoint that managers may use, too
+  by_leader = 64,      ///< shows or changes actors, so a shard's leader must handle it
+  reads_data = 128,    ///< reads the system's data: see route_table::reads_data
+  is_page = 256,       ///< part of the web UI: matches all paths below it, and records no span
+  is_fault = 512,      ///< exists only if faults.enabled is set
+  /// A GET of this path changes the node, so it is written to the audit log.
   changes_by_get = 1024,
-  server_wide = 2048,  ///< also there where a server has several, for all of them: see router
-  takes_bytes = 4096   ///< its body is not JSON, but a part of a file
+  server_wide = 2048,     ///< on a server with several systems, also served at the root for all of them: see router
+  has_binary_body = 4096  ///< the body is a part of a file, and not JSON
 };
 constexpr path_trait operator|(path_trait a, path_trait b) noexcept {
   return static_cast<path_trait>(static_cast<std::uint16_t>(a) | static_cast<std::uint16_t>(b));
@@ -57,10 +58,13 @@ struct fixed_path {
   path_trait traits = path_trait::none;
   std::string_view allow = read_only;
   handler answer = nullptr;
-  // For the OpenAPI document, where a GET takes nothing and answers JSON:
+  // For a plain GET that returns JSON, the OpenAPI document is generated from `summary` and `schema`.
   std::string_view summary = {};
-  std::string_view schema = {};  ///< "books", of operator_schemas.cpp; "context[]": a list of them. Empty: the document says more of it
-  /// What a management action takes, as names with spaces between. "*": its handler checks them.
+  /// The name of the response's schema in operator_schemas.cpp, such as "invariants", or "context[]" for a list. If it is empty,
+  /// openapi_paths.cpp describes the path by hand.
+  std::string_view schema = {};
+  /// The query parameters and body fields that a management action accepts, as names separated by spaces. "*" means that the handler checks
+  /// the names itself.
   struct input_names {
     std::string_view parameters = {}, fields = {};
   };
@@ -70,21 +74,21 @@ struct fixed_path {
 struct resource_entry {
   collection_ref ref;
   const resource_declaration* declared = nullptr;
-  const context_declaration* context = nullptr;  ///< nullptr: a view
+  const context_declaration* context = nullptr;  ///< nullptr if the collection is a view
   const system_declaration* system = nullptr;
   route_id collection_route = 0, item_route = 0, events_route = 0, trace_route = 0, search_route = 0;
-  std::vector<route_id> finder_routes = {};  ///< as declared->finders
+  std::vector<route_id> finder_routes = {};  ///< in the order of declared->finders
   struct named_action {
     const verb_declaration* declared = nullptr;
     route_id route = 0;
   };
   std::vector<named_action> actions = {};
-  std::string collection_allow = {}, item_allow = {};  ///< values of Allow
-  const resource_declaration* parent = nullptr;        ///< of a child
+  std::string collection_allow = {}, item_allow = {};  ///< the values of the Allow header for the collection and for one row
+  const resource_declaration* parent = nullptr;        ///< for a child aggregate, the resource of its parent
 
-  /// The verb's declaration, or nullptr. `status` only narrows a PATCH.
+  /// Returns the declaration for this verb, or nullptr. `status` selects among the commands of a PATCH.
   const verb_declaration* find(verb v, std::string_view status = {}) const noexcept;
-  bool takes(verb v) const noexcept;
+  bool offers_verb(verb v) const noexcept;
 };
 
 struct webhook_entry {
@@ -95,16 +99,17 @@ struct webhook_entry {
 
 class route_table {
  public:
-  /// Both must outlive the table. The route ids of `fixed` are their positions; the first is for unmatched requests.
+  /// `system` and `fixed` must outlive the table. The route id of a built-in path is its index in `fixed`, whose first entry is for
+  /// unmatched requests.
   explicit route_table(const system_declaration& system, std::span<const fixed_path> fixed = {});
 
   const resource_entry* find(std::string_view collection) const noexcept;
-  /// `segments`: of the path, without the system's prefix. nullptr: there is none.
+  /// Returns the built-in path that matches, or nullptr. `segments` must not include the system's prefix.
   const fixed_path* find_fixed(std::span<const std::string> segments) const noexcept;
   route_id id_of(const fixed_path& p) const noexcept { return static_cast<route_id>(&p - fixed_.data()); }
-  /// Whether the path serves the system's data. In a cluster, such a read waits until this node is current, and returns 503 without a
-  /// majority; any node serves other paths at any time. `path`: as sent, without the system prefix. Returns nullopt if no path has this
-  /// exact spelling.
+  /// Whether the path serves the system's data. In a cluster, such a read waits until this node is up to date, and gets 503 if there is no
+  /// majority. Any node serves the other paths at any time. `path` is the path as it was sent, without the system's prefix. Returns nullopt
+  /// if no path has this exact spelling.
   std::optional<bool> reads_data(std::string_view path) const noexcept;
   const std::vector<resource_entry>& resources() const noexcept { return resources_; }
   const std::vector<std::string>& templates() const noexcept { return templates_; }
@@ -121,10 +126,11 @@ class route_table {
   std::vector<std::string> templates_;
 };
 
-/// The header lines Allow and, where PATCH is among `allow` ("GET, HEAD, OPTIONS, PATCH"), Accept-Patch.
+/// Returns the header line Allow with the methods in `allow`, such as "GET, HEAD, OPTIONS, PATCH". If they include PATCH, also returns
+/// Accept-Patch.
 std::string allow_lines(std::string_view allow);
 problem method_not_allowed(const request& r, std::string_view allow);
-/// The answer if the method is not one of `allow`: OPTIONS itself, or 405 with Allow. Nothing: go on.
+/// Returns the response to OPTIONS, or 405 if the method is not in `allow`. Returns nullopt if the caller should handle the request.
 std::optional<response> reject_method(const request& r, std::string_view allow);
 
 }  // namespace crema::http

@@ -10,7 +10,8 @@ namespace crema::http {
 
 namespace {
 
-// From this row on, the link to the last page has a cursor, so that it does not count its way there.
+// If the last page begins at this row or later, its link has a cursor instead of a page number, so that following the link does not scan
+// all earlier rows.
 constexpr std::uint64_t last_by_cursor_from = 1000;
 
 std::uint64_t last_page(const paging& p, std::uint64_t total) { return total == 0 ? 0 : (total - 1) / p.size; }
@@ -32,7 +33,7 @@ void append_members(std::string& out, const resource_entry& entry, const stored_
   members.flush();
 }
 
-// One page of rows. `more`: links behind those to other pages.
+// Returns the HAL body for one page of rows. The links in `more` are added after the paging links.
 std::string page_body(const resource_entry& entry, std::string_view base, std::string_view url, std::string_view query, const paging& p,
                       const page& found, std::string_view self, const std::vector<page_link>& more = {}) {
   std::string out;
@@ -80,7 +81,8 @@ void append_link(std::string& out, std::string_view name, std::string_view url) 
 
 std::vector<page_link> page_links(std::string_view url, std::string_view other_query, const paging& p, const page& found) {
   const bool backwards = p.is_backwards();
-  const bool has_rows_behind = p.cursor ? !p.cursor->from.empty() : p.number > 0;  // in the direction of reading
+  // Whether there are rows before this page in the direction of reading. When reading backwards, those rows are on the next page.
+  const bool has_rows_behind = p.cursor ? !p.cursor->from.empty() : p.number > 0;
   const bool has_prev = backwards ? found.has_more : has_rows_behind, has_next = backwards ? has_rows_behind : found.has_more;
   if (!has_prev && !has_next) return {};
   std::vector<page_link> links;

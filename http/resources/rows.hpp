@@ -1,6 +1,7 @@
-// Rows as clients get them: HAL and plain arrays, page by page. Text is written straight into a string. Pure.
+// Formats rows and pages for clients, as HAL or as plain JSON arrays. The JSON is appended directly to a string, without building a
+// document. All functions are pure.
 //
-// `base` is what base_url() gives: everything in it is safe inside a JSON text, and so are the declaration's names.
+// `base` is a result of base_url(). It needs no JSON escaping, and neither do the names in the declaration.
 #pragma once
 
 #include <string>
@@ -20,8 +21,8 @@ struct page_link {
   std::string_view name;  ///< first, prev, next, last
   std::string href;
 };
-/// The paging links; none for a single page. `url` has no query; `other_query` are the parameters, encoded, that each link has to carry
-/// ("customerId=11", may be empty).
+/// Returns the links to the other pages, or no links if the list has a single page. `url` has no query. `other_query` has the
+/// percent-encoded parameters that each link must keep, such as "customerId=11", and may be empty.
 std::vector<page_link> page_links(std::string_view url, std::string_view other_query, const paging& p, const page& found);
 /// The value of a Link header (RFC 8288).
 std::string link_header(const std::vector<page_link>& links);
@@ -30,34 +31,37 @@ std::string collection_template(std::string_view url, std::string_view query);
 /// Appends `"page":{…}`.
 void append_page_member(std::string& out, const paging& p, const page& found);
 
-/// The query without page, size and cursor, as sent.
+/// Returns the query without the parameters page, size and cursor. The other parameters keep their spelling.
 std::string query_without_page(std::string_view query);
-/// Appends `"name":{"href":"url"}`, with `"templated":true` where it ends with an expression in braces. The url needs no JSON escape:
-/// see safe_in_json.
+/// Appends `"name":{"href":"url"}`, with `"templated":true` if the URL ends with an expression in braces. `url` must not need JSON
+/// escaping: see safe_in_json().
 void append_link(std::string& out, std::string_view name, std::string_view url);
 /// Percent-encodes what is valid in a target but would break a JSON text or a URI (a quote, a backslash, non-ASCII bytes).
 std::string safe_in_json(std::string_view query);
 
-/// `{"id":1,fields…,"_links":{"self":…,"<singular>":…}}`, with a link for each action that is possible. Spring has no `id`.
+/// Appends a HAL resource, `{"id":1,fields…,"_links":{"self":…,"<singular>":…}}`, with a link for each action that its state allows. A
+/// Spring-compatible system omits `id`.
 void append_resource(std::string& out, const resource_entry& entry, std::string_view base, const stored_row& row);
-/// `{"id":1,fields…}`: an element of a plain array.
+/// Appends an element of a plain array: `{"id":1,fields…}`.
 void append_plain_row(std::string& out, const resource_entry& entry, const stored_row& row);
-/// The same for a result of `sum`. A field that the sum has no value for is null.
+/// Appends one result of `sum`, a query that sums rows by group, as an element of a plain JSON array. A field that is neither summed nor
+/// grouped by is null.
 void append_sum(std::string& out, const resource_entry& entry, const finder_declaration& sum, const stored_row& row);
 
-/// One page of a collection.
+/// Returns the HAL body for one page of a collection.
 std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p, const page& found);
-/// One page of what a finder found.
+/// Returns the HAL body for one page of the results of a finder (a declared query).
 std::string finder_body(const resource_entry& entry, std::string_view base, const finder_declaration& finder, std::string_view query,
                         const paging& p, const page& found);
-/// Where a finder is, without query.
+/// Returns the URL of a finder (a declared query), without a query string.
 std::string finder_url(const resource_entry& entry, std::string_view base, const finder_declaration& finder);
-/// GET /{collection}/search
+/// Returns the body of GET /{collection}/search, which has a link for each finder.
 std::string search_body(const resource_entry& entry, std::string_view base);
-/// GET / and GET /profile; `path` is "" or "/profile".
+/// Returns the body of GET / or GET /profile, which has a link for each collection. `path` is "" or "/profile".
 std::string links_body(const route_table& table, std::string_view base, std::string_view path);
 
-/// Evaluates an author's predicate on the row, in a step (core/base/process/step.hpp). `name`: of the predicate or its action.
+/// Evaluates an application-defined predicate on the row. It runs under the watchdog for application code (core/base/process/step.hpp), so
+/// that a crash or a hang is attributed to the predicate. `name` is the name of the predicate or of its action.
 bool satisfies(const stored_row& row, const context_declaration& context, std::string_view name, const state_predicate& predicate);
 
 }  // namespace crema::http

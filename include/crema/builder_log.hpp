@@ -1,4 +1,5 @@
-// Mistakes in the calls of a builder, which the declaration itself cannot show. system_builder::build() reports them with all others.
+// Collects mistakes in the use of a builder that cannot be seen in the finished declaration, such as a method that was called twice.
+// system_builder::build() reports them together with the mistakes that it finds in the declaration.
 #pragma once
 
 #include <cstddef>
@@ -10,11 +11,12 @@ namespace crema::detail {
 
 class builder_log {
  public:
-  /// Returns a handle for withdraw().
+  /// Records a mistake. Returns a handle that can be passed to withdraw().
   std::size_t report(std::string mistake);
-  /// For a call that is a mistake only until another one completes it.
+  /// Removes a reported mistake. Some calls are wrong only until a later call completes them, such as when() before tell().
   void withdraw(std::size_t handle);
-  /// Notes the call of a method that sets one value, and reports a repeated call. `subject`: "the context 'order'".
+  /// Records a call of a method that sets a single value, and reports a mistake if the method was called before for the same subject. An
+  /// example of `subject` is "the context 'order'".
   void once(std::string_view subject, std::string_view method);
   bool has_call(std::string_view subject, std::string_view method) const;
 
@@ -22,7 +24,8 @@ class builder_log {
 
  private:
   std::vector<std::string> calls_;
-  std::vector<std::string> mistakes_;  ///< a withdrawn one is empty
+  /// A withdrawn mistake stays as an empty string, so that the other handles remain valid.
+  std::vector<std::string> mistakes_;
 };
 
 }  // namespace crema::detail

@@ -4,7 +4,8 @@
 //   self->request(stocks, 5s, row_address("A-17"), count_stock{12})
 //       .then([](const versioned_row<stock>& s) { … }, [](const caf::error& e) { std::cerr << rejection_of(e).detail; });
 //
-// Declare the actor system before the node, so that it ends later. The messages are local: they cannot go through CAF's middleman.
+// Declare the actor system before the node, so that the actor system is destroyed after the node. The messages work only within one
+// process: they cannot be sent through CAF's middleman.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -40,12 +41,13 @@ struct caf::allowed_unsafe_message_type<crema::received_event<Event>> : std::tru
 
 namespace crema {
 
-/// The category of the errors that are rejections.
+/// The category of each caf::error that carries a Crema rejection.
 inline constexpr caf::atom_value rejection_category = caf::atom("crema");
 
-/// The rejection in a gateway's error. After any other error, such as the timeout of CAF's request, the outcome is unknown.
+/// Converts the error that a gateway actor (see spawn_gateway) has replied with into a rejection. An error that does not come from Crema,
+/// such as a timeout of CAF's request, becomes `outcome_unknown`, because the command may have been executed.
 inline rejection rejection_of(const caf::error& e) {
-  if (e.category() != rejection_category) return rejection::outcome_unknown("The request has ended with " + to_string(e));
+  if (e.category() != rejection_category) return rejection::outcome_unknown("The request failed with the CAF error " + to_string(e));
   const auto& parts = e.context();
   return {static_cast<rejection_kind>(e.code() - 1), parts.get_as<std::string>(0), parts.get_as<std::string>(1),
           parts.get_as<std::int64_t>(2)};
@@ -54,7 +56,7 @@ inline rejection rejection_of(const caf::error& e) {
 namespace detail {
 
 inline caf::error error_of(const rejection& why) {
-  const auto code = static_cast<std::uint8_t>(static_cast<int>(why.kind) + 1);  // 0 is no error
+  const auto code = static_cast<std::uint8_t>(static_cast<int>(why.kind) + 1);  // in CAF, the code 0 means "no error"
   return {code, rejection_category, caf::make_message(why.detail, why.field, why.retry_after_ms)};
 }
 
@@ -67,7 +69,8 @@ class gateway final : public caf::event_based_actor {
   caf::behavior make_behavior() override {
     set_default_handler([](caf::scheduled_actor*, caf::message_view&) -> caf::result<caf::message> {
       return error_of(rejection::invalid(
-          {}, "The gateway does not take this message. List its command in spawn_gateway<…>, and wrap a number or a key in row_address."));
+          {},
+          "The gateway cannot handle this message. Add the command's type to spawn_gateway<…>, and pass an id or a key as a row_address."));
     });
     caf::message_handler all{
         [](const gateway_reply& r) { r.deliver(); }, [this](caf::get_atom, const row_address& at) { client_.read<State>(at, {}, reply()); },
@@ -85,7 +88,8 @@ class gateway final : public caf::event_based_actor {
             [this](const row_address& to, const C& c, const request_options& o) { client_.send<State>(to, c, o, reply()); }};
   }
 
-  // A promise may be delivered only by its own actor.
+  // Returns the callback that answers the current request. The callback runs on one of the node's threads, but only the gateway actor may
+  // deliver its own response promise. The callback therefore sends the result to the gateway as a message.
   system_client::callback<versioned_row<State>> reply() {
     return [self = caf::actor_cast<caf::actor>(this), promise = make_response_promise()](result<versioned_row<State>> r) {
       caf::anon_send(self, gateway_reply{[to = promise, r = std::move(r)]() mutable {
@@ -99,18 +103,19 @@ class gateway final : public caf::event_based_actor {
 
 }  // namespace detail
 
-/// Spawns an actor that stands for all aggregates with this state, or for the rows of a view. It replies with a versioned_row<State> or an
-/// error (rejection_of). Each message may end with request_options:
-///   (Command)                     as system_client::send: to a new aggregate, or by the command's key
-///   (row_address, Command)        to an existing aggregate
-///   (caf::get_atom, row_address)  as system_client::read
+/// Spawns a gateway: an actor that forwards requests to the aggregates whose state is State, or reads the rows of a view. The gateway
+/// replies with a versioned_row<State>, or with an error that rejection_of() converts. It accepts these messages, each optionally followed
+/// by request_options:
+///   (Command)                     sends the command to a new aggregate, or to the aggregate with the command's key
+///   (row_address, Command)        sends the command to an existing aggregate
+///   (caf::get_atom, row_address)  reads a row, like system_client::read
 template <record State, record... Command>
 caf::actor spawn_gateway(caf::actor_system& actors, system_client client) {
   return actors.spawn<detail::gateway<State, Command...>>(std::move(client));
 }
 
-/// As system_client::subscribe, but `receiver` gets each received_event<Event> as a message. If it ends, or drops the message without
-/// acknowledging it, the event is delivered again.
+/// Subscribes to events like system_client::subscribe, and sends each received_event<Event> to the actor `receiver` as a message. If the
+/// actor terminates, or drops the message without acknowledging the event, the event is delivered again.
 template <record... Event>
 [[nodiscard]] subscription_handle subscribe_actor(const system_client& client, std::string name, caf::actor receiver) {
   return client.subscribe<Event...>(std::move(name), [to = std::move(receiver)](auto e) { caf::anon_send(to, std::move(e)); });

@@ -12,8 +12,9 @@ namespace crema::detail {
 template <class Signature>
 class callback;
 
-/// Holds an author's function in a declaration, like std::function, but compiles faster: a system has one for each policy, projection and
-/// book entry. Copies share the function, which is immutable. An empty callback must not be called.
+/// Stores a function of the system's author in a declaration. It works like std::function, but compiles faster, which matters because a
+/// system has a callback for each policy, projection and invariant entry. Copies share one immutable function object. An empty callback
+/// must not be called.
 template <class Result, class... Argument>
 class callback<Result(Argument...)> {
  public:
@@ -33,7 +34,7 @@ class callback<Result(Argument...)> {
  private:
   template <class Function>
   static Result call(const void* f, Argument... arguments) {
-    static_assert(alignof(Function) <= alignof(std::max_align_t), "a function captures nothing with an extended alignment");
+    static_assert(alignof(Function) <= alignof(std::max_align_t), "a function in a declaration must not capture an over-aligned object");
     return (*static_cast<const Function*>(f))(arguments...);
   }
   template <class Function>

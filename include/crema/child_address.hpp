@@ -5,9 +5,10 @@
 
 namespace crema {
 
-/// A child that a command has caused (context_builder::child_of). It can be read once it has handled its parent's message.
+/// Identifies a child aggregate that is created as a consequence of a command (see context_builder::child_of). The child is created
+/// asynchronously, so it can be read only after it has handled the message from its parent.
 struct child_address {
-  std::string collection;  ///< "invoices"
+  std::string collection;  ///< the child's collection, such as "invoices"
   std::uint64_t id = 0;
   friend bool operator==(const child_address&, const child_address&) = default;
 };

@@ -1,25 +1,28 @@
-// The inputs and outputs of a decider. An aggregate's rules are these pure functions:
+// The inputs and outputs of a decider. The rules of an aggregate are three pure functions, which the system's author writes:
 //
-//   result<outcome> decide(const order&, const place_order&, const given&);   // never reads a clock, never throws for a business "no"
-//   void evolve(order&, const ordered&);                                      // total: every recorded event can be folded
-//   bool archived(const order&);                                              // such a state is out of the collection; optional
+//   result<outcome> decide(const order&, const place_order&, const given&);   // returns events, or a rejection; never reads a clock
+//   void evolve(order&, const ordered&);                                      // applies an event; must accept every recorded event
+//   bool archived(const order&);                                              // optional: true removes the aggregate from its collection
 //
-// A decision that needs a reply from another context returns an ask. The runtime sends the ask, then calls decide() again with the reply in
-// `given`, so the decider stays pure:
+// decide() reports a violated business rule by returning a rejection. An exception is treated as a bug.
+//
+// A decision that needs a reply from another aggregate returns an ask. The runtime sends the ask, and then calls decide() again with the
+// reply in `given`, so the decider stays pure. Each of these calls is a "round" of the decision:
 //
 //   if (!g.reply<payment_approved>()) return ask<approve_payment>(c);
 //   return record_event<ordered>(c, create_time{g.now});
 //
-// The command and all its asks are one transaction: their steps are recorded together, or not at all, and what an ask has only read stays
-// true until the transaction ends (docs/transactions.md).
+// The command and all its asks form one transaction: either the events of all participants are recorded, or none are. The data that an ask
+// has only read cannot change until the transaction ends (docs/transactions.md).
 //
-// A decision may ask several partners concurrently. decide() runs again when all have replied:
+// A decision may ask several participants concurrently. decide() runs again when all have replied:
 //
 //   if (g.replies.empty()) return ask_each(c.seats, [](auto seat) { return ask(hold_seat{seat}); });
 //   for (const auto& held : g.replies_of<seat_held>()) total += held.price;
 //
-// With a template argument, these functions compose the record from their arguments (record.hpp). Without one, they take a complete record:
-// ask(command).
+// record_event(), ask() and the related functions have two forms. With a template argument, as in ask<approve_payment>(id, c), they build
+// the record from the fields of their arguments (see compose() in record.hpp). Without a template argument, as in ask(command), they take a
+// complete record.
 #pragma once
 
 #include <chrono>
@@ -44,70 +47,83 @@
 
 namespace crema {
 
-/// The settings that a system declares for itself (name without the system's prefix → value). Immutable while a node runs.
+/// The value of a setting that a system declares with system_builder::setting().
 using setting_value = std::variant<bool, std::int64_t, std::string>;
+/// The values of a system's own settings, by name. The names lack the system's prefix: "autoShip", not "breakfast.autoShip". The values do
+/// not change while a node runs.
 using system_settings = std::map<std::string, setting_value, std::less<>>;
 
-/// The lookups available to a decision. All but random_token() give the same results in all rounds of the decision.
+/// The runtime's implementation of the lookups that `given` offers to a rule. A decision calls decide() several times if it asks other
+/// aggregates; every function here except random_token() returns the same result in each of those calls.
 class lookups {
  public:
   virtual ~lookups() = default;
   virtual reference_rows rows_of(const record_type& state) = 0;
-  virtual const reference_row* row_with_id(const record_type& state, std::uint64_t id) = 0;       ///< null: there is none
-  virtual const reference_row* row_with_key(const record_type& state, std::string_view key) = 0;  ///< null: there is none
+  virtual const reference_row* row_with_id(const record_type& state, std::uint64_t id) = 0;       ///< returns null if there is no such row
+  virtual const reference_row* row_with_key(const record_type& state, std::string_view key) = 0;  ///< returns null if there is no such row
   virtual bool has_any(const record_type& state) = 0;
   virtual std::string random_token() = 0;
 };
 
-/// The inputs of a decision other than the state and the command.
+/// The inputs of a decision other than the state and the command: the time, the aggregate's id, settings, replies and reference data.
 struct given {
+  /// The current time. Rules use this member instead of reading a clock.
   timestamp now;
-  timestamp local;       ///< `now` in local time, for totals by day or month
-  std::uint64_t id = 0;  ///< the aggregate's number
-  bool exists = false;   ///< has recorded at least one event and is not archived
+  /// `now`, shifted to the node's time zone. Pass it to day_of() or to_month_text() for totals by local day or month.
+  timestamp local;
+  std::int64_t id = 0;  ///< the id of the aggregate that decides
+  bool exists = false;  ///< true if the aggregate has recorded at least one event and is not archived
   const system_settings* settings = nullptr;
-  std::span<const value> replies;  ///< the partners' replies so far, in the order of the asks
+  /// The replies to the asks that earlier calls of decide() returned for this command, in the order of the asks.
+  std::span<const value> replies;
   lookups* look_up = nullptr;
-  crema::principal principal{};  ///< who sent the command, or caused it
+  crema::principal principal{};  ///< the user, device or timer that sent the command, or that caused it to be sent
 
-  /// Returns all reference data aggregates of this type, ordered by number. They include every change that was acknowledged before this
-  /// command arrived, unless the acknowledgement listed this shard as pending (ADR 105). All rounds of a decision see the same rows. If the
-  /// transaction also changes reference data, the rows are current, and locked until it ends (docs/transactions.md#lookups).
+  /// Returns all aggregates of this type, ordered by id. Their context must be declared with is_reference_data().
+  ///
+  /// The rows include every change that was acknowledged before this command arrived. The exception is a change whose response said that
+  /// this shard had not received the change yet (a pending shard, ADR 105).
+  ///
+  /// Every call of decide() for one command sees the same rows. If the transaction also changes reference data, the rows are the latest,
+  /// and stay locked until the transaction ends (docs/transactions.md#lookups).
   template <record State>
   reference_rows all() const {
     return look_up->rows_of(type_of<State>());
   }
-  /// Returns the aggregate of all() that has this number, or null if there is none. It reads no other row. The result is valid until the
-  /// rule returns.
-  template <record State, std::integral Number>
-  const State* find(Number aggregate) const {
+  /// Returns the state of the reference data aggregate with this id, or null if it does not exist or is archived. Unlike all(), this reads
+  /// only one row. The pointer is valid until the rule returns.
+  template <record State, std::integral Id>
+  const State* find(Id aggregate) const {
     const auto* const row = look_up->row_with_id(type_of<State>(), static_cast<std::uint64_t>(aggregate));
     return row != nullptr ? row->state.template as<State>() : nullptr;
   }
-  /// The same by key, for a context that is declared with keyed_by().
+  /// Returns the state of the reference data aggregate with this key, or null if there is none. The context must be declared with
+  /// keyed_by(). The pointer is valid until the rule returns.
   template <record State>
   const State* find(std::string_view key) const {
     const auto* const row = look_up->row_with_key(type_of<State>(), key);
     return row != nullptr ? row->state.template as<State>() : nullptr;
   }
-  /// Whether an aggregate of this type exists, in any context. Sees every aggregate that was acknowledged before this command arrived. A
-  /// negative result locks the collection in all its shards, so it stays true until the transaction ends, and the command fails while one
-  /// of these shards is down. Use it only for rare commands.
+  /// Returns whether any aggregate of this type exists. Its context need not be reference data. The check sees every aggregate whose
+  /// creation was acknowledged before this command arrived.
+  ///
+  /// If no aggregate exists, the collection is locked in all its shards, so that none can be created until the transaction ends. The
+  /// command therefore fails while one of those shards is down. Use any() only for rare commands.
   template <record State>
   bool any() const {
     return look_up->has_any(type_of<State>());
   }
-  /// Returns 32 unpredictable hexadecimal digits, which do not repeat after a restore. Each call returns a new token, so record it.
+  /// Returns 32 unpredictable hexadecimal digits. Tokens do not repeat, not even after a restore. Each call returns a new token, so store
+  /// the token in an event if it is needed later.
   std::string random_token() const { return look_up->random_token(); }
-  std::int64_t number() const noexcept { return static_cast<std::int64_t>(id); }  ///< `id` as a signed field value
-  /// The first reply of this type; null: there is none yet.
+  /// Returns the first reply of this type, or null if no participant has sent such a reply yet.
   template <record Event>
   const Event* reply() const noexcept {
     for (const auto& r : replies)
       if (const auto* found = r.as<Event>()) return found;
     return nullptr;
   }
-  /// All replies of this type, in the order of the asks. A partner that returned nothing() without an answer is left out.
+  /// Returns all replies of this type, in the order of the asks. A participant that returned nothing() without answering() adds no reply.
   template <record Event>
   std::vector<Event> replies_of() const {
     std::vector<Event> all;
@@ -115,7 +131,8 @@ struct given {
       if (const auto* found = r.as<Event>()) all.push_back(*found);
     return all;
   }
-  /// Returns a declared setting. Throws std::out_of_range if it is not declared, or std::bad_variant_access if it has another type.
+  /// Returns the value of a setting that the system declares. T is bool, std::int64_t or std::string. Throws std::out_of_range if the
+  /// setting is not declared, and std::bad_variant_access if it has another type.
   template <class T>
   const T& setting(std::string_view name) const {
     const auto found = settings->find(name);
@@ -124,36 +141,40 @@ struct given {
   }
 };
 
-/// A synchronous request to the context that handles `command`.
+/// An ask: a command to another aggregate, whose reply the decision waits for. It goes to the context that handles the command's type.
 struct ask_request {
   value command;
-  std::optional<std::uint64_t> to;  ///< aggregate number; by default the asker's own, or the key that the callee declares
+  /// The id of the receiver. If it is not set, and the receiving context is declared with keyed_by(), the receiver is found by the
+  /// command's key. Otherwise the receiver has the same id as the asking aggregate.
+  std::optional<std::uint64_t> to;
 };
 
-/// A command to this same aggregate at a later time. Durable.
+/// A request to set, replace or cancel a timer. A timer is durable, and sends a command to the aggregate that set it.
 struct timer_request {
   std::chrono::milliseconds after{};
-  value command;                  ///< empty: the timer with this name is cancelled
-  std::string name{};             ///< set: it replaces the aggregate's timer with this name
-  std::optional<timestamp> at{};  ///< set: it is due at this instant, and `after` is not used
+  value command;                  ///< the command to send; if empty, the timer called `name` is cancelled
+  std::string name{};             ///< if not empty, this timer replaces the aggregate's timer with the same name
+  std::optional<timestamp> at{};  ///< if set, the timer is due at this instant, and `after` is ignored
 };
 
 /// A durable message to an external service (external/service_builder.hpp).
 struct call_request {
   value call;
-  std::string service{};  ///< empty: the only service that declares the call
+  /// The name of the service. It may be empty if only one service declares this type of call.
+  std::string service{};
 };
 
 namespace detail {
 enum class type_use : std::uint8_t { event, ask, reply, call };
 
-/// Each type that a rule uses is registered before main(). serve() compares the events and asks with the declarations. No declaration lists
-/// the replies, so a reply from another shard is read with these types.
+/// Registers, before main() runs, that some rule uses this type as an event, an ask, a reply or a call. serve() checks that the
+/// declarations list the registered events and asks. Reply types appear in no declaration, so the registry is also used to decode a reply
+/// that arrives from another shard.
 bool register_use(type_use use, const record_type& (*type)(), const std::type_info& cpp_type);
 template <type_use Use, record T>
 inline const bool is_used_as = register_use(Use, &type_of<T>, typeid(T));
 
-/// A T composed of `from`; without a T, `from` itself.
+/// Returns a T that is composed of the fields of `from`. If T is void, `from` is one complete record, which is returned unchanged.
 template <type_use Use, class T, class... From>
 value value_of(From&&... from) {
   if constexpr (std::is_void_v<T>) {
@@ -166,37 +187,41 @@ value value_of(From&&... from) {
 }
 }  // namespace detail
 
-/// The result of a decision: either asks, or events, timers, calls and a reply. Create one with record_event(), nothing() or ask(). Invalid
-/// combinations do not compile.
+/// The result of a successful decision. It has either asks, or any of events, timers, calls and an answer. Create an outcome with
+/// record_event(), nothing() or ask(), and add to it with the methods below. Invalid combinations do not compile.
 struct outcome {
   std::vector<value> events;
   std::vector<ask_request> asks;
-  std::vector<value> if_rejected;  ///< events that the chain's root records if an ask fails; the caller still gets the failure
+  /// Events that the transaction's coordinator records if one of the asks is rejected. The client still receives the rejection.
+  std::vector<value> if_rejected;
   std::vector<timer_request> timers;
   std::vector<call_request> calls;
-  value answer;  ///< see answering()
+  value answer;  ///< the reply to the command's sender, if the rule has set one with answering()
 
-  /// Whether it sets or cancels a timer, or makes a call: these need a record, with or without an event.
+  /// Whether the decision sets or cancels a timer, or makes a call. Such a decision is written to the journal even if it has no event.
   bool has_effects() const noexcept { return !timers.empty() || !calls.empty(); }
 
+  /// Records a further event after the earlier events: record_event<paid>(c).also<shipped>(c).
   template <class Event = void, class... From>
   outcome also(From&&... from) && {
     events.push_back(detail::value_of<detail::type_use::event, Event>(std::forward<From>(from)...));
     return std::move(*this);
   }
-  /// Sets a timer that sends the command to this aggregate. The decision need not record an event.
+  /// Sets a durable timer that sends the command to this aggregate after `delay`. The decision need not record an event.
   template <record Command>
   outcome then_after(std::chrono::milliseconds delay, Command c) && {
     timers.push_back({delay, value::of(std::move(c))});
     return std::move(*this);
   }
-  /// Sets a named timer. It replaces this aggregate's timer with that name, whose command is then never handled.
+  /// Sets a named timer. If this aggregate already has a timer with that name, the new timer replaces it, and the command of the old timer
+  /// is never handled.
   template <record Command>
   outcome then_after(std::string name, std::chrono::milliseconds delay, Command c) && {
     timers.push_back({delay, value::of(std::move(c)), std::move(name)});
     return std::move(*this);
   }
-  /// Like then_after(), at an instant (calendar.hpp). If that has passed, the command is sent at once.
+  /// Sets a durable timer that sends the command to this aggregate at `instant` (see calendar.hpp). If the instant is in the past, the
+  /// command is sent at once.
   template <record Command>
   outcome then_at(timestamp instant, Command c) && {
     return std::move(*this).then_at({}, instant, std::move(c));
@@ -206,27 +231,31 @@ struct outcome {
     timers.push_back({{}, value::of(std::move(c)), std::move(name), instant});
     return std::move(*this);
   }
-  /// Cancels this aggregate's timer with this name, if there is one. Its command is then never handled.
+  /// Cancels this aggregate's timer with this name, so that its command is never handled. Does nothing if there is no such timer.
   outcome cancelling_timer(std::string name) && {
     timers.push_back({{}, {}, std::move(name)});
     return std::move(*this);
   }
-  /// Calls the external service that declares Call, once this decision is durable. The decision need not record an event. The aggregate
-  /// keeps handling messages, and receives the result as a command. Its calls to one service are sequential, and cannot be cancelled.
+  /// Calls the external service that declares Call, after this decision has become durable. The decision need not record an event. The
+  /// aggregate continues to handle messages meanwhile, and later receives the call's result as a command. The calls of one aggregate to one
+  /// service are made one after another, and cannot be cancelled.
   template <class Call = void, class... From>
   outcome then_call(From&&... from) && {
     return std::move(*this).template then_call_at<Call>({}, std::forward<From>(from)...);
   }
-  /// Like then_call(), for a Call that several services declare.
+  /// Calls the external service with this name, as then_call() does. Use it if several services declare this type of call.
   template <class Call = void, class... From>
   outcome then_call_at(std::string service, From&&... from) && {
     calls.push_back({detail::value_of<detail::type_use::call, Call>(std::forward<From>(from)...), std::move(service)});
     return std::move(*this);
   }
-  /// Sets the reply for the sender of the command, whether or not the decision records events. An asker gets it instead of the first
-  /// event. An HTTP client gets it instead of the resource (docs/http.md#answers), and system_client in addition to the state. So a rule
-  /// that serves both asks and requests answers both. A timer or a policy waits for no reply, and gets none.
-  /// It must come last in the expression, so a decision has only one reply.
+  /// Sets the reply to the sender of the command, whether or not the decision records events:
+  /// - An aggregate that asked receives this reply instead of the first event.
+  /// - An HTTP client receives the reply instead of the resource (docs/http.md#answers), even if the rule was written for asks.
+  /// - A system_client receives the reply in addition to the state.
+  /// - A timer or a policy does not wait for a reply, and receives none.
+  ///
+  /// answering() must be the last call in the expression, so a decision has at most one reply.
   template <class Reply = void, class... From>
   result<outcome> answering(From&&... from) && {
     answer = detail::value_of<detail::type_use::reply, Reply>(std::forward<From>(from)...);
@@ -234,38 +263,40 @@ struct outcome {
   }
 };
 
-/// A decision that asks a partner. Events, timers and the answer belong to the decision that follows the reply. An ask has one receiver;
-/// the template parameter tracks whether it is set.
+/// A decision that asks one or more participants; ask() returns it. It cannot have events, timers or an answer: decide() returns those when
+/// it is called again with the replies. The template parameter records whether the receiver is set, so that a second at() does not compile.
 template <bool HasReceiver = false>
 class ask_builder {
  public:
-  explicit ask_builder(outcome&& so_far) : so_far_(std::move(so_far)) {}
+  explicit ask_builder(outcome&& partial) : partial_(std::move(partial)) {}
 
-  /// Sets the receiver's number. Does not apply to a partner that is addressed by key.
-  template <std::integral Number>
-  requires(!HasReceiver) ask_builder<true> at(Number id) && {
-    so_far_.asks.back().to = static_cast<std::uint64_t>(id);
-    return ask_builder<true>(std::move(so_far_));
+  /// Sets the id of the aggregate that receives the ask. Do not use it for a participant that is addressed by key.
+  template <std::integral Id>
+  requires(!HasReceiver) ask_builder<true> at(Id id) && {
+    partial_.asks.back().to = static_cast<std::uint64_t>(id);
+    return ask_builder<true>(std::move(partial_));
   }
-  /// Records the event although the chain fails. It has no effect in a decision that was itself asked.
+  /// Makes this aggregate record the event if the participant rejects the ask. The rest of the transaction is still aborted. Use it to keep
+  /// a record of failed attempts. It works only in the aggregate at which the transaction began (the coordinator), and has no effect in a
+  /// participant.
   template <class Event = void, class... From>
   ask_builder recording_if_rejected(From&&... from) && {
-    so_far_.if_rejected.push_back(detail::value_of<detail::type_use::event, Event>(std::forward<From>(from)...));
+    partial_.if_rejected.push_back(detail::value_of<detail::type_use::event, Event>(std::forward<From>(from)...));
     return std::move(*this);
   }
-  operator result<outcome>() && { return std::move(so_far_); }  // NOLINT(google-explicit-constructor): reads as a return value
+  operator result<outcome>() && { return std::move(partial_); }  // NOLINT(google-explicit-constructor): reads as a return value
 
-  /// For ask_all() and ask_each().
+  /// Moves this builder's asks and events into `all`. Used by ask_all() and ask_each().
   void add_to(outcome& all) && {
-    for (auto& a : so_far_.asks) all.asks.push_back(std::move(a));
-    for (auto& e : so_far_.if_rejected) all.if_rejected.push_back(std::move(e));
+    for (auto& a : partial_.asks) all.asks.push_back(std::move(a));
+    for (auto& e : partial_.if_rejected) all.if_rejected.push_back(std::move(e));
   }
 
  private:
-  outcome so_far_;
+  outcome partial_;
 };
 
-/// Records one event (or more, by .also).
+/// Returns a decision that records one event, as in record_event<ordered>(c, create_time{g.now}). Add further events with also().
 template <class Event = void, class... From>
 outcome record_event(From&&... from) {
   outcome o;
@@ -273,20 +304,24 @@ outcome record_event(From&&... from) {
   return o;
 }
 
-/// Succeeds without a change, for example for a duplicate command. Steps that partners took for this decision are recorded.
-/// Return it for a timer or a policy's command that no longer applies. A rejection makes that a dead letter, unless its sender has
-/// context_builder::on_rejected.
+/// Returns a decision that succeeds without changing this aggregate, for example for a duplicate command. If decide() has already asked
+/// participants for this command, their changes are still committed.
+///
+/// Return nothing() if a timer or a policy sends a command that no longer applies. A rejection would turn that command into a dead letter,
+/// unless its sender declares context_builder::on_rejected.
 inline outcome nothing() { return {}; }
 
-/// Records a transition to `next`, unless the aggregate already has that status or does not exist. Use it for messages, which may
-/// arrive twice or late. The fields in `changed` override those of the state.
+/// Records an Event that changes the aggregate's status to `next`. Records nothing if the aggregate already has that status, or does not
+/// exist. Use it for commands that may be repeated or arrive late. The event takes its other fields from `changed`, or else from the state.
 template <record Event, class State, class Enum, class... Field>
 outcome record_once(const State& s, const given& g, status<Enum> next, const Field&... changed) {
   if (!g.exists || s.status == next.status) return nothing();
   return record_event<Event>(s, next, changed...);
 }
 
-/// Asks the context that handles Command.
+/// Returns a decision that sends a Command to another aggregate and waits for the reply. The receiver is in the context that handles
+/// Command. It is found by the command's key if that context is keyed, and otherwise has the same id as the asking aggregate, unless at()
+/// sets another id. The asking context must list Command in asks<…>().
 template <class Command = void, class... From>
 ask_builder<> ask(From&&... from) {
   outcome o;
@@ -294,7 +329,8 @@ ask_builder<> ask(From&&... from) {
   return ask_builder<>(std::move(o));
 }
 
-/// Sends several asks concurrently; each uses a slot in its partner's bulkhead. The first rejection rejects the command.
+/// Sends several asks concurrently, as in ask_all(ask<a>(c), ask<b>(c)). Each ask uses one slot in the bulkhead of its participant's
+/// context. If any ask is rejected, the command is rejected with the first rejection that arrives.
 template <class First, class... More>
 ask_builder<true> ask_all(First first, More... more) {
   outcome o;
@@ -303,18 +339,19 @@ ask_builder<true> ask_all(First first, More... more) {
   return ask_builder<true>(std::move(o));
 }
 
-/// As ask_all(), with one ask for each item: make_ask(item) returns ask(…). Throws std::logic_error if there is no item, since no reply
-/// would ever come: declare the list with .items(1, …), or test for that first.
+/// Sends one ask for each item, concurrently, as ask_all() does. make_ask(item) returns ask(…). Throws std::logic_error if `items` is
+/// empty, because no reply would ever arrive. So declare the list with .items(1, …), or check for an empty list first.
 template <class Range, class MakeAsk>
 ask_builder<true> ask_each(const Range& items, MakeAsk make_ask) {
   outcome o;
   for (const auto& item : items) make_ask(item).add_to(o);
-  if (o.asks.empty()) throw std::logic_error("ask_each() was given no item; test for an empty list before asking");
+  if (o.asks.empty()) throw std::logic_error("ask_each() was called with an empty list; check for an empty list before calling it");
   return ask_builder<true>(std::move(o));
 }
 
-/// The default evolve: copies the event's fields into the state. Write an overload for an event that needs more than that, or that shares
-/// no field with the state. Declare it in the event's header: build() refuses an overload that the declaration does not see.
+/// The default evolve(), which copies the fields that the event shares with the state into the state. Write an overload for an event that
+/// needs other logic, or that shares no field with the state. Declare the overload in the event's header: system_builder::build() reports
+/// an overload that is not visible where the system is declared.
 template <record State, record Event>
 requires(State::parts::template any_in<Event>) detail::fields_copied evolve(State& s, const Event& e) {
   State::parts::copy_parts(s, s, e);
@@ -322,7 +359,8 @@ requires(State::parts::template any_in<Event>) detail::fields_copied evolve(Stat
 }
 
 namespace detail {
-/// Converts to the event's parts, but not to the event itself. Detects an evolve overload that takes only a part.
+/// A probe type that converts to each base class (part) of the event, but not to the event itself. It detects an evolve() overload whose
+/// parameter is only a part of the event.
 template <class Event>
 struct parts_of {
   template <class Part>
@@ -331,7 +369,8 @@ struct parts_of {
   operator const Part&() const;
 };
 }  // namespace detail
-/// An overload that takes a part shared by several events would lose their other fields.
+/// True if an evolve() overload takes a part of the event instead of the event itself. context_builder::records() rejects such an overload,
+/// because it would apply to every event with that part, and would ignore their other fields.
 template <class State, class Event>
 concept evolves_by_a_part = requires(State& s, const detail::parts_of<Event>& e) {
   evolve(s, e);

@@ -1,7 +1,9 @@
-// Finds an evolve() that one source file has and the declaration's file does not see. The default evolve would silently take its place.
+// Detects an evolve() overload that exists in some source file, but is not visible in the file that declares the system. Without this
+// check, the default evolve() would silently be used instead of the overload.
 //
-// Each file that uses a record looks, at its end, for an overload that takes it as the event. The overload is found by the namespaces of
-// the record's fields. system_builder::build() compares that with the overload that records() has chosen.
+// At the end of each source file that uses a record, a template is instantiated that looks for an overload which takes this record as its
+// event. Argument-dependent lookup finds the overload in the namespaces of the record's fields. system_builder::build() reports a mistake
+// if such an overload was found, but context_builder::records() has chosen the default.
 #pragma once
 
 #include <concepts>
@@ -9,13 +11,15 @@
 
 namespace crema::detail {
 
-/// Set before main(). `Fields` is the event's base, named<…>.
+/// Becomes true before main() if some source file has an evolve() overload for this state and event. `Fields` is the event's base class,
+/// named<…>.
 template <class State, class Fields>
 inline bool has_own_evolve = false;
 template <class State, class Fields>
 inline const bool own_evolve_is_noted = (has_own_evolve<State, Fields> = true);
 
-// These conversions are never called. The first is instantiated only for the overload that is chosen.
+// The conversion operators of these probe types are never called. The operator of any_state is instantiated only for the state type of the
+// overload that the compiler chooses, and that instantiation sets has_own_evolve.
 template <class Fields>
 struct any_state {
   template <class State>
@@ -41,7 +45,7 @@ void probe_evolve() {
     if (false) evolve(any_state<Fields>(), event_with<Fields>());  // NOLINT(readability-simplify-boolean-expr): it only instantiates
 }
 
-/// The result of the default evolve.
+/// The return type of the default evolve(), which distinguishes it from the overloads of a system's author.
 struct fields_copied {};
 
 }  // namespace crema::detail

@@ -1,12 +1,13 @@
-// Money: a whole number of minor units and their currency. As a field it is a record, in JSON {"amount":1250,"currency":"EUR"}.
+// An amount of money: an integer number of minor units, such as cents, and a currency. As a field, it appears in JSON as
+// {"amount":1250,"currency":"EUR"}.
 //
 //   struct price {
 //     money price;
 //     static field_list fields() { return {field<&price::price>("price").mandatory().at_least(0)}; }  // the limit applies to the amount
 //   };
 //
-// Arithmetic never mixes currencies and never overflows. Use add() and multiply() on client input: they return a rejection. The operators
-// throw, which is right only where a mismatch is a bug. Pure and thread-safe.
+// Arithmetic never mixes currencies and never overflows silently. For values from a client, use add(), subtract() and multiply(), which
+// return a rejection. The operators throw instead, so use them only where a mismatch would be a bug. Pure and thread-safe.
 #pragma once
 
 #include <compare>
@@ -19,31 +20,32 @@
 
 namespace crema {
 
-/// ISO 4217's code for "no currency". Callers cannot send it.
+/// The ISO 4217 code for "no currency". A request that contains this code is rejected.
 inline constexpr std::string_view no_currency = "XXX";
 
-/// money{} is zero in no currency. It can be added to and compared with any money, so a sum can start from it.
+/// An amount in one currency. The default, money{}, is zero without a currency. It can be added to and compared with money in any currency,
+/// so it can be the initial value of a sum.
 struct money {
   std::int64_t amount = 0;            ///< in minor units: 1250 is 12.50 EUR, 1250 KRW or 1.250 KWD
-  std::string currency{no_currency};  ///< ISO 4217, in capitals
+  std::string currency{no_currency};  ///< the ISO 4217 code, in upper case
 
   static field_list fields();
   friend bool operator==(const money&, const money&) = default;
 };
 
-/// Whether it is the ISO 4217 code of a current currency, in capitals. Funds, metals and "XXX" are not.
+/// Whether `code` is the upper-case ISO 4217 code of a currency that is in use. The codes of funds and metals, and "XXX", return false.
 bool is_currency_code(std::string_view code) noexcept;
-/// The number of decimal places: 2 for EUR, 0 for KRW, 3 for KWD.
+/// Returns the number of decimal places of the currency: 2 for EUR, 0 for KRW, 3 for KWD.
 int minor_digits(std::string_view currency) noexcept;
-/// "12.50 EUR", "-1250 KRW".
+/// Formats the amount in major units, followed by the currency: "12.50 EUR", "-1250 KRW".
 std::string to_text(const money& m);
 
-/// Rejected as invalid if the currencies differ, or if the result does not fit in 64 bits.
+/// These three functions return an `invalid` rejection if the currencies differ, or if the result does not fit in 64 bits.
 result<money> add(const money& a, const money& b);
 result<money> subtract(const money& a, const money& b);
 result<money> multiply(const money& a, std::int64_t times);
 
-/// The operators throw std::domain_error instead of returning a rejection.
+/// The operators throw std::domain_error if the currencies differ, or if the result does not fit in 64 bits.
 money operator+(const money& a, const money& b);
 money operator-(const money& a, const money& b);
 money operator-(const money& a);

@@ -1,11 +1,11 @@
-// A node inside your own program (docs/library.md):
+// Runs a Crema node inside your own program (docs/library.md):
 //
 //   crema::node node(declare, {.settings = {{"data.directory", "data"}}});
 //   if (node.wait_until_ready(30s)) node.client().send<order>(place_order{…});
 //
-// It is the node of `serve`, but it leaves the process to you: it handles no signals, does not exit, and listens for HTTP only if
-// http.listen is set. A process has one node at a time, since the log and the watchdog are the process's. Link it with the CMake function
-// crema_link_node.
+// This is the same node that the command `serve` runs, but your program keeps control of the process: the node handles no signals, does not
+// exit the process, and listens for HTTP only if http.listen is set. A process can run only one node at a time, because the logger and the
+// watchdog are global to the process. Link the node with the CMake function crema_link_node.
 #pragma once
 
 #include <chrono>
@@ -22,41 +22,51 @@
 namespace crema {
 
 struct node_config {
-  /// By name, as for `serve --set`. They override the CREMA_… environment variables, which override the file.
+  /// Settings by name, as with `serve --set`. They override the CREMA_… environment variables, which in turn override the settings file.
   std::map<std::string, std::string> settings{};
-  std::string settings_file{};  ///< as for `serve --config`; empty: none
-  /// Called with the reason if the node has stopped by itself, as after a failed write. Every acknowledged change is on disk, and a new
-  /// node recovers it. It runs on the node's thread, so it must not destroy the node.
+  std::string settings_file{};  ///< the path of a settings file, as with `serve --config`; if empty, no file is read
+  /// Called with the reason if the node stops because of a failure, such as a failed disk write. Every acknowledged change is on disk, and
+  /// a new node recovers it. The function runs on one of the node's threads, so it must not destroy the node.
   std::function<void(const std::string& reason)> on_failure{};
 };
 
-/// Gives a program that owns `main` the commands of crema::serve, such as `launch`, `verify` and `restore`. Call it before any thread is
-/// started. `name` is that of the executable. The commands use the settings in `given`, unless their options override them.
+/// Adds the commands of crema::serve, such as `launch`, `verify` and `restore`, to a program that has its own main(). Call it before any
+/// thread is started. `name` is the name of the executable. The commands use the settings in `given`, unless their options override them.
 ///
-/// If argv[1] is such a command, it runs, and this returns its exit code. Otherwise this returns nothing, and the program goes on. It also
-/// goes on after `serve`, whose options are then in `given`: that is how `launch` starts the program, once for each node. Throws a
-/// std::exception if the declaration is not usable.
+/// The result depends on argv[1]:
+/// - `serve`: copies the options into `given` and returns nullopt. Your program then starts the node itself. (`launch` starts your program
+///   with `serve`, once for each node.)
+/// - Any other Crema command: runs the command, and returns its exit code.
+/// - Anything else: returns nullopt, and your program should continue.
+///
+/// Throws a std::exception if the declaration is invalid.
 std::optional<int> run_command(int argc, const char* const* argv, const std::string& name, declare_system declare, node_config& given);
 
-/// Thread-safe.
+/// A running node. All its methods are thread-safe.
 class node {
  public:
-  /// Opens the data, and starts. That takes long if the data must first be restored or verified. Throws a std::exception, with a sentence
-  /// for the operator, if the declaration, a setting or the data are not usable, or if the process has a running node.
+  /// Opens the data directory and starts the node. This can take a long time if the data must first be restored or verified. Throws a
+  /// std::exception, with a message for the operator, if the declaration, a setting or the stored data is invalid, or if a node is already
+  /// running in this process.
   explicit node(declare_system declare, node_config config = {});
   node(const node&) = delete;
   node& operator=(const node&) = delete;
-  ~node();  ///< stops
+  ~node();  ///< calls stop()
 
-  /// Returns whether it is ready, as /actuator/health/readiness says: it has recovered, and in a cluster it reaches a majority.
+  /// Waits until the node is ready, and returns false if the timeout passes first. Ready has the same meaning as in
+  /// /actuator/health/readiness: the node has recovered its data and, in a cluster, can reach a majority.
   bool wait_until_ready(std::chrono::milliseconds timeout) const;
+  /// Returns a client that sends commands to this node, reads rows and subscribes to events.
   system_client client() const;
-  /// The port of the HTTP API; 0 if there is none.
+  /// Returns the port of the HTTP API, or 0 if the node does not listen for HTTP.
   std::uint16_t http_port() const;
   /// Reopens the log files, and reads secrets and certificates again, as SIGHUP does for `serve`.
   void reload();
-  /// Ends the subscriptions, lets the requests in flight finish, runs their callbacks, and closes the data. A cluster's leader hands over
-  /// first. In a callback or a subscription's handler, it only begins the stop; do not destroy the node there.
+  /// Stops the node: ends the subscriptions, lets the requests in flight finish, runs their callbacks, and closes the data directory. In a
+  /// cluster, the node first transfers its leaderships to other nodes.
+  ///
+  /// If called from a callback or a subscription's handler, stop() only begins the shutdown, and returns without waiting. Do not destroy
+  /// the node from there.
   void stop();
 
  private:

@@ -6,12 +6,14 @@
 
 namespace crema {
 
-/// Shared ownership of a record's struct, like std::shared_ptr<void>. The reference count and the struct share one allocation, without the
-/// hundred functions that std::make_shared instantiates for each type. Copies may be used and destroyed by any thread.
+/// A reference-counted pointer to a record's struct, like std::shared_ptr<void>. As with std::make_shared, the count and the struct share
+/// one allocation, but the compiler need not instantiate about a hundred functions for each type. Copies may be used and destroyed by any
+/// thread.
 class object_ptr {
  public:
   object_ptr() = default;
-  /// Calls construct(void*) on `bytes` of memory, which is aligned like that of `new`. The last owner calls `destroy` on it.
+  /// Allocates `bytes` of memory, aligned as by `new`, and calls construct(void*) to create the object there. When the last owner is
+  /// destroyed, it calls `destroy` on the object.
   template <class Construct>
   object_ptr(std::size_t bytes, Construct construct, void (*destroy)(void*)) : object_ptr(bytes) {
     construct(object_);

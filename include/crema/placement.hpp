@@ -1,8 +1,10 @@
-// Assigns aggregates to shards. A chain whose aggregates share a shard has one leader and one commit; any other takes two commits.
+// Assigns aggregates to shards. Placement affects performance: a transaction whose aggregates are all in one shard needs one commit, and a
+// transaction across shards needs two.
 //
-// Each aggregate has an integer home, and is stored in shard `home mod shards`. For a numbered aggregate, the home is its number, which is
-// allocated to match its shard. The context declares the home of new and keyed aggregates. In a system that is split into microservices,
-// only the shards of the context's microservice count.
+// Each aggregate has an integer called its home, and is stored in the shard `home mod shards`. For an aggregate without a key, the home is
+// its id; ids are allocated so that they match the chosen shard. For new and keyed aggregates, the context's declaration determines the
+// home (see context_builder::placed_by). In a system that is split into microservices, the formula uses only the shards of the context's
+// microservice.
 #pragma once
 
 #include <concepts>
@@ -13,14 +15,14 @@ namespace crema {
 
 using shard_id = std::uint32_t;
 
-/// A shard's index, and the number of shards.
+/// The index of a shard, together with the total number of shards.
 struct shard_position {
   shard_id shard = 0, shards = 1;
 };
 
 constexpr shard_id shard_of(std::uint64_t home, shard_id shards) noexcept { return static_cast<shard_id>(home % shards); }
 
-/// Consecutive shards.
+/// A range of `count` consecutive shards that begins with `first`.
 struct shard_range {
   shard_id first = 0, count = 1;
 
@@ -29,36 +31,39 @@ struct shard_range {
   constexpr shard_id of(std::uint64_t home) const noexcept { return first + shard_of(home, count); }
 };
 
-/// A microservice's index, and the number of microservices. The default stands for the whole system.
+/// The index of a microservice, together with the total number of microservices. The default value represents a system that is not split.
 ///
-/// Shard 0 of a split system is the coordination shard, which has no aggregates. The others are divided equally. FROZEN.
+/// In a system that is split into microservices, shard 0 is the coordination shard, which has no aggregates. The other shards are divided
+/// equally among the microservices. FROZEN: never change this division, because it determines where data is stored.
 struct microservice_position {
   shard_id index = 0, count = 1;
   friend bool operator==(const microservice_position&, const microservice_position&) = default;
 
-  /// Its shards, of `all` in the system.
+  /// Returns the shards of this microservice, in a system with `all` shards.
   constexpr shard_range shards(shard_id all) const noexcept {
     if (count == 1) return {0, all};
     const auto each = (all - 1) / count;
     return {1 + index * each, each};
   }
-  /// The position of a shard among those of its own microservice, which decides the numbers that it allocates.
+  /// Converts a shard's position in the whole system to its position among the shards of its own microservice. That position determines
+  /// which ids the shard allocates.
   constexpr shard_position within(shard_position in) const noexcept {
     if (count == 1) return in;
     const auto each = shards(in.shards).count;
     return {(in.shard + each - 1) % each, each};
   }
-  /// The shard of this microservice that has the same numbers as another one.
-  constexpr shard_id beside(shard_position other) const noexcept { return shards(other.shards).first + within(other).shard; }
+  /// Given the shard `other` of any microservice, returns the shard of this microservice that is responsible for the same aggregate ids.
+  constexpr shard_id corresponding_shard(shard_position other) const noexcept { return shards(other.shards).first + within(other).shard; }
 };
 
-/// The shard's next aggregate number after `last`, which is 0 at first. With one shard, the numbers are 1, 2, 3 …
-constexpr std::uint64_t next_number(std::uint64_t last, shard_position in) noexcept {
+/// Returns the next aggregate id after `last` that belongs to the shard `in`. Pass 0 as `last` for the first id. With one shard, the ids
+/// are 1, 2, 3 …; shard 1 of 3 allocates 1, 4, 7 …
+constexpr std::uint64_t next_id_in_shard(std::uint64_t last, shard_position in) noexcept {
   const auto next = last + 1, beyond = next % in.shards;
   return next + (in.shard + in.shards - beyond) % in.shards;
 }
 
-/// Hashes a placement value (FNV-1a). FROZEN: it determines where data is stored.
+/// Hashes the value by which an aggregate is placed (FNV-1a). FROZEN: the hash determines where data is stored.
 constexpr std::uint64_t placement_hash(std::string_view text) noexcept {
   std::uint64_t hash = 14695981039346656037ULL;
   for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 1099511628211ULL;

@@ -15,17 +15,21 @@ namespace crema {
 template <class Event>
 struct received_event {
   Event event;
-  std::uint64_t id = 0;  ///< the number of the aggregate that recorded it
+  std::uint64_t id = 0;  ///< the id of the aggregate that recorded the event
+  /// The time at which the event was recorded.
   timestamp at;
   crema::principal principal;
-  std::string delivery_key;  ///< the same for each delivery of this event to this subscription, until the data are restored
-  std::string traceparent;   ///< of the step that recorded it
-  /// Call it, on any thread, once the event has had its effect. The next event follows only then. If the last copy of this delivery is
-  /// destroyed without that, the event is delivered again.
+  /// A key for detecting duplicates. It is the same in every delivery of this event to this subscription, unless the data is restored in
+  /// between.
+  std::string delivery_key;
+  std::string traceparent;  ///< the W3C trace context of the step that recorded the event
+  /// Call this function, from any thread, after you have processed the event. The subscription delivers its next event only after that. If
+  /// the last copy of this received_event is destroyed without the call, the event is delivered again.
   std::function<void()> acknowledge;
 
-  /// The options for a command that this event causes. It continues the event's trace, and has one effect however often the event is
-  /// delivered. If the event causes several commands, give each a `step` of its own.
+  /// Returns the options for a command that is sent in reaction to this event. The command continues the event's trace, and has an
+  /// idempotency key, so it takes effect once even if the event is delivered several times. If the event causes several commands, pass a
+  /// different `step` name for each command.
   request_options follow_up(std::string_view step = {}) const {
     return {.idempotency_key = delivery_key + "/" + std::string(step), .traceparent = traceparent};
   }

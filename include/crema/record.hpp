@@ -1,18 +1,18 @@
-// Records: commands, events, states and rows. They are put together from fields, so that each field is written once. The binary codec,
-// JSON, JSON Schema and index keys are all made from the fields' descriptions.
+// Defines records: the commands, events, states and view rows of a system. A record is composed of fields, so each field is declared only
+// once. The binary format, JSON, JSON Schema and index keys are all derived from the descriptions of the fields.
 //
-//   struct qty {                                                     // a field: its member, its name outside and its limits
+//   struct qty {                                                     // a field: its member, its JSON name and its limits
 //     std::int64_t qty = 0;
 //     static field_list fields() { return {field<&qty::qty>("qty").mandatory().at_least(1)}; }
 //   };
 //   struct place_order : command<"place_order", product_name, qty> {};
 //   struct ordered : event<"Ordered", product_name, qty, create_time> {};
 //
-//   compose<ordered>(c, create_time{g.now})                          // product_name and qty of the command c
+//   compose<ordered>(c, create_time{g.now})                          // takes product_name and qty from the command c
 //
-// A member is an integer, decimal, bool, enum, std::string, timestamp or calendar_date; a record, which is any struct with fields(), such
-// as facts<…> or money; a std::vector of a member's type; or a std::optional of one of these. A record cannot contain itself.
-// fields() lists every member of its struct; otherwise, the record's first use throws std::logic_error, which fails the start.
+// A member can be an integer, decimal, bool, enum, std::string, timestamp or calendar_date; a nested record, which is any struct with
+// fields(), such as facts<…> or money; or a std::vector or std::optional of any of these. A record cannot contain itself. fields() must
+// list every member of its struct. Otherwise the first use of the record throws std::logic_error, and the node does not start.
 //
 //   struct line : facts<product_name, qty> {};
 //   struct lines {
@@ -20,8 +20,9 @@
 //     static field_list fields() { return {field<&lines::lines>("lines").mandatory().items(1, 20)}; }
 //   };
 //
-// The runtime carries a record as a `value`: a shared pointer to the immutable struct, and its description, a `record_type`.
-// Any thread may read both. Fields are stored by name, in any order; docs/schema-evolution.md says how to change a record that has data.
+// The runtime passes a record around as a `value`: a shared pointer to the immutable struct, together with its description, a
+// `record_type`. Any thread may read both. Fields are stored by name, so their order does not matter. docs/schema-evolution.md explains how
+// to change a record after data has been stored.
 #pragma once
 
 #include <algorithm>
@@ -61,8 +62,8 @@ enum class field_kind : std::uint8_t { integer, decimal, boolean, text, time, da
 struct field_spec;
 struct money;
 
-/// A view of a record or a list that is a field's value. It lives as long as the object and the field's description.
-/// Part `i` is `field_at(i).get(holder_at(i))`: a field of the record, or an item of the list.
+/// A non-owning view of a field whose value is a record or a list. It is valid as long as the object and the field's description exist. To
+/// read the i-th field of the record, or the i-th item of the list, use `field_at(i).get(holder_at(i))`.
 struct nested {
   const field_spec* field = nullptr;
   const void* object = nullptr;  ///< the struct or the std::vector
@@ -75,8 +76,9 @@ struct nested {
 std::strong_ordering operator<=>(const nested& a, const nested& b);
 bool operator==(const nested& a, const nested& b);
 
-/// A field's value, type-erased for encoding and decoding. A string_view lives as long as its source. integer, time (ms), date (yyyymmdd)
-/// and literal (index) are held as int64.
+/// The value of one field, type-erased for encoding and decoding. std::monostate represents null. An int64 represents an integer, a time
+/// (in milliseconds), a date (as yyyymmdd) or a value of an enumeration (by index). A string_view or a `nested` points into the object from
+/// which it was read.
 using scalar = std::variant<std::monostate, std::int64_t, decimal, bool, std::string_view, nested>;
 
 namespace detail {
@@ -87,17 +89,20 @@ struct vector_traits {
 };
 }  // namespace detail
 
-/// A value of an enumeration, as it is stored.
+/// The name and the id under which a value of an enumeration is stored.
 struct stored_literal {
   std::string_view name;
   stored_id id{};
-  std::int64_t value = 0;  ///< position in field_spec::literals
+  std::int64_t value = 0;  ///< the value's position in field_spec::literals
 };
 
 struct former_type;
 
+/// The description of one field: its name, type and limits, and how to read and write its member. Create it with field<&T::member>("name"),
+/// and add limits with the chained methods below, such as mandatory() and at_most().
 struct field_spec {
-  // Defined in the library, since they would be most of the code of each file that has a record.
+  // The special members are defined in the library. If they were inline, they would make up most of the compiled code of each source file
+  // that declares a record.
   field_spec();
   field_spec(const field_spec&);
   field_spec(field_spec&&) noexcept;
@@ -107,108 +112,134 @@ struct field_spec {
 
   // The members that codecs read come first, so that they share a cache line.
   std::string_view name;
-  std::size_t offset = 0;  ///< of the member in the object, in bytes
+  std::size_t offset = 0;  ///< the offset of the member in its struct, in bytes
   scalar (*read)(const field_spec&, const void* member) = nullptr;
   void (*write)(const field_spec&, void* member, const scalar& value) = nullptr;
-  /// The value of the field in a stored record that lacks it, and in a state before its first event. It is the member's default, unless
-  /// that has changed. A field with this value takes no bytes.
+  /// The value that the field has if a stored record lacks it, and in a state before the first event. It equals the member's default,
+  /// unless that default was changed after data was stored (see formerly_defaulted_to). A field with this value is not written to disk.
   scalar stored_default;
-  stored_id id{};  ///< of stored_key()
+  stored_id id{};  ///< the hash of stored_key()
   field_kind kind = field_kind::integer;
-  bool has_list = false;     ///< it is a list, or contains one at any depth
-  bool has_literal = false;  ///< likewise
+  bool has_list = false;     ///< the field is a list, or contains a list at any depth
+  bool has_literal = false;  ///< the field is an enumeration, or contains an enumeration at any depth
   const text_format* format = nullptr;
-  bool nullable = false;     ///< null is a value (std::optional member)
-  bool required = false;     ///< must be sent by the caller
-  bool hidden = false;       ///< stored, but omitted from responses
-  bool omittable = false;    ///< in a partial update: absent means unchanged, so null is rejected
-  bool sparse = false;       ///< omitted from responses while null
-  bool personal = false;     ///< personal data, erased by `crema forget`
-  bool identifying = false;  ///< see identifies_person()
-  bool is_money = false;     ///< a record of the parts "amount" and "currency" (money.hpp)
+  bool nullable = false;     ///< the member is a std::optional, so it can be null
+  bool required = false;     ///< a request must contain the field
+  bool hidden = false;       ///< the field is stored, but omitted from responses
+  bool omittable = false;    ///< for partial updates: an absent field means "unchanged", and an explicit null is rejected
+  bool sparse = false;       ///< the field is omitted from responses while it is null
+  bool personal = false;     ///< the field is personal data, which `crema forget` erases
+  bool identifying = false;  ///< equal values in this field identify the same person; see identifies_person()
+  bool is_money = false;     ///< the field is a `money`, with the parts "amount" and "currency" (money.hpp)
   std::int64_t min = std::numeric_limits<std::int64_t>::min();
   std::int64_t max = std::numeric_limits<std::int64_t>::max();
-  std::size_t min_length = 0;              ///< characters (Unicode code points), as a JSON Schema counts
-  std::size_t max_length = 255;            ///< characters
-  std::vector<std::string_view> literals;  ///< literal: the allowed texts, by index
-  std::vector<std::string_view> aliases;   ///< other names accepted as input
-  std::string_view meaning;                ///< one sentence for people, shown in schemas
+  std::size_t min_length = 0;              ///< in characters (Unicode code points), as in JSON Schema
+  std::size_t max_length = 255;            ///< in characters, like min_length
+  std::vector<std::string_view> literals;  ///< for an enumeration: the texts of its values, by index
+  std::vector<std::string_view> aliases;   ///< other names under which a request may send the field
+  std::string_view meaning;                ///< the field's description in one sentence, shown in schemas
 
-  std::optional<std::string> (*keep)(std::string_view sent) = nullptr;  ///< sanitizes input text; nullopt rejects it
-  std::string_view sanitize_rule;                                       ///< the rejection's message is "must " + this
-  std::string_view sanitized_pattern;                                   ///< the accepted input, as a JSON Schema pattern
-  std::string_view example;                                             ///< JSON text for schemas and example request bodies
+  /// Converts input text to the form that is stored, or returns nullopt to reject the input. See sanitized_by().
+  std::optional<std::string> (*sanitize)(std::string_view sent) = nullptr;
+  /// If `sanitize` rejects the input, the message is "must " followed by this text.
+  std::string_view sanitize_rule;
+  std::string_view sanitized_pattern;  ///< the input that `sanitize` accepts, as a JSON Schema pattern
+  std::string_view example;            ///< an example value as JSON text, for schemas and example requests
 
-  /// record: its fields. list: one, which describes each item; it has the list's name, and its object is the item itself.
+  /// For a record: the descriptions of its fields. For a list: a single description that applies to every item. That description has the
+  /// name of the list, and its get() and set() take the item itself as their object.
   std::vector<field_spec> parts;
   std::size_t min_items = 0;
-  std::size_t max_items = 0;  ///< 0: not declared, which system_declaration::check() refuses
+  std::size_t max_items = 0;  ///< 0 means that items() was not called, which system_declaration::check() rejects for a list
   void* (*renew)(void* member) = nullptr;
   const detail::vector_traits* vector = nullptr;
 
-  std::string_view stored_name;                     ///< the name under which it was first stored
-  std::vector<stored_literal> stored_literals;      ///< one for each of `literals`, then those that were replaced
-  std::vector<former_type> former_types;            ///< oldest first
-  std::vector<std::string_view> removed_parts;      ///< record: the stored keys of the fields that it no longer has
-  std::int64_t member_min = min, member_max = max;  ///< integer: what the member can hold
-  bool has_former_default = false;                  ///< stored_default may differ from the member's default
-  bool has_declared_default = false;                ///< by formerly_defaulted_to() or upcast_from()
-  bool is_removed = false;                          ///< made by removed_field(); record_type::fields and `parts` have none of these
-  std::shared_ptr<const void> default_owner;        ///< owns the data that stored_default refers to
+  std::string_view stored_name;                     ///< the name under which the field was first stored
+  std::vector<stored_literal> stored_literals;      ///< an entry for each of `literals`, followed by the removed values that they replace
+  std::vector<former_type> former_types;            ///< the types that the field had before, oldest first
+  std::vector<std::string_view> removed_parts;      ///< for a record: the stored keys of the fields that were removed from it
+  std::int64_t member_min = min, member_max = max;  ///< for an integer: the range of the member's C++ type
+  /// True if the member's default may have changed since data was stored, so that stored_default differs from it.
+  bool has_former_default = false;
+  bool has_declared_default = false;  ///< true if formerly_defaulted_to() or upcast_from() has set stored_default
+  /// True for a placeholder from removed_field(). Placeholders do not appear in record_type::fields or in `parts`.
+  bool is_removed = false;
+  std::shared_ptr<const void> default_owner;  ///< owns the data that stored_default refers to
   const detail::struct_info* member_of = nullptr;
   detail::builder_log log;
 
-  /// "price", or "price#2" for the second type that the field has had.
+  /// Returns the key under which the field is stored: its stored name, such as "price", with a suffix if its type has changed. The second
+  /// type of the field has the key "price#2".
   std::string stored_key() const;
   std::string stored_key(std::size_t types_before) const;
 
-  /// Whether it is a record or a list. Its value is then `nested`, or null.
+  /// Whether the field is a record or a list. Its scalar is then a `nested`, or null.
   bool has_parts() const noexcept { return kind >= field_kind::record; }
   scalar get(const void* object) const { return read(*this, static_cast<const std::byte*>(object) + offset); }
-  /// The scalar's alternative matches `kind`; monostate only if nullable. A nested value is copied; it is not a view of `object`.
+  /// Writes `value` into the field's member of `object`. The alternative of the scalar must match `kind`, and may be std::monostate only if
+  /// the field is nullable. A nested value is copied, and must not point into `object`.
   void set(void* object, const scalar& value) const { write(*this, static_cast<std::byte*>(object) + offset, value); }
-  /// Makes the member a record with its defaults, or an empty list. Returns that record, for set() of the parts, or the list, for append().
+  /// Resets a nested member to a record with default values, or to an empty list. Returns the record, to pass to set() of its parts, or the
+  /// list, to pass to append().
   void* reset(void* object) const { return renew(static_cast<std::byte*>(object) + offset); }
-  /// Adds an item with its defaults. Returns it, for set() of parts[0]; the pointer is valid until the next item is added.
+  /// Appends an item with default values to the list. Returns the item, to pass to parts[0].set(). The pointer is valid until the next item
+  /// is appended.
   void* append(void* list) const { return vector->append(list); }
-  /// Sets a flag of this field and of all that it contains. Money is one value: its parts stay as they are.
+  /// Sets a flag, such as `hidden`, on this field and on all fields nested in it. Money counts as a single value, so its amount and
+  /// currency are not marked separately.
   void mark(bool field_spec::*flag) noexcept;
 
-  /// The bounds of a list's length; every list needs them. A request outside them is invalid, and a command that would make a list
-  /// in the state longer than `most` is a conflict. A view must keep the bounds of its rows itself.
-  /// For a list of lists, call it once for each, from the outside in.
+  /// Sets the minimum and maximum length of a list. Every list must declare them. A request with a list outside these limits is rejected as
+  /// invalid. A command that would make a list in the state longer than `most` is rejected as a conflict. The lists in the rows of a view
+  /// are not checked, so the projection must observe the limits itself. For a list of lists, call items() once for each level, beginning
+  /// with the outermost list.
   field_spec&& items(std::size_t fewest, std::size_t most) &&;
-  // On a list, at_least, at_most, length, with_format and sanitized_by apply to each item. On money, at_least and at_most apply to the
-  // amount.
+  // On a list, the methods at_least(), at_most(), length(), with_format() and sanitized_by() apply to each item. On money, at_least() and
+  // at_most() apply to the amount. All limits are inclusive, and a request that violates one is rejected as invalid.
   field_spec&& at_least(std::int64_t v) &&;
   field_spec&& at_most(std::int64_t v) &&;
+  /// Sets the limits of a text's length, in Unicode code points. The defaults are 0 and 255.
   field_spec&& length(std::size_t shortest, std::size_t longest) &&;
+  /// Rejects a request that lacks the field.
   field_spec&& mandatory() && { return with(required, true); }
+  /// Omits the field from responses. It is still stored.
   field_spec&& hide() && { return with_flag(&field_spec::hidden); }
+  /// Marks the field as personal data, which `crema forget` erases (docs/erasure.md).
   field_spec&& is_personal() && { return with_flag(&field_spec::personal); }
-  /// Aggregates that were created with the same text or number here are one person's, so an erasure follows it from one to the others.
-  /// Use it only for a value that the sender has proven, or that staff enter. It erases nothing by itself: see is_personal().
+  /// Declares that the field identifies a person, as an email address does. Aggregates that were created with the same value in an
+  /// identifying field belong to the same person, so an erasure that finds one of them also finds the others. Use it only for a value that
+  /// the sender has proven to own, or that staff enter. To have the field itself erased, also call is_personal().
   field_spec&& identifies_person() && { return with(identifying, true); }
+  /// Validates the text with this format, and stores its canonical form (see text_format.hpp).
   field_spec&& with_format(const text_format& f) &&;
+  /// For an optional member in a partial update: a request may omit the field to leave it unchanged, but may not send null.
   field_spec&& allow_omitted() && { return with(omittable, true); }
-  /// For an optional field that few records have. JSON answers leave it out while it is null.
+  /// Omits the field from JSON responses while it is null. Use it for an optional field that few records have.
   field_spec&& omitted_if_null() && { return with(sparse, true); }
+  /// Sets an example value for the API documentation, as JSON text: with_example("\"coffee\"").
   field_spec&& with_example(std::string_view json_text) && { return once("with_example").with(example, json_text); }
+  /// Sets the field's description for the API documentation, in one sentence.
   field_spec&& described_as(std::string_view text) && { return once("described_as").with(meaning, text); }
-  /// Sanitizes input that must not be stored as sent. For example, a card number is masked before any other code sees it.
+  /// Converts input that must not be stored as it was sent. For example, `f` can mask a card number before any other code sees it. If `f`
+  /// returns nullopt, the request is rejected with the message "must " followed by `rule`. `form` describes the accepted input as a JSON
+  /// Schema pattern.
   field_spec&& sanitized_by(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) &&;
+  /// Also accepts the field under this name in requests.
   field_spec&& alias(std::string_view other) &&;
 
-  // Schema changes of a field with stored data. If one is needed, the node refuses to start and prints it. Keep it permanently.
+  // The following methods declare schema changes of a field for which data is already stored. If one of them is missing, the node does not
+  // start, and prints the call to add. Keep these calls permanently, because old records stay in the journal.
 
-  /// The field was renamed. `first_name` is the name under which it was first stored. Callers see the new name only; see alias().
+  /// Declares that the field was renamed. `first_name` is the name under which it was first stored. Clients see only the new name; use
+  /// alias() to keep accepting the old name in requests.
   field_spec&& stored_as(std::string_view first_name) &&;
-  /// The member had the type Old. `convert(const Old&)` returns its present type; it is pure, and accepts every Old, also Old{}.
-  /// Call this once for each former type, the oldest first.
+  /// Declares that the member used to have the type Old. convert(const Old&) returns the value in the current type. It must be pure, and
+  /// must accept every value of Old, including Old{}. Call upcast_from() once for each former type, beginning with the oldest.
   template <class Old, class Convert>
   field_spec&& upcast_from(Convert convert) &&;
-  /// The member had another default. Stored records and new states keep `former`; a request that leaves the field out gets the present
-  /// default. `former` is of the member's type, std::nullopt, or the text of a literal.
+  /// Declares that the member used to have the default `former`. Stored records and new states keep that default, while a request that
+  /// omits the field gets the current default. `former` is a value of the member's type, std::nullopt, or the text of an enumeration's
+  /// value.
   template <class T>
   field_spec&& formerly_defaulted_to(T former) &&;
 
@@ -217,7 +248,7 @@ struct field_spec {
   void set_former_default(const scalar& former, std::shared_ptr<const void> owner);
   field_spec& once(std::string_view method);
   void report(std::string_view predicate);
-  /// The part to which a limit applies.
+  /// Returns the description on which a limit must be set: the item of a list, the amount of money, or this field itself.
   field_spec& limited(std::string_view method, bool is_for_text);
   field_spec&& with_flag(bool field_spec::*flag) {
     mark(flag);
@@ -236,17 +267,19 @@ inline const void* nested::holder_at(std::size_t i) const noexcept {
   return field->vector != nullptr ? field->vector->at(object, i) : object;
 }
 
-/// A type that a field had (field_spec::upcast_from).
+/// A type that a field used to have, with the conversion to its current type (see field_spec::upcast_from).
 struct former_type {
   field_spec field;  ///< describes the old value as a standalone object
   std::function<std::shared_ptr<void>()> make;
-  /// Returns the converted value, and what owns it.
+  /// Converts an old value. Returns the new value, and the owner of the memory to which that scalar points.
   std::function<std::pair<scalar, std::shared_ptr<const void>>(const void* old)> convert;
 };
 
 using field_list = std::vector<field_spec>;
 
-/// In a field list: the record had a field with this name, and its stored values are skipped. See also `removed_fields`.
+/// Returns a placeholder for the list in fields(), which declares that the record used to have a field with this key. Stored values of that
+/// field are skipped when they are read. If the removed field was a struct of its own that records list as a base, use `removed_fields`
+/// instead.
 field_spec removed_field(std::string_view stored_key);
 
 namespace detail {
@@ -283,7 +316,8 @@ void describe_literals(field_spec& spec, std::span<const literal> declared);
 void describe_list(field_spec& spec, const vector_traits& traits, field_spec (*describe_item)(std::string_view));
 /// Throws std::logic_error if the record contains itself.
 void describe_record(field_spec& spec, field_list (*fields)(), const struct_info& of);
-/// Sets the stored default from `member`, which has the member's default. Takes its ownership.
+/// Sets the field's stored default from `member`, an object that has the member's default value. Takes ownership of `member`, and frees it
+/// with `release`.
 void describe_default(field_spec& spec, void* member, void (*release)(void*), std::span<const literal> declared);
 
 template <class T>
@@ -295,7 +329,8 @@ void describe_type(field_spec& spec) {
     spec.nullable = true;
     describe_type<typename T::value_type>(spec);
   } else if constexpr (is_vector<T>) {
-    static_assert(!std::is_same_v<T, std::vector<bool>>, "std::vector<bool> packs its items: use a list of an enum, or of records");
+    static_assert(!std::is_same_v<T, std::vector<bool>>,
+                  "std::vector<bool> cannot be a field, because its items have no addresses; use a list of an enum or of records");
     describe_list(spec, traits_of_vector<T>, &describe<typename T::value_type>);
   } else if constexpr (has_fields<T>) {
     spec.is_money = std::is_same_v<T, money>;
@@ -316,8 +351,8 @@ void describe_type(field_spec& spec) {
     spec.kind = field_kind::time;
   } else {
     static_assert(std::is_same_v<T, calendar_date>,
-                  "a field is an integer, decimal, bool, enum, std::string, timestamp, calendar_date, a struct with fields(), "
-                  "or a std::vector or std::optional of one");
+                  "unsupported field type; use an integer, decimal, bool, enum, std::string, timestamp, calendar_date, a struct with "
+                  "fields(), or a std::vector or std::optional of one of these");
     spec.kind = field_kind::date;
   }
 }
@@ -390,12 +425,12 @@ template <class T>
   return spec;
 }
 
-/// The byte offset of a part in its object. offsetof does not support base classes.
+/// Returns the byte offset of a member or base class in its object. offsetof cannot be used, because it does not support base classes.
 inline std::size_t offset_in(const void* object, const void* part) noexcept {
   return static_cast<std::size_t>(static_cast<const std::byte*>(part) - static_cast<const std::byte*>(object));
 }
 
-/// A value with its description, which a scalar of it may refer to.
+/// Keeps a value together with its description, because a scalar of a nested value points to both.
 template <class T>
 struct described {
   T member;
@@ -408,7 +443,7 @@ std::pair<scalar, std::shared_ptr<const void>> owned_scalar(T member) {
   return {owner->field.get(&owner->member), owner};
 }
 
-/// A member with this default.
+/// Describes a member of type T whose default value is `initial`.
 template <class T>
 [[gnu::cold]] field_spec describe_with_default(std::string_view name, const T& initial) {
   auto spec = describe<T>(name);
@@ -456,13 +491,15 @@ field_spec&& field_spec::formerly_defaulted_to([[maybe_unused]] T former) && {
   return std::move(*this);
 }
 
-/// Describes the member `Member`, named `name` in JSON. Limits are added by the chained calls of field_spec.
+/// Describes the member `Member` as a field that is called `name` in JSON and on disk. Add limits with the chained methods of field_spec:
+/// field<&qty::qty>("qty").mandatory().at_least(1).
 template <auto Member>
 [[gnu::cold]] field_spec field(std::string_view name) {
   return detail::describe_member(name, Member);
 }
 
-/// The requirements for a command, event, state or row. A renamed type also declares its original name:
+/// The requirements for a command, event, state or row: a type name and a list of fields. A type that was renamed must also declare the
+/// name under which it was first stored:
 ///   static constexpr std::string_view stored_as = "Ordered";
 template <class T>
 concept record = requires {
@@ -470,42 +507,47 @@ concept record = requires {
   { T::fields() } -> std::same_as<field_list>;
 };
 
-/// The only code instantiated per record type.
+/// The properties of a record type that can only be computed from its C++ type. They are kept apart from record_type, so that only this
+/// small struct needs template code for each record type.
 struct record_traits {
   std::string_view name;
-  std::uint16_t version = 1;  ///< T::version where it has one; raise it when the meaning of a field changes, and give T an upcast
+  /// T::version, if T declares it. Increase the version when the meaning of a field changes, and give T an upcast function.
+  std::uint16_t version = 1;
   field_list (*list_fields)() = nullptr;
-  std::size_t size = 0;                                         ///< of the struct, in bytes
-  void (*construct)(void* at, const void* original) = nullptr;  ///< without an original: each field at its default
+  std::size_t size = 0;                                         ///< the size of the struct, in bytes
+  void (*construct)(void* at, const void* original) = nullptr;  ///< copies `original`; if that is null, uses the members' defaults
   void (*destroy)(void*) = nullptr;
-  void (*upcast)(std::uint16_t from_version, void* object) = nullptr;  ///< static void T::upcast(uint16_t, T&), optional
-  std::string_view stored_name{};                                      ///< T::stored_as; record_type sets an empty one to the name
-  bool is_removed = false;  ///< it stands for a type that the system no longer has: its stored fields are skipped
+  void (*upcast)(std::uint16_t from_version, void* object) = nullptr;  ///< the optional static void T::upcast(uint16_t, T&)
+  std::string_view stored_name{};                                      ///< T::stored_as; if it is empty, record_type sets it to `name`
+  /// True for a placeholder of a type that the system no longer has. Its stored fields are skipped when they are read.
+  bool is_removed = false;
   detail::struct_info info{};
 };
 
+/// The runtime description of a record type. type_of<T>() returns the description of T.
 struct record_type : record_traits {
   [[gnu::cold]] explicit record_type(const record_traits& traits);
   record_type(const record_traits& traits, field_list declared);
 
   field_list fields;
-  std::vector<std::string_view> removed_keys;  ///< of the fields that it no longer has
-  object_ptr defaults;                         ///< the prototype for make()
-  bool is_flat;                                ///< no field is a record or a list
-  bool has_former_default = false;             ///< of any field
+  std::vector<std::string_view> removed_keys;  ///< the stored keys of the fields that were removed from the type
+  object_ptr defaults;                         ///< an object with the stored defaults, which make() copies
+  bool is_flat;                                ///< true if no field is a record or a list
+  bool has_former_default = false;             ///< true if any field has field_spec::has_former_default
 
-  /// Creates a record with the stored defaults: a state before its first event.
+  /// Creates a record whose fields have their stored defaults, like the state of an aggregate before its first event.
   object_ptr make() const { return copy(has_former_default ? defaults.get() : nullptr); }
-  /// Creates a record with the members' current defaults: a request without fields.
+  /// Creates a record whose fields have the members' current defaults, like a request that sets no field.
   object_ptr make_request() const { return copy(nullptr); }
   object_ptr copy(const void* original) const;
   const field_spec* find(std::string_view field_name) const noexcept;
 };
 
+/// Returns the description of T. Each type has exactly one, so descriptions can be compared by address.
 template <record T>
 const record_type& type_of() {
   static constexpr auto traits = [] {
-    static_assert(alignof(T) <= alignof(std::max_align_t), "a record has no extended alignment");
+    static_assert(alignof(T) <= alignof(std::max_align_t), "a record must not be over-aligned");
     record_traits t{T::type_name, 1, &T::fields, sizeof(T)};
     t.info = detail::info_of<T>;
     if constexpr (requires { T::version; }) t.version = T::version;
@@ -520,6 +562,7 @@ const record_type& type_of() {
   return type;
 }
 
+/// A type-erased, immutable record. Copies share the record, so they are cheap. A default-constructed value is empty.
 class value {
  public:
   value() = default;
@@ -533,7 +576,7 @@ class value {
   requires(!std::is_const_v<T> && !std::is_reference_v<T>) static value of(T&& object) {
     return of_result<T>([&object] { return std::move(object); });  // NOLINT(bugprone-move-forwarding-reference): T is no reference
   }
-  /// The record that make() returns, which is constructed in its final place.
+  /// Returns a value with the record that make() returns. The record is constructed in place, without a copy or a move.
   template <record T, class Make>
   static value of_result(Make make) {
     const auto& type = type_of<T>();
@@ -547,7 +590,7 @@ class value {
   const record_type& type() const noexcept { return *type_; }
   const void* data() const noexcept { return data_.get(); }
 
-  /// The object if it is a T, else nullptr.
+  /// Returns the record if it is a T, and nullptr otherwise.
   template <record T>
   const T* as() const noexcept {
     return type_ == &type_of<T>() ? static_cast<const T*>(data_.get()) : nullptr;
@@ -565,23 +608,26 @@ class value {
   object_ptr data_;
 };
 
-/// What a reader does with data that only a newer version declares. A reader that stores or passes on what it reads must refuse it.
-enum class newer_data : std::uint8_t { refuse, skip_fields, skip_fields_and_types };
+/// How a decoder treats fields and types that only a newer version of the system declares. Code that stores or forwards the decoded data
+/// must use `reject`, because skipped data would be lost.
+enum class newer_data : std::uint8_t { reject, skip_fields, skip_fields_and_types };
 
-/// Translates between stored names and ids and a declaration (system_declaration::catalog).
+/// Maps the names and ids in stored data to the types and contexts of a declaration. See system_declaration::catalog().
 struct type_catalog {
   std::unordered_map<std::string_view, const record_type*> by_stored_name;
-  std::vector<stored_id> contexts{};  ///< by index
-  newer_data newer = newer_data::refuse;
+  std::vector<stored_id> contexts{};  ///< the stored id of each context, by the context's index
+  newer_data newer = newer_data::reject;
 };
 
-/// Read-only fields that a client sent back with a command. They must still match the aggregate's state.
-struct as_read {
-  value row;                        ///< of the aggregate's type; empty where there are none
-  std::vector<std::size_t> fields;  ///< their positions
+/// Read-only fields that a client has sent together with a command, typically because it sent back a whole resource that it had read. The
+/// command is accepted only if these fields still match the aggregate's state.
+struct echoed_fields {
+  value row;                        ///< a record of the aggregate's state type with the values that were sent; empty if none were sent
+  std::vector<std::size_t> fields;  ///< the positions of the fields that were sent
 };
-/// The first field that differs in `present`, which has the same type, or nullptr. Hidden parts are ignored.
-const field_spec* changed_since(const as_read& sent, const void* present);
+/// Returns the first echoed field whose value differs from the state `present`, or nullptr if all match. `present` must have the same type
+/// as `sent.row`. Hidden parts of a field are not compared.
+const field_spec* changed_since(const echoed_fields& sent, const void* present);
 
 namespace detail {
 
@@ -597,7 +643,9 @@ const Part& last_with(const From& from, const More&... more) {
   if constexpr ((std::derived_from<More, Part> || ...)) {
     return last_with<Part>(more...);
   } else {
-    static_assert(std::derived_from<From, Part>, "a field of the record is in nothing that it is composed of");
+    static_assert(
+        std::derived_from<From, Part>,
+        "a field of the record is missing from the arguments that it is composed of; pass the field, or declare it with or_default<…>");
     return from;
   }
 }
@@ -610,7 +658,7 @@ void copy_part(Part& to, const From&... from) {
     to = last_with<Part>(from...);
 }
 
-/// Whether From has a field of Part.
+/// Whether the type From contains at least one field of Part.
 template <class Part, class From>
 constexpr bool has_part() {
   if constexpr (requires { typename Part::parts; })
@@ -621,7 +669,8 @@ constexpr bool has_part() {
 
 }  // namespace detail
 
-/// A group of fields, typically shared by an aggregate's state and its events. Each part is a field or another group.
+/// A group of fields, typically shared by an aggregate's state and its events: facts<product_name, qty>. Each Part is a field or another
+/// group.
 template <class... Part>
 struct facts : Part... {
   using parts = facts;
@@ -630,7 +679,7 @@ struct facts : Part... {
   static void copy_parts([[maybe_unused]] facts& to, [[maybe_unused]] const From&... from) {
     (detail::copy_part<Part>(to, from...), ...);
   }
-  /// As compose().
+  /// Builds the group from the fields of the arguments, like compose().
   template <class... From>
   static facts of(const From&... from) {
     facts made{};
@@ -647,9 +696,9 @@ struct facts : Part... {
 };
 
 template <class... Part>
-inline constexpr detail::struct_info detail::info_of<facts<Part...>>{&typeid(facts<Part...>)};  // saves counting its bases
+inline constexpr detail::struct_info detail::info_of<facts<Part...>>{&typeid(facts<Part...>)};  // avoids counting the bases at compile time
 
-/// The same field, stored but omitted from responses.
+/// Wraps a field so that, in this record, it is stored but omitted from responses: state<"payment", amt, hidden<qty>>.
 template <class Field>
 struct hidden : Field {
   using parts = hidden;
@@ -668,7 +717,7 @@ struct hidden : Field {
   }
 };
 
-/// The same field, which compose() leaves at its default if none of the sources has it.
+/// Wraps a field so that compose() leaves it at its default, instead of failing to compile, if none of the arguments has the field.
 template <class Field>
 struct or_default : Field {
   using parts = or_default;
@@ -688,7 +737,8 @@ struct fixed_string {
   constexpr fixed_string(const char (&literal)[Size]) { std::copy_n(literal, Size, text); }  // NOLINT(google-explicit-constructor)
 };
 
-/// Takes the place of a field that was removed, in every record that has it as a part: `using note = removed_fields<"note">;`
+/// Takes the place of the struct of a removed field, so that the stored data of every record that included the field can still be read:
+///   using note = removed_fields<"note">;
 template <fixed_string... StoredKey>
 struct removed_fields {
   using parts = removed_fields;
@@ -700,13 +750,14 @@ struct removed_fields {
   static field_list fields() { return {removed_field(StoredKey.text)...}; }
 };
 
+/// The base of a record: a group of fields with a type name. The name appears in the API and on disk.
 template <fixed_string Name, class... Part>
 struct named : facts<Part...> {
   static constexpr std::string_view type_name{Name.text, sizeof Name.text - 1};
   using evolve_probe = std::integral_constant<void (*)(), &detail::probe_evolve<named>>;
 };
 
-// These aliases document a record's role. They all name the same template.
+// Use these aliases to show the role of a record, as in `struct ordered : event<"Ordered", qty> {};`. Each is an alias of `named`.
 template <fixed_string Name, class... Part>
 using event = named<Name, Part...>;
 template <fixed_string Name, class... Part>
@@ -718,7 +769,8 @@ using row = named<Name, Part...>;
 template <fixed_string Name, class... Part>
 using call = named<Name, Part...>;
 
-/// Builds a record from others. Each field comes from the last source that has it. A missing field is a compile error.
+/// Builds a record from the fields of the arguments, which may be records or single fields. Each field is copied from the last argument
+/// that has it. If no argument has one of the record's fields, the call does not compile.
 template <record Record, class... From>
 Record compose(const From&... from) {
   Record made{};
@@ -726,7 +778,7 @@ Record compose(const From&... from) {
   return made;
 }
 
-/// The status field of an aggregate.
+/// A ready-made field called "status" whose values are those of Enum. Create a value as status{order_status::paid}.
 template <class Enum>
 struct status {
   Enum status{};

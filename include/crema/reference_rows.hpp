@@ -11,14 +11,14 @@
 
 namespace crema {
 
-/// A row and its number, such as an aggregate of a context that is declared as reference data.
+/// A type-erased row together with its id, such as an aggregate that is reference data. Use state.as<T>() to get the typed row.
 struct reference_row {
   std::uint64_t id = 0;
   value state;
 };
 
-/// A random-access view of rows, ordered by number. It copies no row. The view, its iterators and its rows are valid until the rule
-/// returns.
+/// A random-access range of rows, ordered by id, that does not copy the rows. The range, its iterators and its rows are valid until the
+/// rule returns.
 class reference_rows {
  public:
   /// Returns the row at a position of `source`.

@@ -7,16 +7,18 @@
 
 namespace crema {
 
-/// What the headers of an HTTP request say, for a call of system_client.
+/// The options of a system_client request. They correspond to the headers of an HTTP request.
 struct request_options {
-  /// Of a command: 1 to 255 printable ASCII characters. A repetition within runtime.idempotencyHours gets the first result, and has no
-  /// effect. Set it if you retry after `outcome_unknown`.
+  /// For commands: a key of 1 to 255 printable ASCII characters. If the command is repeated with the same key within
+  /// runtime.idempotencyHours, it is not executed again, and returns its first result. Set a key if you retry after `outcome_unknown`.
   std::string idempotency_key{};
-  /// The deadline, counted from the call. A command whose outcome is not known a second later ends as `outcome_unknown`.
+  /// The time limit of the request, counted from the call. If the outcome of a command is still not known one second after that limit, the
+  /// command ends with the rejection `outcome_unknown`.
   std::chrono::milliseconds timeout{5000};
-  std::optional<std::uint64_t> expected_version{};  ///< of a command's receiver; any other version is rejected as `stale`
-  std::string traceparent{};                        ///< the W3C trace context that a command continues; empty: it begins a trace
-  std::string collection{};                         ///< of a read, if several collections have rows of its type
+  /// For commands: if set, the command is rejected as `stale` unless its aggregate has exactly this version.
+  std::optional<std::uint64_t> expected_version{};
+  std::string traceparent{};  ///< the W3C trace context that a command continues; if empty, it begins a new trace
+  std::string collection{};   ///< for reads: the collection's name, needed only if several have the same row type
 };
 
 }  // namespace crema

@@ -1,4 +1,4 @@
-// Schedules: commands that are sent at times of a calendar, once in the whole cluster. docs/external-services.md explains them.
+// A schedule sends a command at the times of a cron expression, once in the whole cluster. See docs/external-services.md.
 //
 //   s.schedule<reconcile>("reconciliation", "30 4 * * *", [](const due_time& due) { return reconcile{due.at}; }).also_after_restore();
 #pragma once
@@ -17,29 +17,37 @@ namespace crema {
 
 /// The input from which a schedule builds its command.
 struct due_time {
-  timestamp at;     ///< when it was due, which may be long before it is sent. After a restore: now
-  timestamp local;  ///< the same in the schedule's time zone, for day_of()
-  /// The last due time that was not skipped, or else when the schedule began. After a restore: the time to which the data was restored.
+  /// The time at which the command was due, which may be long before it is sent. If the schedule fires because the data was restored, it is
+  /// the current time.
+  timestamp at;
+  timestamp local;  ///< `at`, shifted to the schedule's time zone; pass it to day_of() to get the local date
+  /// The start of the period that this run covers: the previous due time that was not skipped or, for the first run, the time at which the
+  /// schedule began. If the schedule fires because the data was restored, it is the time to which the data was restored.
   timestamp since;
   bool is_after_restore = false;
   const system_settings* settings = nullptr;
 };
 
-/// How far the work has come that a schedule begins.
+/// The progress of the work that a schedule starts. Health uses it to report overdue work; see schedule_builder::progress_from.
 struct work_progress {
-  std::optional<timestamp> succeeded_until{};  ///< the work is overdue an hour after the next due time
-  std::optional<timestamp> due_at{};           ///< an earlier deadline
-  std::string last_error{};                    ///< if empty, that of a call that is being retried is shown
+  /// The time up to which the scheduled work has succeeded. The work is overdue one hour after the next due time of the schedule, counted
+  /// from this time.
+  std::optional<timestamp> succeeded_until{};
+  std::optional<timestamp> due_at{};  ///< an optional deadline that makes the work overdue earlier
+  /// The error that health shows for the work; if empty, health shows the error of a call that is being retried.
+  std::string last_error{};
 };
 
 struct schedule_declaration {
-  std::string name;  ///< unique in the system, and stored: a schedule with a new name starts over
+  /// Unique in the system. The name is stored, so a renamed schedule is treated as a new schedule.
+  std::string name;
   const record_type* command = nullptr;
-  std::function<value(const due_time&)> make{};  ///< an empty value: nothing is sent
-  bool has_calendar = true;                      ///< false: it has no settings, and fires only after a restore
+  std::function<value(const due_time&)> make{};  ///< if it returns an empty value, nothing is sent
+  bool has_calendar = true;                      ///< if false, the schedule has no cron settings, and fires only after a restore
   bool fires_after_restore = false;
-  std::uint32_t catches_up = 1;                 ///< how many of the due times that were missed are sent
-  std::uint64_t to = 0;                         ///< the receiver's number; 0: the command's key finds it, or it is new
+  std::uint32_t catches_up = 1;  ///< the maximum number of missed due times for which a command is sent
+  /// The id of the receiver. If it is 0, the command finds its receiver by key, or creates a new aggregate.
+  std::uint64_t to = 0;
   const record_type* progress_state = nullptr;  ///< see schedule_builder::progress_from
   std::function<work_progress(const void* state)> progress{};
 

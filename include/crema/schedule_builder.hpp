@@ -1,4 +1,4 @@
-// Options to chain to system_builder::schedule() or after_restore().
+// The options of a schedule. system_builder::schedule() and system_builder::after_restore() return this builder.
 #pragma once
 
 #include <cstddef>
@@ -12,30 +12,32 @@ class schedule_builder : detail::builder_base {
  public:
   schedule_builder(system_declaration& system, std::size_t at) : builder_base(system, at, "schedule", system.schedules.at(at).name) {}
 
-  /// The command goes to the aggregate with this number. By default it goes to the one that its key finds, or, in a context without
-  /// keys, to a new one.
-  schedule_builder& at(std::uint64_t number) {
+  /// Sends the command to the aggregate with this id. By default, the command goes to the aggregate with the command's key, or to a new
+  /// aggregate if the context has no keys.
+  schedule_builder& at(std::uint64_t id) {
     once("at");
-    if (number == 0) report("has at(0); numbers begin with 1");
-    self().to = number;
+    if (id == 0) report("has at(0); ids begin with 1");
+    self().to = id;
     return *this;
   }
-  /// If due times were missed because no node ran or the clock jumped, the latest `most` are sent, oldest first. The default is 1, and the
-  /// limit 1,000. A due time is missed when it is more than a minute ago.
+  /// Sets how many missed due times are made up for, after no node was running or the clock has jumped. The commands for the latest `most`
+  /// due times are sent, oldest first. The default is 1, and the maximum is 1,000. A due time counts as missed if it is more than a minute
+  /// in the past.
   schedule_builder& catches_up(std::uint32_t most) {
     once("catches_up or skips_missed");
     if (!self().has_calendar) report("has no due times; remove catches_up or skips_missed");
     self().catches_up = most;
     return *this;
   }
+  /// Sends no command for missed due times. Equivalent to catches_up(0).
   schedule_builder& skips_missed() { return catches_up(0); }
-  /// It also fires once when restored data are first served.
+  /// Makes the schedule also fire once when the system first runs on restored data.
   schedule_builder& also_after_restore() {
     self().fires_after_restore = true;
     return *this;
   }
-  /// Makes the work that the command begins a duty under the schedule's name, so that health reports it when it is overdue. The receiver's
-  /// context must have one aggregate. read(const State&) → work_progress
+  /// Tracks the work that the command starts as a background job with the schedule's name, so that health reports when the work is overdue.
+  /// read(const State&) returns the work_progress. The receiver's context must have only one aggregate, whose state is passed to `read`.
   template <record State, class Read>
   schedule_builder& progress_from(Read read) {
     once("progress_from");

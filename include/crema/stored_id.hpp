@@ -1,5 +1,6 @@
-// How a name appears on disk and between nodes. Fields, the values of enumerations, contexts, views and finders are stored under a hash
-// of their names, so their order in the source does not matter, and nodes need not agree on a numbering. See docs/schema-evolution.md.
+// The ids that represent names on disk and between nodes. Fields, values of enumerations, contexts, views and finders (declared queries)
+// are stored under a hash of their names. Their order in the source code therefore does not matter, and nodes need not agree on a
+// numbering. See docs/schema-evolution.md.
 #pragma once
 
 #include <cstdint>
@@ -7,11 +8,11 @@
 
 namespace crema {
 
-/// 14 bits. A declaration in which two names in one namespace have the same id is refused.
+/// A 14-bit hash of a name. A declaration is rejected if two names in the same scope, such as two fields of one record, have the same id.
 enum class stored_id : std::uint16_t {};
 inline constexpr std::uint16_t stored_id_count = 1U << 14U;
 
-/// FNV-1a, folded. Part of the format on disk.
+/// Hashes a name with FNV-1a, and reduces the result to 14 bits. FROZEN: this function is part of the format on disk.
 constexpr stored_id stored_id_of(std::string_view name) noexcept {
   std::uint32_t hash = 2166136261U;
   for (const char c : name) hash = (hash ^ static_cast<unsigned char>(c)) * 16777619U;

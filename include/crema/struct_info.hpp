@@ -1,7 +1,8 @@
-// Counts the members of a struct, so that a field list which leaves one out is refused.
+// Counts the members of a struct at compile time, so that a fields() function that omits a member can be reported.
 //
-// An aggregate accepts one initializer for each base and each member, and no more. The count is the longest list that compiles, less the
-// bases. A struct with constructors or private members counts as empty, so it is not checked.
+// A C++ aggregate accepts at most one initializer for each base class and each member. The number of members is therefore the length of the
+// longest initializer list that compiles, minus the number of base classes. A struct with constructors or private members is not a C++
+// aggregate: it counts as having no members, and is not checked.
 #pragma once
 
 #include <cstddef>
@@ -13,10 +14,10 @@ namespace crema::detail {
 
 struct struct_info {
   const std::type_info* type = nullptr;
-  std::size_t members = 0;  ///< without those of its bases
+  std::size_t members = 0;  ///< the number of the struct's own members, without those of its base classes
 };
 
-// These conversions are never called.
+// The conversion operators of these probe types only take part in overload resolution, and are never called.
 struct any_element {
   template <class Element>
   operator Element() const {  // NOLINT(google-explicit-constructor)

@@ -1,7 +1,7 @@
 // The builder API for declaring a system. It type-erases the rules and produces a system_declaration.
 //
-// Start with the example in behaviors/cafeteria/cafeteria.cpp. No call overwrites another: a repeated or misplaced call adds up, does not
-// compile, or is refused by build() (docs/library.md).
+// Start with the example in behaviors/cafeteria/cafeteria.cpp. A call of a builder never silently overwrites an earlier call: a repeated or
+// misplaced call either adds to the earlier one, does not compile, or is reported by build() (docs/library.md).
 #pragma once
 
 #include <algorithm>
@@ -26,23 +26,26 @@
 namespace crema {
 
 namespace detail {
-std::size_t position_at(const record_type& row, std::size_t offset);  // check() reports a missing field
+// If there is no such field, system_declaration::check() reports it later.
+std::size_t position_at(const record_type& row, std::size_t offset);
 template <record Row, class T, class Facts>
 requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member) {
   const auto& type = type_of<Row>();
   const auto& probe = *static_cast<const Row*>(type.defaults.get());
   return position_at(type, offset_in(&probe, &(probe.*member)));
 }
-/// Reports an unknown name, and then returns nullopt.
+/// Returns the index of the context with this name. If there is no such context, reports a mistake and returns nullopt.
 std::optional<std::uint16_t> context_index(system_declaration& system, std::string_view name);
 
-// What needs no template is in the library, where it is compiled once.
+// These helpers need no template parameters, so they are defined in the library and compiled only once.
 using positions = std::initializer_list<std::size_t>;
-/// `offsets`: for each field of the finder, the members of inside(…).
+/// Adds a finder (a declared query) to the collection. `offsets` has an entry for each searched field: the byte offsets of the nested
+/// members that inside(…) names, if any.
 void add_finder(resource_declaration& r, std::string_view name, bool plain_array, positions fields,
                 std::initializer_list<std::span<const std::size_t>> offsets);
 void add_finder_up_to(resource_declaration& r, std::string_view name, std::size_t field);
-/// `up_to`: the position of a second field, which has an upper bound.
+/// Adds a query that indexes only the rows whose `field` has one of the values `literals`. `up_to` is the position of an optional second
+/// field, whose argument is an upper bound.
 void add_finder_among(resource_declaration& r, std::string_view name, std::size_t field, std::initializer_list<std::string_view> literals,
                       std::optional<std::size_t> up_to, builder_log& log);
 void add_index(resource_declaration& r, positions fields);
@@ -51,11 +54,11 @@ void add_grant(resource_declaration& r, std::string_view role, std::optional<std
 void add_verb(resource_declaration& r, verb on, std::string_view status_or_action, const record_type& command);
 void add_handlers(context_declaration& c, std::initializer_list<command_handler> commands, std::initializer_list<event_handler> events);
 void add_types(std::vector<const record_type*>& list, std::initializer_list<const record_type*> types);
-void add_entry(book_declaration& b, const record_type& event, book_side side, decltype(book_entry::amount)&& amount,
-               decltype(book_entry::number)&& number);
+void add_entry(invariant_declaration& b, const record_type& event, invariant_side side, decltype(invariant_entry::amount)&& amount,
+               decltype(invariant_entry::id)&& id);
 void add_projection(view_declaration& v, const record_type& event, decltype(projection_declaration::apply)&& apply);
 
-/// The record type of a member, or of its items.
+/// The type of a member without its std::optional and std::vector wrappers.
 template <class T>
 struct record_in : std::type_identity<T> {};
 template <class T>
@@ -67,7 +70,7 @@ template <class Object>
 void add_offsets(std::vector<std::size_t>&) {}
 template <class Object, class T, class Facts, class... More>
 void add_offsets(std::vector<std::size_t>& offsets, T Facts::*member, More... more) {
-  static_assert(std::derived_from<Object, Facts>, "each member of inside(…) belongs to the record of the member before it");
+  static_assert(std::derived_from<Object, Facts>, "each member in inside(…) must belong to the record type of the member before it");
   const Object probe{};
   offsets.push_back(offset_in(&probe, &(probe.*member)));
   add_offsets<typename record_in<T>::type>(offsets, more...);
@@ -113,7 +116,8 @@ std::function<setting_value(const void*)> erased_argument(Argument argument) {
 }
 }  // namespace detail
 
-/// For a finder: a field of a nested record, or of each record in a list. `inside(&order::lines, &line::product_name)`.
+/// Lets a finder (a declared query) search a field of a nested record, or of each record in a list. List the members from the outside in:
+/// `inside(&order::lines, &line::product_name)`.
 template <class T, class Facts, class... Member>
 detail::member_path<T Facts::*> inside(T Facts::*outermost, Member... members) {
   detail::member_path<T Facts::*> path{outermost, {}};
@@ -121,69 +125,77 @@ detail::member_path<T Facts::*> inside(T Facts::*outermost, Member... members) {
   return path;
 }
 
-/// Adds finders and grants to a collection.
+/// The methods that context_builder and view_builder share: they add finders, indexes, sums and grants to a collection.
 template <record Row, class Self>
 class resource_builder : protected detail::builder_base {
  public:
-  /// Equality on the given members; the query parameters carry the fields' names. A member may be `inside(…)`.
-  /// One of them may be in a list: a row is then found, once, if any item is equal.
+  /// Declares a search for the rows in which the given members equal the arguments. For example, finder("findByCustomer", &order::customer)
+  /// serves GET /orders/search/findByCustomer?customer=Ann. The query parameters have the names of the fields.
+  ///
+  /// A member may be `inside(…)`. At most one member may be a list, or be inside a list. A row is then found if any item equals the
+  /// argument, and is returned only once.
   template <class... Member>
   Self& finder(std::string_view finder_name, Member... members) {
     detail::add_finder(builder().resource(), finder_name, false, {detail::position_of<Row>(members)...},
                        {detail::offsets_inside(members)...});
     return builder();
   }
-  /// As `finder`, answered as a plain JSON array of rows with their ids.
+  /// Declares a search like finder(), whose HTTP response is a plain JSON array of rows with their ids, instead of a HAL document.
   template <class... Member>
   Self& plain_finder(std::string_view finder_name, Member... members) {
     detail::add_finder(builder().resource(), finder_name, true, {detail::position_of<Row>(members)...},
                        {detail::offsets_inside(members)...});
     return builder();
   }
-  /// Rows whose member is at most the parameter.
+  /// Declares a search for the rows in which `member` is less than or equal to the argument.
   template <class Member>
   Self& finder_up_to(std::string_view finder_name, Member member) {
     detail::add_finder_up_to(builder().resource(), finder_name, detail::position_of<Row>(member));
     return builder();
   }
-  /// The same among the rows that have this status. Other rows are not indexed.
+  /// Declares a search for the rows in which `member` is less than or equal to the argument, and `status_member` has the value `literal`.
+  /// Rows with another status are not indexed.
   template <class Member, class Status>
   Self& finder_up_to(std::string_view finder_name, Member member, Status status_member, std::string_view literal) {
     detail::add_finder_among(builder().resource(), finder_name, detail::position_of<Row>(status_member), {literal},
                              detail::position_of<Row>(member), system_->log);
     return builder();
   }
-  /// Equality on a status, restricted to these values, such as the open ones.
+  /// Declares a search by a status member that supports only the listed values, such as the statuses of open orders. Rows with another
+  /// status are not indexed.
   template <class Member>
   Self& finder_among(std::string_view finder_name, Member member, std::initializer_list<std::string_view> literals) {
     detail::add_finder_among(builder().resource(), finder_name, detail::position_of<Row>(member), literals, std::nullopt, system_->log);
     return builder();
   }
-  /// Declares an index. With equality filters on the leading members, lists of any length can be sorted and range-filtered by the last.
+  /// Declares an index for filtering and sorting the collection. A request that has equality filters on all members but the last can then
+  /// sort by the last member, or filter it by a range, however large the collection is.
   template <class... Member>
   requires(sizeof...(Member) > 0) Self& index(Member... members) {
     detail::add_index(builder().resource(), {detail::position_of<Row>(members)...});
     return builder();
   }
-  /// Adds up the integers of the rows that another finder finds: one sum for each combination of the members, as SQL's GROUP BY.
-  /// Money is added up too, with one sum for each currency. Any other field has no sum, and nor has an optional one: over HTTP it is
-  /// null, and in a C++ row it keeps its initial value.
+  /// Declares a sum over the rows that the search named `of_finder` finds. As with SQL's GROUP BY, there is one result for each combination
+  /// of values of the `group_by` members. Integer fields are added up, and so are money fields, separately for each currency. Fields of
+  /// other types, and optional fields, have no sum: they are null over HTTP, and have their initial value in a C++ row.
   template <class... Member>
   Self& sum(std::string_view sum_name, std::string_view of_finder, Member... group_by) {
     detail::add_sum(builder().resource(), sum_name, of_finder, {detail::position_of<Row>(group_by)...}, system_->log);
     return builder();
   }
-  /// As `sum`, of all rows that the request's filters select.
+  /// Declares a sum like sum(), but over all rows that match the request's filters, instead of the rows of a declared search.
   template <class... Member>
   Self& sum_all(std::string_view sum_name, Member... group_by) {
     return sum(sum_name, {}, group_by...);
   }
-  /// Grants the role these operations on every row.
+  /// Allows the role these operations on every row. An operation is "read", "create", "replace", "change" or "remove", a status of
+  /// on_status(), or the name of an action. See docs/access.md.
   Self& permits(std::string_view role, std::vector<std::string> allowed_operations) {
     detail::add_grant(builder().resource(), role, std::nullopt, std::move(allowed_operations));
     return builder();
   }
-  /// Grants the role these operations on rows whose member `own` matches the principal, both before and after a command.
+  /// Allows the role these operations (see permits()), but only on the user's own rows: those whose member `own` matches the principal (the
+  /// signed-in client). For a command, the member must match both before and after the command.
   template <class Member>
   Self& permits_own(std::string_view role, Member own, std::vector<std::string> allowed_operations) {
     detail::add_grant(builder().resource(), role, detail::position_of<Row>(own), std::move(allowed_operations));
@@ -198,27 +210,31 @@ class resource_builder : protected detail::builder_base {
   Self& builder() { return static_cast<Self&>(*this); }
 };
 
+/// Declares the commands, events, HTTP operations and placement of one context. system_builder::context() returns this builder.
 template <record State>
 class context_builder : public resource_builder<State, context_builder<State>> {
  public:
   context_builder(system_declaration& system, std::size_t at)
       : resource_builder<State, context_builder>(system, at, "context", system.contexts.at(at).name) {}
 
-  /// Commands that decide(const State&, const Command&, const given&) takes.
+  /// Lists the commands that the context handles. Each needs an overload decide(const State&, const Command&, const given&).
   template <record... Command>
   context_builder& handles() {
     detail::add_handlers(self(), {{&type_of<Command>(), &decide_erased<Command>}...}, {});
     return *this;
   }
-  /// Events that evolve(State&, const Event&) folds.
+  /// Lists the events that the context records. Each is applied to the state by evolve(State&, const Event&), or by the default evolve().
   template <record... Event>
   context_builder& records() {
-    static_assert(!(evolves_by_a_part<State, Event> || ...), "an evolve takes what several events share: write it for each event itself");
+    static_assert(
+        !(evolves_by_a_part<State, Event> || ...),
+        "an evolve() overload takes a group of fields that several events may share; write an overload for each event type instead");
     detail::add_handlers(self(), {}, {handler_of<Event>()...});
     return *this;
   }
-  /// If the rule of its receiver rejects a Command that one of these aggregates has told, that aggregate gets an Answer, and there is no
-  /// dead letter. make(const Command&, const rejection&) → Answer. The receiver records no event.
+  /// Handles the rejection of a Command that an aggregate of this context has sent through a policy. If the receiver's rule rejects the
+  /// Command, the sending aggregate receives an Answer command, and no dead letter is created. The receiver records no event. make(const
+  /// Command&, const rejection&) returns the Answer.
   template <record Command, record Answer, class Make>
   context_builder& on_rejected(Make make) {
     self().rejections.push_back({&type_of<Command>(), &type_of<Answer>(), [make](const void* c, const rejection& why) {
@@ -226,49 +242,57 @@ class context_builder : public resource_builder<State, context_builder<State>> {
                                  }});
     return *this;
   }
-  /// An erasure cancels the named timers of a person's aggregates. Exempt those that end a process, such as the expiry of a payment.
+  /// Keeps this context's named timers when a person's data is erased. By default, an erasure cancels the named timers of that person's
+  /// aggregates. Use it for timers that must still end a process, such as the expiry of a payment.
   context_builder& keeps_timers_after_erasure() {
     self().keeps_timers_after_erasure = true;
     return *this;
   }
-  /// Raise it (from 1) when `evolve` or `archived` changes its logic: the states are then folded again from their events, while the node
-  /// serves (docs/schema-evolution.md).
+  /// Sets the version of the context's logic, which is 1 by default. Increase it when you change the logic of `evolve` or `archived`. The
+  /// node then rebuilds the states from their events while it serves (docs/schema-evolution.md).
   context_builder& version(std::uint32_t logic_version) {
     this->once("version");
     if (logic_version == 0) this->report("has version 0; versions begin at 1");
     self().version = logic_version;
     return *this;
   }
+  /// Makes `POST /orders` send this command to a new aggregate, or to the aggregate with the command's key if the context is keyed.
   template <record Command>
   context_builder& on_create() {
     return on(verb::create, {}, type_of<Command>());
   }
+  /// Makes `PATCH /orders/7` send this command if the body's "status" has this value.
   template <record Command>
   context_builder& on_status(std::string_view status) {
     if (status.empty()) this->report("has on_status without a status; name one, or use on_patch");
     return on(verb::patch, status, type_of<Command>());
   }
+  /// Makes `PATCH /orders/7` send this command, with the fields in the body. See also on_status().
   template <record Command>
   context_builder& on_patch() {
     return on(verb::patch, {}, type_of<Command>());
   }
+  /// Makes `PUT /orders/7` send this command.
   template <record Command>
   context_builder& on_replace() {
     return on(verb::replace, {}, type_of<Command>());
   }
+  /// Makes `DELETE /orders/7` send this command.
   template <record Command>
   context_builder& on_remove() {
     return on(verb::remove, {}, type_of<Command>());
   }
 
-  /// `POST /orders/7/refund`. The body has the command's fields, and may be empty; the answer is the resource. Each resource has a link of
-  /// this name, and grants use the name, too.
+  /// Declares an action: on_action<Command>("refund") makes `POST /orders/7/refund` send the command. The request's body has the command's
+  /// fields, and may be empty. The response is the resource. Each resource gets a link with the action's name, and grants refer to the
+  /// action by that name, too.
   template <record Command>
   context_builder& on_action(std::string_view name) {
     return on(verb::action, name, type_of<Command>());
   }
-  /// Declares an action that is available only while is_possible(const State&). Otherwise the link is omitted, and the request is rejected
-  /// with the reason from decide(), or else with 409. Policies, asks and timers may send the command in any state.
+  /// Declares an HTTP action that is available only while is_possible(const State&) returns true. In other states, the resource has no link
+  /// to the action, and a request for the action is rejected. The client then gets the rejection of decide(), or 409 if decide() would have
+  /// accepted the command. The restriction applies only to HTTP: policies, asks and timers may send the command in any state.
   template <record Command, std::predicate<const State&> Test>
   context_builder& on_action(std::string_view name, Test is_possible) {
     on_action<Command>(name);
@@ -278,9 +302,12 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return *this;
   }
 
-  /// Addresses aggregates by a key computed from the command (for a sale: customer and month), instead of the sender's number. List
-  /// every command that on_create(), a policy, an ask, a schedule or a webhook sends. Calls add up. A command with an empty key is
-  /// rejected. An aggregate then also has the URL /COLLECTION/key/KEY.
+  /// Makes commands find their aggregate by a key instead of the sender's id. `key` is a member or a function of the listed commands that
+  /// gives a string, such as the customer and the month of a sale. The first command with a new key creates the aggregate, which also gets
+  /// the URL /COLLECTION/key/KEY. A command with an empty key is rejected.
+  ///
+  /// List every command that on_create(), a policy, an ask, a schedule or a webhook sends. You can call keyed_by() several times for
+  /// different commands.
   template <record... Command, class Key>
   requires(sizeof...(Command) > 0) context_builder& keyed_by(Key key) {
     detail::add_types(self().keyed_commands, {&type_of<Command>()...});
@@ -292,79 +319,92 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     };
     return *this;
   }
-  /// Places new or keyed aggregates with equal values of this member in the same shard. List the command of on_create(), or all
-  /// commands of keyed_by(); the member must then be part of the key. A context has one placed_by() or lives_with().
+  /// Stores aggregates that have the same value in this member in the same shard, such as all orders of one customer. List the command of
+  /// on_create(), or all commands of keyed_by(). In a keyed context, the member must be part of the key. A context can have only one call
+  /// of placed_by() or colocated_with().
   template <record... Command, class Member>
   context_builder& placed_by(Member member) {
     return with_placement<Member, Command...>([member](const auto& c) { return placement_hash(std::invoke(member, c)); });
   }
-  /// Places an aggregate in the shard of the aggregate with this number.
+  /// Stores each aggregate in the same shard as another aggregate, whose id is in the member `id` of the command. A transaction between the
+  /// two then needs only one commit. List the same commands as for placed_by().
   template <record... Command, class Member>
-  context_builder& lives_with(Member number) {
-    return with_placement<Member, Command...>([number](const auto& c) { return static_cast<std::uint64_t>(std::invoke(number, c)); });
+  context_builder& colocated_with(Member id) {
+    return with_placement<Member, Command...>([id](const auto& c) { return static_cast<std::uint64_t>(std::invoke(id, c)); });
   }
-  /// Each of these commands creates an aggregate with a new number, in the shard of its parent. Only policies on the events of the context
-  /// `parent` send them. `parent_number` is a member of the commands and of the state; the resource has a link to that parent.
+  /// Declares the aggregates of this context as children of aggregates in the context `parent`. Each listed command creates a child with a
+  /// new id, in the shard of its parent. Only policies on the parent's events may send these commands. `parent_id` is the member, of both
+  /// the commands and the state, that has the parent's id. The child's resource gets a link to its parent.
   template <record... Command, class Member>
-  context_builder& child_of(std::string_view parent, Member parent_number) {
-    if (self().placement_hash) this->report("has child_of and another placement; a child lives with its one parent");
-    if (const auto index = detail::context_index(*this->system_, parent))
-      self().parent = {*index, detail::position_of<State>(parent_number)};
-    return lives_with<Command...>(parent_number);
+  context_builder& child_of(std::string_view parent, Member parent_id) {
+    if (self().placement_hash)
+      this->report(
+          "has child_of and another placement; remove the other placement, because a child is always stored in the shard of its parent");
+    if (const auto index = detail::context_index(*this->system_, parent)) self().parent = {*index, detail::position_of<State>(parent_id)};
+    return colocated_with<Command...>(parent_id);
   }
-  /// Declares the commands that this context's deciders ask. The partners may live in any shard.
+  /// Lists the commands that this context's rules send as asks. The participants may be in any shard.
   template <record... Command>
   context_builder& asks() {
     detail::add_types(self().asks, {&type_of<Command>()...});
     return *this;
   }
-  /// Lets these commands be handled while other chains have pending steps of them, so that a popular aggregate does not wait for their
-  /// slow partners. You promise that these steps commute, that steps which were accepted together are still accepted if some of them are
-  /// dropped, and that no asker depends on a running total in their replies. Each may be decided again when it commits. See
-  /// docs/transactions.md.
+  /// Lets several transactions run these commands at one aggregate at the same time: a command need not wait while the aggregate has
+  /// uncommitted steps (intents) of the listed commands. A popular aggregate is then not blocked by slow participants of other
+  /// transactions. decide() may run again for each step when it commits. You must guarantee that:
+  /// - the steps commute, so their order does not matter;
+  /// - steps that were accepted together are still accepted if some of them are aborted;
+  /// - no asking aggregate depends on a running total in the replies.
+  ///
+  /// See docs/transactions.md.
   template <record... Command>
   context_builder& overlaps() {
     detail::add_types(self().overlapping, {&type_of<Command>()...});
     return *this;
   }
-  /// Only `crema import` can send these commands, so their rules may accept what no client may claim, such as an order of last year. List
-  /// them in handles() too. See docs/import.md.
+  /// Allows only `crema import` to send these commands. Their rules can therefore accept data that clients must not be able to set, such as
+  /// an order with last year's date. List the commands in handles(), too. See docs/import.md.
   template <record... Command>
   context_builder& for_import_only() {
     detail::add_types(self().import_only, {&type_of<Command>()...});
     return *this;
   }
-  /// Lets deciders in any shard read these aggregates without a message (given::find, given::all). Each shard keeps them in memory.
+  /// Lets rules in any shard read these aggregates without sending a message, with given::find() and given::all(). Each shard keeps all of
+  /// them in memory.
   context_builder& is_reference_data() {
     self().is_reference_data = true;
     return *this;
   }
-  /// This field of the first aggregate replaces node.timeZone in filters and CSV files, unless it is null. For reference data.
+  /// Makes this member the time zone that is used for filters and CSV files. The context must be declared with is_reference_data(), and the
+  /// member is read from its first aggregate. While the member is null, the setting node.timeZone applies.
   template <class Member>
   context_builder& sets_time_zone(Member member) {
     this->once("sets_time_zone");
     self().time_zone_field = detail::position_of<State>(member);
     return *this;
   }
-  /// While test(const State&) holds, the aggregate waits for a result. A request with `Prefer: wait=5` is answered when that ends.
+  /// Declares the states in which the aggregate is waiting for a result, such as a payment. While test(const State&) returns true, the
+  /// response to a request with `Prefer: wait=5` is delayed, for at most that many seconds.
   template <std::predicate<const State&> Test>
   context_builder& pending_while(Test test) {
     this->once("pending_while");
     self().is_pending = [test](const void* s) -> bool { return std::invoke(test, *static_cast<const State*>(s)); };
     return *this;
   }
-  /// While `test` is false and the context has no data, it is omitted from health, management reports and the console. It still runs.
+  /// Declares with which settings the context is in use. While `test` returns false and the context has no data, the context is hidden from
+  /// health, management reports and the console. Its actors still run.
   context_builder& used_when(std::function<bool(const system_settings&)> test) {
     this->once("used_when");
     self().used_when = std::move(test);
     return *this;
   }
+  /// Sets the name under which the context's bulkhead is configured. By default, that is the name of the context.
   context_builder& guarded_by(std::string bulkhead) {
     this->once("guarded_by");
     self().bulkhead = std::move(bulkhead);
     return *this;
   }
-  /// The context was renamed. `first_name` is the name under which it was first stored.
+  /// Declares that the context was renamed. `first_name` is the name under which it was first stored.
   context_builder& stored_as(std::string first_name) {
     this->once("stored_as");
     self().stored_name = std::move(first_name);
@@ -386,16 +426,19 @@ class context_builder : public resource_builder<State, context_builder<State>> {
                     { evolve(s, e) } -> std::same_as<detail::fields_copied>;
                   })
       if (detail::has_own_evolve<State, typename Event::named>)
-        this->report("would not use the evolve of", type_of<Event>(), "that another file has; declare it in the header of the event");
+        this->report("would not use the evolve of", type_of<Event>(),
+                     "that is defined in another source file; declare that overload in the event's header");
     if constexpr (requires(const Event& e) { evolve(std::declval<State>(), e); })
       this->report("has an evolve of", type_of<Event>(), "that cannot change the state; take the state as a non-const reference");
     return {&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); }};
   }
-  // The state has the member too, so the home of an existing aggregate can be computed.
+  // Sets the function `home`, which computes from a command the number that selects the aggregate's shard. If the state also has the
+  // member, `home` is used for the states of existing aggregates, too.
   template <class Member, record... Command, class Home>
   context_builder& with_placement(Home home) {
-    static_assert(sizeof...(Command) > 0, "name the commands that create or address the aggregate: placed_by<place_order>(…)");
-    this->once("placed_by or lives_with");
+    static_assert(sizeof...(Command) > 0,
+                  "list the commands that create or address the aggregate as template arguments, as in placed_by<place_order>(…)");
+    this->once("placed_by or colocated_with");
     detail::add_types(self().placed_commands, {&type_of<Command>()...});
     self().placement_hash = [home](const value& c) {
       std::optional<std::uint64_t> found;
@@ -412,19 +455,21 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   }
 };
 
+/// Declares the projections, the placement and the finders of one view. system_builder::view() returns this builder.
 template <record Row>
 class view_builder : public resource_builder<Row, view_builder<Row>> {
  public:
   view_builder(system_declaration& system, std::size_t at)
       : resource_builder<Row, view_builder>(system, at, "view", system.views.at(at).name) {}
 
-  /// Events that apply(rows<Row>&, const Event&, const event_meta&) handles.
+  /// Lists the events from which the view is built. Each needs an overload apply(rows<Row>&, const Event&, const event_meta&).
   template <record... Event>
   view_builder& projects() {
     (on<Event>([](rows<Row>& all, const Event& e, const event_meta& m) { apply(all, e, m); }), ...);
     return *this;
   }
-  /// Like projects(), with any function as the projection.
+  /// Declares the projection of one event type, using any function instead of an apply() overload. The function takes (rows<Row>&, const
+  /// Event&, const event_meta&).
   template <record Event, class Apply>
   view_builder& on(Apply apply) {
     detail::add_projection(self(), type_of<Event>(), [apply](row_store& store, const void* e, const event_meta& m) {
@@ -434,8 +479,9 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
     return *this;
   }
 
-  /// Gives each row a unique key, which is this text. Projections can then address a row by its key, and it has the URL
-  /// /COLLECTION/key/KEY and the finder findByKey. The view has no placement, or placed_by() with the same member.
+  /// Makes this text member the unique key of each row. Projections can then address a row by its key. The view also gets the URL
+  /// /COLLECTION/key/KEY and the search findByKey. If a keyed view declares how its rows are placed in shards, it must use placed_by() with
+  /// this member.
   template <class Facts>
   view_builder& keyed_by(std::string Facts::*key) {
     this->once("keyed_by");
@@ -443,43 +489,48 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
     return this->finder("findByKey", key);
   }
 
-  // Each shard projects its own events. So a view needs one of these six placements, also with one shard (docs/views.md). A projection
-  // that breaks its placement throws.
+  // Each of the next six methods declares a placement: how the view's rows are distributed among shards (docs/views.md). With a placement,
+  // each shard projects only its own events, and an event may use only certain rows. A projection that uses another row throws, even in a
+  // system with one shard. Without a placement, an event may use any row, and one shard projects the events of all shards.
 
-  /// An event uses only the row with the number of its aggregate (event_meta::id).
+  /// Stores each row in the shard of its aggregate. An event may use only the row whose id is the id of the event's aggregate
+  /// (event_meta::id).
   view_builder& per_aggregate() { return place({placement_kind::per_aggregate}); }
-  /// An event appends rows, and uses no others.
+  /// Stores each row in the shard of the event that appends it. An event may only append rows, and cannot read or change existing rows.
   view_builder& append_only() { return place({placement_kind::append_only}); }
-  /// An event appends, finds and changes only rows in which this member is the number of its aggregate.
+  /// Stores each row in the shard of the aggregate whose id is in this member. An event may append, find and change only rows in which this
+  /// member is the id of the event's aggregate.
   template <class Member>
-  view_builder& lives_with(Member number) {
-    return place({placement_kind::lives_with, {detail::position_of<Row>(number)}});
+  view_builder& colocated_with(Member id) {
+    return place({placement_kind::colocated_with, {detail::position_of<Row>(id)}});
   }
-  /// An event appends, finds and changes only rows in which this member equals the event's field of the same name. The contexts that
-  /// record the events must be placed by that field, and never change it.
+  /// Distributes the rows among shards by this member. An event may append, find and change only rows in which this member equals the
+  /// event's field of the same name. The contexts that record the events must be placed by that field, and must never change it.
   template <class Member>
   view_builder& placed_by(Member key) {
     return place({placement_kind::placed_by, {detail::position_of<Row>(key)}});
   }
-  /// All events come from the aggregate with this number, and may use any row.
-  view_builder& of_one_aggregate(std::uint64_t number) { return place({placement_kind::of_one_aggregate, {}, number}); }
-  /// An event adds to these integers or amounts of money, in any row, by rows::upsert(). It gives each other member the same value as all
-  /// events of that row do. Reads add up the parts of all shards.
+  /// Declares that all events of the view come from the aggregate with this id. The rows are stored in that aggregate's shard, and an event
+  /// may use any row.
+  view_builder& of_one_aggregate(std::uint64_t id) { return place({placement_kind::of_one_aggregate, {}, id}); }
+  /// Makes each shard store its own subtotals of these members, which reads add up. The members are integers or money. An event may add to
+  /// them in any row, by calling rows::upsert(). For every other member, all events for one row must set the same value.
   template <class... Member>
   requires(sizeof...(Member) > 0) view_builder& adds_up(Member... totals) {
     return place({placement_kind::adds_up, {detail::position_of<Row>(totals)...}});
   }
 
-  /// Raise it (from 1) when a projection changes its logic: the view is then rebuilt from the journal. A new view, a change of the row's
-  /// fields and a change of the events that it takes need no new version.
+  /// Sets the version of the view's logic, which is 1 by default. Increase it when you change the logic of a projection; the view is then
+  /// rebuilt from the journal. A new view, a change of the row's fields and a change of the list of events are detected automatically, and
+  /// need no new version.
   view_builder& version(std::uint32_t logic_version) {
     this->once("version");
     self().version = logic_version;
     return *this;
   }
-  /// Declares a virtual view, whose rows only repeat fields of that context's aggregates under the same numbers. The node stores no rows
-  /// and reads the aggregates instead. The context must have all of the view's fields and finders. External copies still use the
-  /// projections.
+  /// Declares a virtual view, whose rows only repeat fields of the aggregates of `context`, under the same ids. The node stores no rows for
+  /// the view, and reads those aggregates instead. The context must have all of the view's fields and searches. Declare the view's
+  /// projections nevertheless: they are used when the view is exported to an external database.
   view_builder& selects_from(std::string_view context) {
     this->once("selects_from");
     self().source = detail::context_index(*this->system_, context);
@@ -496,17 +547,20 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
   }
 };
 
-/// In a policy: the number of the aggregate that recorded the event is this field of the command.
+/// The type of id_as.
 template <class Field>
-struct number_as_field {};
+struct id_as_field {};
+/// An argument for tell(): sets this field of the command to the id of the aggregate that recorded the event, as in
+/// tell<cancel_drink>(id_as<order_id>).
 template <class Field>
-inline constexpr number_as_field<Field> number_as{};
+inline constexpr id_as_field<Field> id_as{};
 
 template <record Event, record Source>
 class receiver_builder;
 
 namespace detail {
-/// The part of reaction_builder that does not depend on the event's type. It applies the conditions.
+/// The part of reaction_builder that does not depend on the event's type. It also applies the conditions of when() and unless() to each
+/// reaction that is added.
 class reaction_base {
  public:
   reaction_base(system_declaration& system, const record_type& event);
@@ -515,14 +569,14 @@ class reaction_base {
   ~reaction_base();
 
  protected:
-  /// Returns its position.
+  /// Adds a policy, and returns its position in system_declaration::policies.
   std::size_t add_policy(const record_type& command, decltype(policy_declaration::make)&& make) const;
-  void add_sweep(const record_type& command, decltype(sweep_declaration::make)&& make, std::string_view finder,
-                 decltype(sweep_declaration::arguments)&& arguments) const;
+  void add_fan_out(const record_type& command, decltype(fan_out_declaration::make)&& make, std::string_view finder,
+                   decltype(fan_out_declaration::arguments)&& arguments) const;
   void add_notification(std::string_view context, decltype(notification_declaration::make)&& make) const;
   void set_receiver(std::size_t policy, decltype(policy_declaration::to)&& to) const;
   void add_condition(callback<bool(const void* event)>&& test);
-  /// No command if `command` is empty.
+  /// Returns a list that contains `command`, or an empty list if `command` is empty.
   static std::vector<policy_command> as_commands(value&& command);
 
  private:
@@ -531,8 +585,10 @@ class reaction_base {
 
   system_declaration* system_;
   const record_type* event_;
-  callback<bool(const void* event)> applies_;  ///< empty: always
-  std::size_t unused_condition_ = 0;           ///< the mistake that `applies_` is until something uses it
+  callback<bool(const void* event)> applies_;  ///< the combined conditions; if empty, the reactions apply to every event
+  /// Identifies the error that build() reports if a when() or unless() is not followed by a reaction. The error is withdrawn when a
+  /// reaction is added.
+  std::size_t unused_condition_ = 0;
 };
 }  // namespace detail
 
@@ -542,24 +598,28 @@ class reaction_builder : protected detail::reaction_base {
  public:
   explicit reaction_builder(system_declaration& system) : reaction_base(system, type_of<Event>()) {}
 
-  /// Sends a Command composed from the event.
+  /// Declares a policy: the event causes a Command, which is composed from the event's fields. The command is a durable message. It is
+  /// stored together with the event, and takes effect exactly once.
   template <record Command>
   receiver_builder<Event, Event> tell() {
     return tell<Command>([](const Event& e) { return compose<Command>(e); });
   }
+  /// Declares a policy like tell(), and also sets a field of the command to the id of the aggregate that recorded the event. See id_as.
   template <record Command, class Field>
-  receiver_builder<Event, Event> tell(number_as_field<Field>) {
-    return tell<Command>([](const Event& e, const event_meta& m) { return compose<Command>(e, Field{m.number()}); });
+  receiver_builder<Event, Event> tell(id_as_field<Field>) {
+    return tell<Command>([](const Event& e, const event_meta& m) { return compose<Command>(e, Field{m.id}); });
   }
-  /// make(const Event&) or make(const Event&, const event_meta&) → Command or std::optional<Command>
+  /// Like tell(), but a function builds the command. `make` takes (const Event&) or (const Event&, const event_meta&), and returns a
+  /// Command or a std::optional<Command>. If it returns nullopt, nothing is sent.
   template <record Command, class Make>
   receiver_builder<Event, Event> tell(Make make) {
     return {*this, add_policy(type_of<Command>(), [make = std::move(make)](const void* e, const event_meta& m) {
               return as_commands(make_value<Command>(make, e, m));
             })};
   }
-  /// Sends several commands: make(const Event&[, const event_meta&]) → std::vector<Command>. They are recorded with the event, and each is
-  /// delivered separately. Those for one aggregate keep their order.
+  /// Sends several commands for one event. `make` takes (const Event&) or (const Event&, const event_meta&), and returns a
+  /// std::vector<Command>. The commands are stored together with the event, and each is delivered separately. Commands for the same
+  /// aggregate arrive in order.
   template <record Command, class Make>
   receiver_builder<Event, Command> tell_each(Make make) {
     return {*this, add_policy(type_of<Command>(), [make = std::move(make)](const void* e, const event_meta& m) {
@@ -569,21 +629,26 @@ class reaction_builder : protected detail::reaction_base {
               return all;
             })};
   }
-  /// Sends a Command composed from the event to every aggregate that a finder of the receiving context finds, in all shards. Each argument
-  /// is a constant (a status by its name), or a member or function of the Command. The aggregates are found page by page, some time after
-  /// the event; one whose members in the finder do not change meanwhile gets the command exactly once.
+  /// Declares a fan-out: sends a Command, composed from the event, to every aggregate that the search named `finder` finds, in all shards.
+  /// That search must be declared in the context that handles Command. Each argument of the search is a constant (for a status, its text),
+  /// or a member or function of the Command.
+  ///
+  /// The search runs page by page, some time after the event. An aggregate receives the command exactly once, provided that its searched
+  /// members do not change during the search.
   template <record Command, class... Argument>
   reaction_builder tell_all(std::string finder, Argument... arguments) {
     return tell_all<Command>([](const Event& e) { return compose<Command>(e); }, std::move(finder), arguments...);
   }
-  /// make(const Event&[, const event_meta&]) → Command or std::optional<Command>
+  /// Declares a fan-out whose command is built by a function. `make` takes (const Event&) or (const Event&, const event_meta&), and returns
+  /// a Command or a std::optional<Command>.
   template <record Command, class Make, class... Argument>
   requires(!std::convertible_to<Make, std::string>) reaction_builder tell_all(Make make, std::string finder, Argument... arguments) {
     const auto erased = [make = std::move(make)](const void* e, const event_meta& m) { return make_value<Command>(make, e, m); };
-    add_sweep(type_of<Command>(), erased, finder, {detail::erased_argument<Command>(arguments)...});
+    add_fan_out(type_of<Command>(), erased, finder, {detail::erased_argument<Command>(arguments)...});
     return *this;
   }
-  /// make(const Event&[, const event_meta&]) → notification or std::optional<notification>; it waits while `context` is stopped.
+  /// Sends a notification to a person. `make` takes (const Event&) or (const Event&, const event_meta&), and returns a notification or a
+  /// std::optional<notification>. The notification belongs to `context`, and its delivery waits while that context is stopped.
   template <class Make>
   reaction_builder notify(std::string_view context, Make make) {
     add_notification(
@@ -603,7 +668,7 @@ class reaction_builder : protected detail::reaction_base {
   static Made call(const Make& make, const void* e, const event_meta& m) {
     return call_with_event(make, e, m);
   }
-  /// Empty if make() returns std::nullopt.
+  /// Calls make() and returns the command as a value. The value is empty if make() returns std::nullopt.
   template <record Command, class Make>
   static value make_value(const Make& make, const void* e, const event_meta& m) {
     if constexpr (std::is_same_v<decltype(call_with_event(make, e, m)), Command>) {
@@ -615,14 +680,15 @@ class reaction_builder : protected detail::reaction_base {
   }
 };
 
-/// What follows tell() or tell_each().
+/// The builder that tell() and tell_each() return. It adds at(), which sets the receiver of the policy that was just declared.
 template <record Event, record Source>
 class receiver_builder : public reaction_builder<Event> {
  public:
-  receiver_builder(const reaction_builder<Event>& so_far, std::size_t policy) : reaction_builder<Event>(so_far), policy_(policy) {}
+  receiver_builder(const reaction_builder<Event>& partial, std::size_t policy) : reaction_builder<Event>(partial), policy_(policy) {}
 
-  /// Sets the receiver's number: a member or function of the event after tell(), and of each command after tell_each(). By default, a
-  /// command goes to the aggregate that its key finds, or to the sender's own number.
+  /// Sets the id of the command's receiver. After tell(), `to` is a member or function of the event; after tell_each(), it is a member or
+  /// function of each command. Without at(), a command goes to the aggregate with the command's key, or to the aggregate with the same id
+  /// as the sender.
   template <class To>
   reaction_builder<Event> at(To to) {
     this->set_receiver(policy_, [to](const void* event, const void* command) {
@@ -635,19 +701,21 @@ class receiver_builder : public reaction_builder<Event> {
   std::size_t policy_;
 };
 
-/// What follows whenever(): first the conditions, which are members or functions of the event, and then the reactions.
+/// The builder that system_builder::whenever() returns. Write the conditions first (when, unless), and then the reactions (tell, notify).
 template <record Event>
 class policy_builder : public reaction_builder<Event> {
  public:
   using reaction_builder<Event>::reaction_builder;
 
-  /// Restricts the rest of this expression to events that pass the test. All conditions must hold, and they are tested in their order.
+  /// Applies the reactions in the rest of this expression only to events for which `test`, a member or function of the event, is true. If
+  /// there are several conditions, all must hold, and they are tested in order.
   template <class Test>
   [[nodiscard]] policy_builder when(Test test) const {
     auto narrower = *this;
     narrower.add_condition([test](const void* e) { return static_cast<bool>(std::invoke(test, *static_cast<const Event*>(e))); });
     return narrower;
   }
+  /// The opposite of when(): applies the reactions only to events for which `test` is false.
   template <class Test>
   [[nodiscard]] policy_builder unless(Test test) const {
     return when([test](const Event& e) { return !std::invoke(test, e); });
@@ -656,7 +724,7 @@ class policy_builder : public reaction_builder<Event> {
 
 namespace detail {
 
-/// Counts each event as 1.
+/// The default amount of an invariant, which counts each event as 1.
 struct unit_amount {
   template <class Event>
   constexpr std::int64_t operator()(const Event&) const noexcept {
@@ -666,77 +734,80 @@ struct unit_amount {
 struct default_amount {};
 
 template <class Amount, record... Event>
-struct book_line {
+struct invariant_line {
   std::int64_t sign = 1;
   Amount amount{};
 
-  /// Overrides the book's amount for these events. A bool counts as 1 or 0.
+  /// Sets the amount of these events to a member or function of the event, instead of the invariant's amount: adds<paid>(&paid::qty). A
+  /// bool counts as 1 or 0.
   template <class Other>
   requires std::same_as<Amount, default_amount>
-  constexpr book_line<Other, Event...> operator()(Other other) const { return {sign, other}; }
+  constexpr invariant_line<Other, Event...> operator()(Other other) const { return {sign, other}; }
 };
 
 template <class Member>
-struct numbered {
-  Member number;
+struct id_member {
+  Member id;
 };
 
 }  // namespace detail
 
-/// Events that add to a side of a book.
+/// Events that add to a side of an invariant.
 template <record... Event>
-inline constexpr detail::book_line<detail::default_amount, Event...> adds{1, {}};
-/// Events that subtract from a side of a book.
+inline constexpr detail::invariant_line<detail::default_amount, Event...> adds{1, {}};
+/// Events that subtract from a side of an invariant.
 template <record... Event>
-inline constexpr detail::book_line<detail::default_amount, Event...> subtracts{-1, {}};
+inline constexpr detail::invariant_line<detail::default_amount, Event...> subtracts{-1, {}};
 
-/// In a book: the member of the right side's events that holds the number of the left side's aggregate.
+/// For invariant_builder::right(): names the member of the right side's events that contains the id of the matching aggregate on the left
+/// side. Without matched_by(), the aggregates of both sides are matched by having the same id.
 template <class Member>
-constexpr detail::numbered<Member> numbered_by(Member member) {
+constexpr detail::id_member<Member> matched_by(Member member) {
   return {member};
 }
 
-/// Writes the two sides of a book:
-///   s.book("payments", "Each order that stands has its payment.")
+/// Declares the two sides of an invariant, each with a label and the events that change it:
+///   s.invariant("payments", "Each valid order has a payment.")
 ///       .left("orders", adds<ordered, order_cancel_reverted>, subtracts<order_canceled>)
 ///       .right("payments", adds<payment_approved>, subtracts<payment_canceled>);
 template <class Amount>
-class book_builder : detail::builder_base {
+class invariant_builder : detail::builder_base {
  public:
-  book_builder(system_declaration& system, std::size_t at, Amount amount)
-      : builder_base(system, at, "book", system.books.at(at).name), amount_(amount) {}
+  invariant_builder(system_declaration& system, std::size_t at, Amount amount)
+      : builder_base(system, at, "invariant", system.invariants.at(at).name), amount_(amount) {}
 
-  /// Sums this member of the events instead of counting them. Both sides follow it in the same expression.
+  /// Adds up this member of the events instead of counting the events. Call left() and right() after sums(), in the same expression.
   template <class Member>
-  book_builder<Member> sums(Member member) {
+  invariant_builder<Member> sums(Member member) {
     once("sums");
     if (has_call("left") || has_call("right")) report(sums_misplaced);
     return {*system_, at_, member};
   }
   template <class... Line>
-  book_builder& left(std::string name, const Line&... lines) {
+  invariant_builder& left(std::string name, const Line&... lines) {
     begin_side("left");
     self().left = std::move(name);
-    (add(book_side::left, lines, nullptr), ...);
+    (add(invariant_side::left, lines, nullptr), ...);
     return *this;
   }
   template <class... Line>
-  book_builder& right(std::string name, const Line&... lines) {
+  invariant_builder& right(std::string name, const Line&... lines) {
     begin_side("right");
     self().right = std::move(name);
-    (add(book_side::right, lines, nullptr), ...);
+    (add(invariant_side::right, lines, nullptr), ...);
     return *this;
   }
   template <class Member, class... Line>
-  book_builder& right(std::string name, detail::numbered<Member> by, const Line&... lines) {
+  invariant_builder& right(std::string name, detail::id_member<Member> by, const Line&... lines) {
     begin_side("right");
     self().right = std::move(name);
-    (add(book_side::right, lines, by.number), ...);
+    (add(invariant_side::right, lines, by.id), ...);
     return *this;
   }
-  /// One side comes from outside, through the work of this schedule (schedule_builder::progress_from). The book then says up to when it was
-  /// compared, and is not balanced while that work is overdue.
-  book_builder& compared_by(std::string schedule) {
+  /// Declares that the data of one side comes from an external service, and is fetched by the work of this schedule (see
+  /// schedule_builder::progress_from). The invariant's status then shows the time up to which the sides were compared. The invariant is not
+  /// satisfied while the schedule's work is overdue.
+  invariant_builder& compared_by(std::string schedule) {
     once("compared_by");
     self().compared_by = std::move(schedule);
     return *this;
@@ -745,28 +816,28 @@ class book_builder : detail::builder_base {
  private:
   static constexpr std::string_view sums_misplaced = "has a side to which sums does not apply; write .sums(…).left(…).right(…)";
 
-  book_declaration& self() { return system_->books.at(at_); }
+  invariant_declaration& self() { return system_->invariants.at(at_); }
   void begin_side(std::string_view side) {
     once(side);
     if (std::same_as<Amount, detail::unit_amount> && has_call("sums")) report(sums_misplaced);
   }
 
-  template <class Number, class Own, record... Event>
-  void add(book_side side, const detail::book_line<Own, Event...>& line, Number number) {
+  template <class Id, class Own, record... Event>
+  void add(invariant_side side, const detail::invariant_line<Own, Event...>& line, Id id) {
     if constexpr (std::is_same_v<Own, detail::default_amount>)
-      (add_event<Event>(side, line.sign, amount_, number), ...);
+      (add_event<Event>(side, line.sign, amount_, id), ...);
     else
-      (add_event<Event>(side, line.sign, line.amount, number), ...);
+      (add_event<Event>(side, line.sign, line.amount, id), ...);
   }
-  template <record Event, class Counted, class Number>
-  void add_event(book_side side, std::int64_t sign, Counted amount, Number number) {
-    decltype(book_entry::number) number_in;
-    if constexpr (!std::is_null_pointer_v<Number>)
-      number_in = [=](const void* e) { return static_cast<std::uint64_t>(std::invoke(number, *static_cast<const Event*>(e))); };
+  template <record Event, class Counted, class Id>
+  void add_event(invariant_side side, std::int64_t sign, Counted amount, Id id) {
+    decltype(invariant_entry::id) id_in;
+    if constexpr (!std::is_null_pointer_v<Id>)
+      id_in = [=](const void* e) { return static_cast<std::uint64_t>(std::invoke(id, *static_cast<const Event*>(e))); };
     const auto amount_in = [=](const void* e) {
       return sign * static_cast<std::int64_t>(std::invoke(amount, *static_cast<const Event*>(e)));
     };
-    detail::add_entry(self(), type_of<Event>(), side, amount_in, std::move(number_in));
+    detail::add_entry(self(), type_of<Event>(), side, amount_in, std::move(id_in));
   }
 
   Amount amount_;
@@ -775,12 +846,15 @@ class book_builder : detail::builder_base {
 /// Builds a system_declaration. Contexts, views and finders are stored by name, so they can be declared in any order.
 class system_builder {
  public:
-  /// It is cold, so that the compiler spends little time on the function that declares a system.
+  /// `name` is the name of the system. The constructor is marked cold, so that the compiler spends little time optimizing the large
+  /// function that declares a system.
   [[gnu::cold]] explicit system_builder(std::string name);
   system_builder(const system_builder&);
   system_builder(system_builder&&) noexcept;
   ~system_builder();
 
+  /// Declares a context whose aggregates have this State. `name` identifies the context in settings, logs and stored data. `singular` and
+  /// `collection` are the names in the HTTP API, such as "order" and "orders".
   template <record State>
   context_builder<State> context(std::string_view name, std::string_view singular, std::string_view collection) {
     auto& c = add_context(name, singular, collection, type_of<State>());
@@ -788,53 +862,66 @@ class system_builder {
       c.archived = [](const void* s) { return archived(*static_cast<const State*>(s)); };
     return {system_, c.index};
   }
-  /// A context that owns views and notifications only. One that was renamed also gives the name under which it was first stored.
+  /// Declares a context without aggregates, which only owns views and notifications (messages to people). If the context was renamed,
+  /// `stored_as` is the name under which it was first stored.
   void context(std::string name, std::string_view stored_as = {});
-  /// An external service, with the default of its URL. It is a context, too: it has an outbox and a bulkhead, and can be stopped.
+  /// Declares an external service. `url` is the default of the setting NAME.url. A service is also a context: it has an outbox and a
+  /// bulkhead, and an operator can stop it.
   service_builder external(std::string name, std::string url = {});
-  /// The system had a context with this stored name. Its aggregates are no longer served, and its records stay in the journal.
+  /// Declares that the system used to have a context with this stored name. Its aggregates are no longer served, but its records stay in
+  /// the journal.
   void removed_context(std::string stored_name) { add_context(std::move(stored_name)).is_removed = true; }
-  /// The system had events or commands with these stored names. They stay in the journal, and read as records without fields.
-  /// A replay skips such an event, so keep every event that a state still depends on.
+  /// Declares that the system used to have events or commands with these stored names. They stay in the journal, and are read as records
+  /// without fields. A replay skips such an event, so do not remove an event on which a state still depends.
   void removed_types(const std::vector<std::string>& stored_names);
 
+  /// Declares a view (a read model) with rows of this type. `context` is the name of the context that owns the view. `singular` and
+  /// `collection` are the names in the HTTP API.
   template <record Row>
   view_builder<Row> view(std::string_view context, std::string_view singular, std::string_view collection) {
     return {system_, add_view(context, singular, collection, type_of<Row>())};
   }
+  /// Begins the declaration of the reactions to an event, as in whenever<payment_approved>().tell<make_drink>().
   template <record Event>
   policy_builder<Event> whenever() {
     return policy_builder<Event>(system_);
   }
 
-  /// Sends a command at each due time of a cron expression: minute, hour, day of the month, month and day of the week. `cron` is the
-  /// default of the setting NAME.cron; an empty one never fires. `time_zone` is the default of NAME.timeZone; an empty one stands for
-  /// node.timeZone. make(const due_time&) → Command or std::optional<Command>
+  /// Declares a schedule, which sends a command at each due time of a cron expression (minute, hour, day of the month, month, day of the
+  /// week). make(const due_time&) returns a Command or a std::optional<Command>.
+  ///
+  /// `cron` is the default of the setting NAME.cron; with an empty expression, the schedule never fires. `time_zone` is the default of the
+  /// setting NAME.timeZone; an empty zone means node.timeZone.
   template <record Command, class Make>
   schedule_builder schedule(std::string name, std::string cron, Make make, std::string time_zone = {}) {
     return add_schedule({std::move(name), &type_of<Command>(), detail::erased_schedule<Command>(std::move(make))}, std::move(cron),
                         std::move(time_zone));
   }
-  /// Sends a command once in the cluster when restored data are first served. `make` is as in schedule().
+  /// Sends a command once in the whole cluster when the system first runs on restored data. `make` is the same as for schedule().
   template <record Command, class Make>
   schedule_builder after_restore(std::string name, Make make) {
     return add_schedule({std::move(name), &type_of<Command>(), detail::erased_schedule<Command>(std::move(make)), false, true}, {}, {});
   }
 
-  /// Declares a consistency check (book_declaration). `invariant_text` states in one sentence what holds whenever no saga is in progress.
-  book_builder<detail::unit_amount> book(std::string_view name, std::string_view invariant_text);
+  /// Declares an invariant (see invariant_declaration). `statement` is one sentence that says what must hold whenever no saga is in
+  /// progress.
+  invariant_builder<detail::unit_amount> invariant(std::string_view name, std::string_view statement);
 
-  /// These roles are staff, like managers and operators: they have no budget, and an erasure leaves their names. All others are customers.
+  /// Declares these roles as staff, like the built-in roles of managers and operators. Staff have no quota, and an erasure does not remove
+  /// their names. All other roles count as customers.
   void staff_roles(const std::vector<std::string>& roles);
+  /// Declares a setting that operators can configure, and that rules read with given::setting().
   void setting(setting_declaration s);
-  /// A program without this module refuses to serve the system. A module's declare() calls it.
+  /// Declares that the system needs this module, so a program that lacks the module does not serve the system. A module's declare()
+  /// function calls this.
   void needs_module(std::string name);
-  /// Adds a constant member to every object of the event feed, for consumers that expect it.
+  /// Adds a boolean member with a constant value to every event in the event feed, for existing consumers that expect such a member.
   void add_event_attribute(std::string member, bool is);
   /// Formats HTTP responses as Spring Data REST does, for a system that replaces such a service (docs/http.md).
   void spring_compatible() { system_.is_spring_compatible = true; }
 
-  /// Resolves receivers and checks the whole. Throws std::logic_error with one line for each mistake.
+  /// Finds the receiving context of each policy, validates the whole declaration, and returns it. Throws std::logic_error with one line for
+  /// each mistake.
   system_declaration build() &&;
 
  private:

@@ -1,14 +1,16 @@
-// Sends commands to a running system, reads its rows and subscribes to its events. node::client() and test_node::client() return one.
+// A client that sends commands to a running system, reads its rows and subscribes to its events. Get a client from node::client() or
+// test_node::client().
 //
 //   const auto placed = client.send<order>(place_order{…}, {.idempotency_key = "cart-7"}).get();
 //   if (!placed) std::cerr << placed.why().detail;
 //   client.read<stock>("A-17", {}, [](const result<versioned_row<stock>>& found) { … });
 //   auto labels = client.subscribe<shipped>("labels", [](const received_event<shipped>& e) { print(e.event), e.acknowledge(); });
 //
-// Results and rejections are those of the HTTP API, for a client with every permission. No call blocks. Each returns a future, or takes a
-// callback, which is called exactly once. All callbacks of a node run on one thread that does nothing else; an exception is logged.
+// Results and rejections are the same as in the HTTP API for a client with every permission. No call blocks: each either returns a future,
+// or takes a callback that is called exactly once. All callbacks of a node run on one dedicated thread. An exception from a callback is
+// logged.
 //
-// A handle: cheap to copy, and thread-safe. It may outlive its node, and then rejects each request as `stopped`.
+// A system_client is a handle, which is cheap to copy and thread-safe. It may outlive its node; it then rejects each request as `stopped`.
 #pragma once
 
 #include <concepts>
@@ -30,7 +32,7 @@
 
 namespace crema {
 
-/// The number of a row, or its key in a collection with keyed_by().
+/// Identifies a row by its id or, in a collection that is declared with keyed_by(), by its key.
 struct row_address {
   row_address() = default;
   row_address(std::integral auto number) : id(static_cast<std::uint64_t>(number)) {}  // NOLINT(google-explicit-constructor)
@@ -42,7 +44,7 @@ struct row_address {
   std::optional<std::string> key;
 };
 
-/// An argument of a finder, as written in a URL: "Paid", "2021-05-05", 7.
+/// An argument of a finder (a declared search), as written in a URL: "Paid", "2021-05-05", 7.
 struct finder_argument {
   finder_argument(std::string is) : text(std::move(is)) {}              // NOLINT(google-explicit-constructor)
   finder_argument(const char* is) : text(is) {}                         // NOLINT(google-explicit-constructor)
@@ -50,19 +52,23 @@ struct finder_argument {
   std::string text;
 };
 
-/// The state of an aggregate, or a row of a view.
+/// The result of a command or a read: the state of an aggregate or a row of a view, with its id and version.
 template <class Row>
 struct versioned_row {
   Row row;
   std::uint64_t id = 0;
-  std::uint64_t version = 0;              ///< of an aggregate: the number of its events. 0: the command has created no aggregate
-  bool is_replayed = false;               ///< it is the stored result for the same idempotency key
-  std::vector<child_address> children{};  ///< of a command's result: those that its events create
-  value answer{};                         ///< of a command's result: set if its rule ends with answering(); see as<Reply>()
-  bool may_be_stale = false;              ///< of a read: it may lack the step of a committed transaction, as with Crema-Pending-Shards
+  /// For an aggregate: the number of events that it has recorded. After a command, 0 means that the command did not create an aggregate.
+  std::uint64_t version = 0;
+  /// True if the command was not executed again, and this is the stored result of an earlier command with the same idempotency key.
+  bool is_replayed = false;
+  std::vector<child_address> children{};  ///< after a command: the child aggregates that its events create
+  value answer{};                         ///< after a command: the reply, if the rule used answering(); read it with as<Reply>()
+  /// After a read: true if the row may lack a change of a committed transaction. HTTP reports this case in the header Crema-Pending-Shards.
+  bool may_be_stale = false;
 };
 
-/// Receives events while it exists. Its end waits for a running handler, and stores the position.
+/// Keeps a subscription active. When the last copy is destroyed, the destructor waits for a running handler, and stores the subscription's
+/// position.
 using subscription_handle = std::shared_ptr<void>;
 
 namespace detail {
@@ -71,10 +77,10 @@ struct client_request {
   const record_type* row = nullptr;
   std::optional<row_address> to{};
   request_options options{};
-  value command{};  ///< empty: it reads
+  value command{};  ///< empty if the request is a read
   std::string finder{};
   std::vector<crema::finder_argument> arguments{};
-  bool has_callback = false;  ///< the handler may block
+  bool has_callback = false;  ///< if true, the result handler calls the user's code, which may block
 };
 
 class client_port {
@@ -97,8 +103,9 @@ class system_client {
 
   explicit system_client(std::shared_ptr<detail::client_port> port) : port_(std::move(port)) {}
 
-  /// Sends a command of on_create() or keyed_by(): to a new aggregate, or to the one that its key finds. The result is the aggregate's
-  /// state after the command, once that is durable. A field that has its default counts as left out.
+  /// Sends a command that is listed in on_create() or keyed_by(), either to a new aggregate or to the aggregate with the command's key. The
+  /// result is the aggregate's state after the command, and arrives when the change is durable. A field that has its default value is
+  /// treated as if a request had omitted it.
   template <record State, record Command>
   std::future<result<versioned_row<State>>> send(Command command, request_options options = {}) const {
     return promise<versioned_row<State>>({&type_of<State>(), {}, std::move(options), value::of(std::move(command))});
@@ -108,7 +115,7 @@ class system_client {
     call({&type_of<State>(), {}, std::move(options), value::of(std::move(command))}, std::move(done));
   }
 
-  /// Sends a command to an existing aggregate. Its context must handle it, but need not offer it over HTTP.
+  /// Sends a command to an existing aggregate. The aggregate's context must handle the command, but need not offer it over HTTP.
   template <record State, record Command>
   std::future<result<versioned_row<State>>> send(row_address to, Command command, request_options options = {}) const {
     return promise<versioned_row<State>>({&type_of<State>(), std::move(to), std::move(options), value::of(std::move(command))});
@@ -118,7 +125,8 @@ class system_client {
     call({&type_of<State>(), std::move(to), std::move(options), value::of(std::move(command))}, std::move(done));
   }
 
-  /// Reads an aggregate, with every change that any node has acknowledged before; or a row of a view, which may lag behind.
+  /// Reads an aggregate or a row of a view. The state of an aggregate includes every change that any node acknowledged before the call. A
+  /// view may lag behind.
   template <record Row>
   std::future<result<versioned_row<Row>>> read(row_address at, request_options options = {}) const {
     return promise<versioned_row<Row>>({&type_of<Row>(), std::move(at), std::move(options)});
@@ -128,7 +136,8 @@ class system_client {
     call({&type_of<Row>(), std::move(at), std::move(options)}, std::move(done));
   }
 
-  /// Reads all rows of a finder or a sum into memory: find<order>("findByStatus", {"Paid"}).
+  /// Runs a declared search (finder) or sum, and reads all resulting rows into memory, without paging: find<order>("findByStatus",
+  /// {"Paid"}).
   template <record Row>
   std::future<result<std::vector<versioned_row<Row>>>> find(std::string finder, std::vector<finder_argument> arguments,
                                                             request_options options = {}) const {
@@ -140,11 +149,14 @@ class system_client {
     call({&type_of<Row>(), {}, std::move(options), {}, std::move(finder), std::move(arguments)}, std::move(done));
   }
 
-  /// Calls handler(const received_event<Event>&) with each event of these types, at least once, and with those of one aggregate in order.
-  /// `name` is that of a consumer group: it goes on after its last acknowledged event, or begins with the system's first. Nodes that
-  /// subscribe under one name share its events. The handler has a thread of its own, and may block. If it throws, the event is delivered
-  /// again. Throws std::invalid_argument for an invalid name, a name that this node uses for other types, or an event that the system does
-  /// not record, and std::runtime_error if the node has stopped.
+  /// Calls handler(const received_event<Event>&) for each event of these types. Each event is delivered at least once, and the events of
+  /// one aggregate are delivered in order. The handler runs on its own thread, and may block. If it throws, the event is delivered again.
+  ///
+  /// `name` is the name of a consumer group. The subscription resumes after the last event that the group has acknowledged; a new group
+  /// begins with the system's first event. Nodes that subscribe with the same name divide the events among themselves.
+  ///
+  /// Throws std::invalid_argument if the name is invalid, if this node already uses the name for other event types, or if the system does
+  /// not record one of the events. Throws std::runtime_error if the node has stopped.
   template <record... Event, class Handler>
   requires(sizeof...(Event) > 0) [[nodiscard]] subscription_handle subscribe(std::string name, Handler handler) const {
     return port_->subscribe(std::move(name), {&type_of<Event>()...},

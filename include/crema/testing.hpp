@@ -1,4 +1,5 @@
-// The whole test kit: link Crema::testing, and see docs/testing.md. It works with any test framework, or with none.
+// Includes the whole test kit, which works with any test framework, or without one. Link the CMake target Crema::testing, and see
+// docs/testing.md.
 #pragma once
 
 #include <crema/testing/expect.hpp>

@@ -52,8 +52,8 @@ std::vector<std::string> roles_in(const system_settings& settings) {
 
 result<outcome> decide(const device&, const invite_device& c, const given& g) {
   if (g.exists) return rejection::already("device", "invited");
-  // Otherwise anybody could leave a link on an open node, and use it once the node is protected.
-  if (c.history.empty()) return rejection::conflict("Devices are off; start the node with security.devices=true.");
+  // Without this check, anybody could create a link while the node requires no sign-in, and use the link after sign-in has been enabled.
+  if (c.timeline.empty()) return rejection::conflict("Sign-in with devices is disabled. Start the node with security.devices=true.");
   if (!c.is_owner_link && std::ranges::count(roles_in(*g.settings), c.role) == 0)
     return rejection::invalid("role", "Field 'role' must be one of " + g.setting<std::string>(roles_setting) + " (devices.roles).");
   if (const auto example = link_key::fields().front().example; c.link_digest == digest_of_key(example.substr(1, example.size() - 2)))
@@ -65,7 +65,7 @@ result<outcome> decide(const device&, const invite_device& c, const given& g) {
 }
 
 result<outcome> decide(const device& s, const sign_in_device& c, const given& g) {
-  const bool is_open = is_invited(s, g) && g.now.ms < s.link_expires_at.ms && s.history == c.history;
+  const bool is_open = is_invited(s, g) && g.now.ms < s.link_expires_at.ms && s.timeline == c.timeline;
   if (!is_open || !equal_in_constant_time(s.key_digest, c.link_digest)) return rejection::no_such("link");
   auto signed_in = record_event<device_signed_in>(s, status{device_status::active}, link_times{s.link_expires_at, g.now},
                                                   last_seen_at{g.now}, key_digest{c.key_digest});
@@ -76,7 +76,8 @@ result<outcome> decide(const device& s, const note_device_use&, const given& g) 
   return is_last_seen_stale(s, g.now, *g.settings) ? record_event<device_seen>(s, last_seen_at{g.now}) : nothing();
 }
 
-// A revocation is final, so it waits for a second look: a clock that is briefly far ahead must not revoke every device.
+// A revocation is final, so the device is checked a second time after a delay. Otherwise a clock that briefly jumps far ahead would revoke
+// every device.
 result<outcome> decide(const device& s, const check_idle_device&, const given& g) {
   if (s.status != device_status::active) return nothing();
   return nothing().then_after(expiry_timer, std::chrono::milliseconds(idle_ms_max(*g.settings) / 100), expire_idle_device{});
@@ -99,7 +100,7 @@ result<outcome> decide(const device& s, const revoke_owner_link&, const given& g
 }
 
 result<outcome> decide(const device& s, const revoke_restored_device& c, const given& g) {
-  return g.exists && s.history != c.history ? revoked(s) : nothing();
+  return g.exists && s.timeline != c.timeline ? revoked(s) : nothing();
 }
 
 void declare(system_builder& system, const std::vector<std::string>& roles) {
@@ -108,20 +109,22 @@ void declare(system_builder& system, const std::vector<std::string>& roles) {
   for (const auto& role : roles) listed += (listed.empty() ? "" : ", ") + role;
   system.setting({roles_setting, listed, "Comma-separated roles that a manager can assign to a device.", 1, 1000});
   system.setting({expiry_setting, std::int64_t{3'600'000}, "How long the one-time link of a device can be used.", 1000, 604'800'000});
-  system.setting({idle_setting, std::int64_t{7'776'000'000}, "A device that is not used for so long is signed out. The default is 90 days.",
-                  1000, 34'560'000'000});
+  system.setting({idle_setting, std::int64_t{7'776'000'000},
+                  "A device that is not used for this long is signed out. The default is 90 days.", 1000, 34'560'000'000});
 
   system.context<device>("device", "device", "devices")
       .handles<invite_device, sign_in_device, revoke_device, expire_device_link, revoke_owner_link, revoke_restored_device>()
       .handles<note_device_use, check_idle_device, expire_idle_device>()
       .records<device_invited, device_signed_in, device_seen, device_revoked>()
-      .is_reference_data()  // so that the other microservices know the devices while this one is down
+      // Every microservice gets a copy of the devices, so it can check a session while the devices' own microservice is down.
+      .is_reference_data()
       .on_create<invite_device>()
       .on_remove<revoke_device>()
       .finder_among(status_finder, &device::status, {"Invited", "Active"})
       .used_when([](const system_settings& settings) { return settings.contains("security.devices"); });
 
-  // Each start of each node may have printed a link. Devices from before a restore are refused already; this takes them off the list.
+  // Every start of a node may have printed an owner's link, so the unused links are revoked when the owner signs in. Devices from before a
+  // restore can no longer sign in; revoking them also removes them from the list of devices.
   system.whenever<device_signed_in>()
       .when([](const auto& e) { return e.is_owner_link; })
       .tell_all<revoke_owner_link>(status_finder, "Invited")

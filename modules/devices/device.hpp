@@ -1,5 +1,7 @@
-// A browser that may use the system in one role. It is Invited while its link is unused, and Active once it has a session.
-// Only digests of keys are stored. Pure.
+// The aggregate "device": a browser that may use the system in one role. A device is Invited while its one-time sign-in link is unused, and
+// Active once the browser has signed in. Keys are never stored, only their digests.
+//
+// These are pure functions, which the device's entity calls for one message at a time.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +16,8 @@ namespace crema::devices {
 
 inline constexpr char status_finder[] = "findByStatus", expiry_setting[] = "devices.linkExpiryMs";
 
-/// Returns nullopt unless the key has 32 to 64 hexadecimal digits.
+/// Returns the digest that is stored in place of a link's or a session's key. Returns nullopt unless the key has 32 to 64 hexadecimal
+/// digits.
 std::optional<std::string> digest_of_key(std::string_view key);
 /// The roles that a manager can give to a device.
 std::vector<std::string> roles_in(const system_settings& settings);
@@ -29,17 +32,18 @@ struct name_and_role {
             field<&name_and_role::role>("role")
                 .mandatory()
                 .length(1, 60)
-                .described_as("One of the setting devices.roles.")
+                .described_as("One of the roles that the setting devices.roles lists.")
                 .with_example(R"("manager")")};
   }
 };
 
-/// The data's history id, which the HTTP API fills in. A restore begins another one, and may have undone a revocation.
-struct data_history {
-  static constexpr std::string_view field_name = "history";
+/// The id of the current timeline (the history of the data since the last restore), which the HTTP API fills in. A device is valid only in
+/// the timeline in which it was invited, because a restore may have undone the device's revocation.
+struct data_timeline {
+  static constexpr std::string_view field_name = "timeline";
 
-  std::string history{};  ///< empty: security.devices is off
-  static field_list fields() { return {field<&data_history::history>(field_name).hide()}; }
+  std::string timeline{};  ///< empty if the setting security.devices is off
+  static field_list fields() { return {field<&data_timeline::timeline>(field_name).hide()}; }
 };
 
 struct link_key {
@@ -59,7 +63,7 @@ struct key_digest {
   static field_list fields() { return {field<&key_digest::key_digest>("keyDigest").hide()}; }
 };
 
-/// A node made the link when it started.
+/// Whether a node created the sign-in link at startup, for the first manager. Managers create all other links.
 struct is_owner_link {
   bool is_owner_link = false;
   static field_list fields() { return {field<&is_owner_link::is_owner_link>("isOwnerLink").hide()}; }
@@ -76,11 +80,12 @@ struct link_times {
 struct last_seen_at {
   std::optional<timestamp> last_seen_at{};
   static field_list fields() {
-    return {field<&last_seen_at::last_seen_at>("lastSeenAt").described_as("It may be behind by a hundredth of devices.idleExpiryMs.")};
+    return {field<&last_seen_at::last_seen_at>("lastSeenAt")
+                .described_as("When the device was last used. The time may lag by up to a hundredth of devices.idleExpiryMs.")};
   }
 };
 
-using device_facts = facts<name_and_role, status<device_status>, link_times, last_seen_at, key_digest, data_history, is_owner_link>;
+using device_facts = facts<name_and_role, status<device_status>, link_times, last_seen_at, key_digest, data_timeline, is_owner_link>;
 
 struct device_invited : event<"DeviceInvited", device_facts> {};
 struct device_signed_in : event<"DeviceSignedIn", device_facts> {};
@@ -90,23 +95,25 @@ struct device_revoked : event<"DeviceRevoked", device_facts> {};
 struct device : state<"device", device_facts> {};
 
 inline bool archived(const device& s) { return s.status == device_status::revoked; }
-/// Whether it has signed in, and has not been unused for too long since. This does not wait for the timer that revokes it.
+/// Whether the device has signed in, and was used within devices.idleExpiryMs. An idle session is invalid at once, even if the timer that
+/// revokes the device has not fired yet.
 bool has_session(const device& s, timestamp now, const system_settings& settings);
-/// Whether a use should be recorded. Most are not, so that reading causes hardly any writes.
+/// Whether `last_seen_at` is old enough that the current request should update it. Most requests do not update it, so that read requests
+/// cause hardly any writes.
 bool is_last_seen_stale(const device& s, timestamp now, const system_settings& settings);
 
-struct invite_device : command<"invite_device", name_and_role, link_key, data_history, is_owner_link> {};
-struct sign_in_device : command<"sign_in_device", link_key, key_digest, data_history> {};
+struct invite_device : command<"invite_device", name_and_role, link_key, data_timeline, is_owner_link> {};
+struct sign_in_device : command<"sign_in_device", link_key, key_digest, data_timeline> {};
 struct revoke_device : command<"revoke_device"> {};
 struct expire_device_link : command<"expire_device_link"> {};
 struct note_device_use : command<"note_device_use"> {};
 struct check_idle_device : command<"check_idle_device"> {};
 struct expire_idle_device : command<"expire_idle_device"> {};
 struct revoke_owner_link : command<"revoke_owner_link"> {};
-struct revoke_restored_device : command<"revoke_restored_device", data_history> {};
+struct revoke_restored_device : command<"revoke_restored_device", data_timeline> {};
 
 result<outcome> decide(const device&, const invite_device&, const given&);
-result<outcome> decide(const device&, const sign_in_device&, const given&);  // every refusal is not_found
+result<outcome> decide(const device&, const sign_in_device&, const given&);  // every rejection is not_found
 result<outcome> decide(const device&, const revoke_device&, const given&);
 result<outcome> decide(const device&, const expire_device_link&, const given&);
 result<outcome> decide(const device&, const note_device_use&, const given&);

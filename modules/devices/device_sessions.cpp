@@ -49,7 +49,7 @@ http::ask_plan ask_device(const site& s, const request& r, std::uint64_t id, val
   return plan;
 }
 
-// Nobody waits for the result. If it fails, the device's next request tries again.
+// Records that the device was used, without waiting for the result. If the command fails, the device's next request sends it again.
 void note_use(const site& s, std::uint64_t id, const principal& user) {
   command_request command;
   command.context = s.settings.sessions->rows().index;
@@ -61,7 +61,7 @@ void note_use(const site& s, std::uint64_t id, const principal& user) {
 
 http::action sign_out(const site& s, const request& r, std::uint64_t id) {
   return ask_device(s, r, id, value::of(revoke_device{}), [&s](const request& now, const command_response& done) {
-    if (done.refused && done.refused->kind != rejection_kind::not_found) return render(*done.refused, now);
+    if (done.rejected && done.rejected->kind != rejection_kind::not_found) return render(*done.rejected, now);
     response answer{204, {}, {}, http::end_session(s.base_path(now))};
     answer.signed_in_or_out = identity::name_of(*now.session_principal);
     return answer;
@@ -71,7 +71,7 @@ http::action sign_out(const site& s, const request& r, std::uint64_t id) {
 // Renews the cookie, so that a device that is in use stays signed in.
 http::action renew(const site& s, const request& r, std::uint64_t id) {
   auto answer = describe_device(s, *r.session_principal, id);
-  if (http::bearer_token(r).empty()) answer.headers += http::begin_lasting_session(http::token_of(r), s.base_path(r));
+  if (http::bearer_token(r).empty()) answer.headers += http::begin_persistent_session(http::token_of(r), s.base_path(r));
   return answer;
 }
 
@@ -86,7 +86,7 @@ collection_ref devices_of(const system_declaration& system) {
 }
 
 bool is_signed_in(const device& d, const query_port& served, const system_settings& settings) {
-  return d.history == served.history() && has_session(d, wall_time(), settings);
+  return d.timeline == served.timeline() && has_session(d, wall_time(), settings);
 }
 
 std::optional<stored_session> device_sessions::parse(std::string_view token) const {
@@ -116,24 +116,24 @@ std::optional<http::action> device_sessions::handle(const site& s, const request
   return r.verb == http::method::remove ? sign_out(s, r, session->id) : renew(s, r, session->id);
 }
 
-// The session gets a key of its own, so a link that stays in a chat or in a browser's history is worth nothing.
+// The session gets a new random key. A used link that remains in a chat or in a browser's history therefore gives no access.
 http::action device_sessions::sign_in(const site& s, const request& r, std::string_view link_text) const {
   const auto link = parse_link(link_text);
   if (!link) return render(unusable_link(), r);
-  // Otherwise a manager who tries out a sign-in link would lose the current session.
+  // A browser that is already signed in cannot use a link. Otherwise a manager who tries out a link would lose the current session.
   if (r.session_principal)
     return render(http::problem{http::problem_code::conflict, "This browser is signed in as a device. Sign out first.", "link"}, r);
-  const std::string history(s.facade.history());
-  if (history.empty()) return render(rejection::stopped("This node is starting; try again."), r);
+  const std::string timeline(s.facade.timeline());
+  if (timeline.empty()) return render(rejection::stopped("This node is starting; try again."), r);
   const auto token = std::string(token_prefix) + std::to_string(link->id) + "." + identity::random_secret("for a device");
   const auto session = parse(token).value();
-  const auto command = compose<sign_in_device>(link_key{link->digest}, key_digest{session.digest}, data_history{history});
+  const auto command = compose<sign_in_device>(link_key{link->digest}, key_digest{session.digest}, data_timeline{timeline});
   return ask_device(s, r, session.id, value::of(command), [this, &s, token, session](const request& now, const command_response& done) {
-    if (done.refused && done.refused->kind != rejection_kind::not_found) return render(*done.refused, now);
-    const auto requester = done.refused ? nullptr : principal_of(s, session, done.resource);
+    if (done.rejected && done.rejected->kind != rejection_kind::not_found) return render(*done.rejected, now);
+    const auto requester = done.rejected ? nullptr : principal_of(s, session, done.resource);
     if (!requester) return render(unusable_link(), now);
     auto answer = describe_device(s, *requester, session.id);
-    answer.headers += http::begin_lasting_session(token, s.base_path(now));
+    answer.headers += http::begin_persistent_session(token, s.base_path(now));
     answer.signed_in_or_out = identity::name_of(*requester);
     return answer;
   });
@@ -147,7 +147,7 @@ void device_sessions::describe(nlohmann::json& document) const {
   using http::openapi::described, http::openapi::text;
   auto& members = document["components"]["schemas"]["session"]["properties"];
   members["deviceRoles"] = described(http::openapi::list_of(text), "The roles that a manager can give to a device.");
-  members["device"] = described(http::openapi::number, "The number of this browser in /devices.");
+  members["device"] = described(http::openapi::number, "The id of this browser in /devices.");
   auto& operations = document["paths"]["/session"];
   operations["post"]["summary"] = "Sign in with a token or a link";
   operations["delete"]["summary"] = "Sign out, which revokes a device";
@@ -157,7 +157,7 @@ void device_sessions::describe(nlohmann::json& document) const {
 }
 
 void device_sessions::complete_command(const site& s, const http::call&, value& command) const {
-  if (command.as<invite_device>() != nullptr) http::fill_hidden(command, data_history::field_name, s.facade.history());
+  if (command.as<invite_device>() != nullptr) http::fill_hidden(command, data_timeline::field_name, s.facade.timeline());
 }
 
 }  // namespace crema::devices

@@ -5,11 +5,11 @@
 
 namespace crema::devices {
 
-/// The collection of a system's devices. Throws std::invalid_argument if it declares none.
+/// Returns the collection that stores the system's devices. Throws std::invalid_argument if the system has not called devices::declare.
 collection_ref devices_of(const system_declaration& system);
 
 struct device;
-/// Whether it has a session now, in the history that is served.
+/// Whether the device has a valid session now. A session from another timeline, as from before a restore, is not valid.
 bool is_signed_in(const device& d, const query_port& served, const system_settings& settings);
 
 /// Signs devices in and out, and checks their sessions. A sign-in link ends in "ID.KEY", and a session token is "device.ID.KEY".

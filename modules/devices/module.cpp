@@ -34,13 +34,15 @@ class devices_module final : public node_module {
       if (!v.get_bool("security.ownerLink") || v.get_bool("security.devices")) return std::nullopt;
       return "security.ownerLink is true, but security.devices is not: set both";
     });
-    if (is_enabled_) node.runtime.system.emplace("security.devices", true);  // for used_when() of the context
+    // The context "device" reads this value in used_when(), to know that it is in use.
+    if (is_enabled_) node.runtime.system.emplace("security.devices", true);
   }
 
   void extend_api(http::server_settings& server, std::span<const system_declaration> systems) const override {
     if (!is_enabled_) return;
     if (systems.size() > 1)
-      throw config::config_error("security.devices is set, and devices belong to one system: name it instead of --all");
+      throw config::config_error(
+          "security.devices is set, and devices belong to one system: name that system on the command line instead of --all");
     const auto sessions = std::make_shared<device_sessions>(devices_of(systems.front()));
     server.sessions = sessions;
     server.extensions.push_back(sessions);

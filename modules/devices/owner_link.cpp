@@ -15,14 +15,14 @@ namespace {
 
 constexpr std::chrono::milliseconds owner_link_pause{100};
 
-// What `start` passes to its callback. Throws query_rejected if the node stops first.
+// Calls `start` with a callback, and returns the value that the callback receives. Throws query_rejected if the node stops first.
 template <class T, class Start>
 T await_callback(const std::stop_token& stop, Start start) {
   const auto promise = std::make_shared<std::promise<T>>();
   auto future = promise->get_future();
   start([promise](T answer) { promise->set_value(std::move(answer)); });
   while (future.wait_for(owner_link_pause) != std::future_status::ready)
-    if (stop.stop_requested()) throw query_rejected(rejection::stopped("The node stops."));
+    if (stop.stop_requested()) throw query_rejected(rejection::stopped("The node is shutting down."));
   return future.get();
 }
 
@@ -41,7 +41,7 @@ bool has_manager_device(system_facade& facade, const system_settings& settings, 
   }
 }
 
-// Returns "ID.KEY".
+// Invites a device with the manager's role, and returns the end of its sign-in link: "ID.KEY".
 std::string invite_owner(system_facade& facade, collection_ref rows, const std::stop_token& stop) {
   const auto key = process::random_token();
   command_request request;
@@ -49,33 +49,36 @@ std::string invite_owner(system_facade& facade, collection_ref rows, const std::
   request.principal = principal(principal_kind::node_operator);
   request.command =
       value::of(compose<invite_device>(name_and_role{"Owner", std::string(identity::manager)}, link_key{digest_of_key(key).value()},
-                                       data_history{std::string(facade.history())}, is_owner_link{true}));
+                                       data_timeline{std::string(facade.timeline())}, is_owner_link{true}));
   const auto answer = await_callback<command_response>(stop, [&](auto done) { facade.ask(std::move(request), done); });
-  if (answer.refused) throw query_rejected(*answer.refused);
+  if (answer.rejected) throw query_rejected(*answer.rejected);
   return std::to_string(answer.resource.id) + "." + key;
 }
 
 }  // namespace
 
 std::jthread start_printing_owner_link(system_facade& facade, const system_settings& settings, std::string base_url, bool always) {
-  return std::jthread(
-      [&facade, &settings, rows = devices_of(facade.system()), base_url = std::move(base_url), always](const std::stop_token& stop) {
-        for (bool has_warned = false; !stop.stop_requested(); std::this_thread::sleep_for(owner_link_pause)) {
-          try {
-            if (!facade.ready() || facade.history().empty()) continue;
-            if (!always && has_manager_device(facade, settings, rows, stop)) return;
-            const auto link = base_url + "/ui/join#" + invite_owner(facade, rows, stop);
-            std::cout << "To sign in as the owner, open this link. It works once: " + link + "\n" << std::flush;
-            if (always)
-              telemetry::log(telemetry::level::warn, "each start prints a link for a manager; remove security.ownerLink after use");
-            return;
-          } catch (const std::exception& e) {
-            if (!std::exchange(has_warned, true))
-              telemetry::log(telemetry::level::info, "the owner's link waits until the devices can be read and changed",
-                             {{"reason", e.what()}});
-          }
-        }
-      });
+  return std::jthread([&facade, &settings, rows = devices_of(facade.system()), base_url = std::move(base_url),
+                       always](const std::stop_token& stop) {
+    for (bool has_warned = false; !stop.stop_requested(); std::this_thread::sleep_for(owner_link_pause)) {
+      try {
+        if (!facade.ready() || facade.timeline().empty()) continue;
+        if (!always && has_manager_device(facade, settings, rows, stop)) return;
+        const auto link = base_url + "/ui/join#" + invite_owner(facade, rows, stop);
+        std::cout << "To sign in as the owner, open this link. It works once: " + link + "\n" << std::flush;
+        if (always)
+          telemetry::log(
+              telemetry::level::warn,
+              "security.ownerLink is set, so every start prints a manager's sign-in link; remove the setting after you have signed in");
+        return;
+      } catch (const std::exception& e) {
+        if (!std::exchange(has_warned, true))
+          telemetry::log(telemetry::level::info,
+                         "the owner's sign-in link is not printed yet, because the stored devices are unavailable; the node keeps trying",
+                         {{"reason", e.what()}});
+      }
+    }
+  });
 }
 
 }  // namespace crema::devices

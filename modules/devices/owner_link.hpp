@@ -8,8 +8,9 @@
 
 namespace crema::devices {
 
-/// Waits until all shards answer. Then it prints a link that begins with `base_url`, if `always` is set or no manager has a device. The
-/// link goes to standard output only, never to a log file. `facade` and `settings` must outlive the thread.
+/// Starts a thread that waits until all shards are available, and then prints a sign-in link that begins with `base_url`. The link is
+/// printed only if `always` is set or no manager has a device. It is a credential, so it goes to standard output and never to a log file.
+/// `facade` and `settings` must outlive the thread.
 std::jthread start_printing_owner_link(system_facade& facade, const system_settings& settings, std::string base_url, bool always);
 
 }  // namespace crema::devices

@@ -10,7 +10,7 @@ namespace crema::guests {
 
 namespace {
 
-// Empty if the header is repeated.
+// Returns the value of the header, or "" if the header is missing or repeated.
 std::string_view single_value(const http::request& r, std::string_view name) {
   const auto has_name = [name](const http_header& h) { return http::equal_ignoring_case(h.name, name); };
   if (std::ranges::count_if(r.all_headers, has_name) != 1) return {};

@@ -1,4 +1,4 @@
-// Events, and the offsets at which to begin.
+// The handlers of Fetch, which returns events, and of ListOffsets, which returns the offsets at which a consumer can begin.
 #include <algorithm>
 #include <set>
 
@@ -13,31 +13,32 @@ namespace {
 using partition_list = std::vector<fetched_partition>;
 using seen_partitions = std::set<std::pair<const feed::topic*, std::int64_t>>;
 
-// Pending bytes are estimated from the record count, also for fetch.min.bytes.
+// The assumed size of a record. The bytes that wait for a consumer are estimated as the number of records times this size, for example to
+// compare them with the consumer's fetch.min.bytes.
 constexpr std::uint64_t usual_record_bytes = 300;
 constexpr std::int16_t first_version_with_zstd = 10;
 
 std::size_t size_at(const tree& in, const char* name) { return static_cast<std::size_t>(std::max(0, in[name].get<std::int32_t>())); }
 
-// No partition twice: so the work for a request is bounded by the partitions that there are.
+// A request may name each partition only once, so the number of existing partitions bounds the work for one request.
 error check_partition(const feed::event_feed& events, const named_topic& t, std::int64_t partition, seen_partitions& seen) {
   if (const auto why = t.error_of(partition); why != error::none) return why;
   if (!seen.emplace(t.is, partition).second) return error::invalid_request;
   return events.is_down(*t.is, static_cast<std::uint32_t>(partition)) ? error::not_leader_or_follower : error::none;
 }
 
-// False: the answer is full.
+// Reads the requested partitions of one shard. Returns false if the response is full.
 bool read_shard(const request& r, feed::shard_index& index, const std::vector<fetched_partition*>& wanted, std::size_t& room) {
   std::vector<record_batch> batches(wanted.size());
   const auto& topic = *wanted.front()->of;
-  std::vector<std::string_view> histories(topic.shards);  // a merged partition has events of several shards
-  for (std::uint32_t shard = 0; shard < topic.shards; ++shard) histories[shard] = r.at.events.history_of_shard(topic, shard);
+  std::vector<std::string_view> timelines(topic.shards);  // a merged partition has events of several shards
+  for (std::uint32_t shard = 0; shard < topic.shards; ++shard) timelines[shard] = r.at.events.timeline_of_shard(topic, shard);
   const bool shows_principals = http::may_see_principals(r.requester.get());
   std::vector<feed::partition_read> reads;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
-    const auto take = [&p = *wanted[i], &batch = batches[i], &room, &histories, shows_principals](const feed::partition_event& e) {
+    const auto take = [&p = *wanted[i], &batch = batches[i], &room, &timelines, shows_principals](const feed::partition_event& e) {
       ++p.count;
-      room -= std::min(room, batch.add(*p.of->declared, e, histories[e.stored.offset % histories.size()], shows_principals));
+      room -= std::min(room, batch.add(*p.of->declared, e, timelines[e.stored.offset % timelines.size()], shows_principals));
       return room > 0 && batch.size() < p.bytes_max;
     };
     reads.push_back({wanted[i]->of->select(wanted[i]->partition), wanted[i]->offset, take});
@@ -53,7 +54,8 @@ bool read_shard(const request& r, feed::shard_index& index, const std::vector<fe
   return has_capacity;
 }
 
-// Each time another partition comes first, so that none waits for ever behind those that fill the answer.
+// Each fetch begins with a different partition, so that partitions that fill the response cannot starve the others. Returns false if the
+// response is full.
 bool read_partitions(const request& r, partition_list& all) {
   std::vector<fetched_partition*> open;
   const auto first = r.from->fetches++;
@@ -77,20 +79,22 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
     seen_partitions seen;
     for (const auto& t : r_->body["topics"]) {
       const auto found = find_topic(*r_, text_at(t, "topic"));
-      for (const auto& p : t["partitions"])  // a negative offset becomes one beyond the end
+      // A negative offset is read as a huge unsigned number, so it counts as beyond the partition's end.
+      for (const auto& p : t["partitions"])
         wanted_.push_back({found.is, p["partition"].get<std::uint32_t>(), p["fetch_offset"].get<std::uint64_t>(),
                            size_at(p, "partition_max_bytes"), check_partition(events_, found, p["partition"].get<std::int64_t>(), seen)});
     }
   }
 
-  // An offset beyond the end may be from a node that is further. "Out of range" would make the client jump, so it has to be certain.
+  // An offset beyond the end may come from a node that is ahead of this node. The error OFFSET_OUT_OF_RANGE makes a client reset its
+  // position, so it is returned only after a linearizable read has confirmed the end.
   void start() {
     const auto is_beyond = [this](const fetched_partition& p) {
       return p.why == error::none && events_.is_beyond(*p.of, p.partition, p.offset);
     };
     if (events_.is_indexed() && std::none_of(wanted_.begin(), wanted_.end(), is_beyond)) return wait();
     events_.await_linearizable([this, self = shared_from_this(), is_beyond](bool is_current) {
-      if (!is_current) return send_elsewhere();
+      if (!is_current) return redirect_to_leader();
       for (auto& p : wanted_)
         if (is_beyond(p)) p.why = events_.is_down(*p.of, p.partition) ? error::not_leader_or_follower : error::offset_out_of_range;
       wait();
@@ -101,7 +105,7 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
   std::uint64_t end_of(const fetched_partition& p) const { return events_.end_of(*p.of, p.partition); }
 
   bool is_ready() const {
-    if (r_->from->may_have_executed) return true;
+    if (r_->from->is_closed) return true;
     std::uint64_t waiting = 0;
     for (const auto& p : wanted_) {
       if (p.why != error::none) return true;
@@ -110,17 +114,18 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
     return waiting * usual_record_bytes >= bytes_min_ && waiting > 0;
   }
 
-  // A node that is cut off sees no events either. Its readers must not wait there for ever.
+  // Waits for new events. A node that is cut off from the cluster sees no new events either, so after an empty wait the node checks that it
+  // is up to date. If it is not, the client is sent to another node.
   void wait() {
     const auto wait_ms = std::min(r_->body["max_wait_ms"].get<std::int64_t>(), events_.settings().wait_ms_max);
     const auto has_enough = [this] { return is_ready(); };
     events_.await(wait_ms, has_enough, [this, self = shared_from_this()](bool has_events) {
       if (has_events) return read();
-      events_.await_linearizable([this, self](bool is_current) { is_current ? read() : send_elsewhere(); });
+      events_.await_linearizable([this, self](bool is_current) { is_current ? read() : redirect_to_leader(); });
     });
   }
 
-  void send_elsewhere() {
+  void redirect_to_leader() {
     for (auto& p : wanted_)
       if (p.why == error::none) p.why = error::not_leader_or_follower;
     answer();
@@ -128,7 +133,7 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
 
   std::uint64_t revision_of(const fetched_partition& p) const { return r_->at.events.index_of(*p.of, p.partition).revision(); }
 
-  bool take_read_ahead() {
+  bool use_read_ahead() {
     bool fits = false;
     for (auto& ahead : std::exchange(r_->from->read_ahead, {}))
       for (auto& p : wanted_)
@@ -141,10 +146,12 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
     return fits;
   }
 
-  // Clients ask for more only when they have consumed an answer. For one that is behind, the next answer is made meanwhile.
+  // A client fetches again only after it has consumed a response. If the client is behind, its next response is prepared in the meantime
+  // (read-ahead).
   void read() {
-    if (r_->from->may_have_executed || !identify(*r_)) return;  // it has gone, or its token has ended, while it waited
-    const bool is_behind = take_read_ahead() || !read_partitions(*r_, wanted_);
+    // The client may have disconnected, or its token may have expired, during the wait.
+    if (r_->from->is_closed || !identify(*r_)) return;
+    const bool is_behind = use_read_ahead() || !read_partitions(*r_, wanted_);
     answer();
     if (!is_behind) return;
     for (auto& p : wanted_) {
@@ -189,7 +196,7 @@ tree offset_at(feed::event_feed& events, const feed::topic& t, std::uint32_t par
 
 }  // namespace
 
-// There are no fetch sessions: a client that asks for one is told none, and names all its partitions each time.
+// Fetch sessions are not supported. A client that requests a session gets none, and lists all its partitions in each request.
 void fetch(const request_ptr& r) {
   if (r->body["session_id"] != 0) return r->answer({{"error_code", error::fetch_session_id_not_found}});
   std::make_shared<pending_fetch>(r)->start();

@@ -1,4 +1,5 @@
-// Kafka's requests about groups, as calls of the coordinator (core/feed/group.hpp).
+// The handlers of Kafka's requests about consumer groups. They translate each request into calls of the group coordinator
+// (core/feed/group.hpp).
 #include <strings.h>
 
 #include <algorithm>
@@ -15,7 +16,8 @@ using feed::group_error;
 
 constexpr const char* consumer = "consumer";  // the only type of group
 
-// A client that joins a group, or removes a member, can keep events from the others. So it needs permission for every topic that they read.
+// A client that joins a group, or removes a member, can keep events from the other members. So the client needs permission for every topic
+// that the group reads.
 bool may_use(const request& r, const feed::consumer_group* g) {
   bool reads_any = false;
   for (const auto& t : r.at.events.topics().all()) {
@@ -31,7 +33,7 @@ struct named_group {
   group_error why = group_error::none;
 };
 
-// `if_missing`: what a group that is not there is answered.
+// `if_missing` is the error to return if the group does not exist.
 named_group find_group(const request& r, const std::string& name, group_error if_missing) {
   auto& groups = r.at.events.groups();
   if (!feed::is_group_name(name)) return {nullptr, group_error::invalid_group_id};
@@ -48,13 +50,14 @@ named_group open_group(const request& r) {
   const auto name = text_at(r.body, "group_id");
   auto g = find_group(r, name, group_error::none);
   if (g.why == group_error::none) g.is = r.at.events.groups().open(name, r.at.events.now_ms(), g.why);
-  if (g.why == group_error::policy_violation) r.warn("The limit feed.groupsMax is reached; delete an unused group.");
+  if (g.why == group_error::policy_violation)
+    r.warn("No consumer group can be created, because the limit feed.groupsMax is reached. Delete an unused group.");
   return g;
 }
 
 void warn_of_limit(const request& r, group_error why) {
   if (why == group_error::policy_violation)
-    r.warn("The member exceeds kafka.memberBytesMax or kafka.groupsBytesMax, or offers more than 16 assignors.");
+    r.warn("The consumer group member exceeds kafka.memberBytesMax or kafka.groupsBytesMax, or offers more than 16 assignors.");
 }
 
 feed::member_identity claim_in(const tree& body, const char* generation = "generation_id") {
@@ -108,7 +111,7 @@ void set_where_no_error(tree& topics, group_error why) {
       if (p["error_code"] == 0) p["error_code"] = why;
 }
 
-// In the form in which a client asks for them.
+// Returns the partitions for which the group has committed an offset, in the format of the `topics` of an OffsetFetch request.
 tree committed_partitions(const request& r, const feed::consumer_group& g) {
   tree topics;
   for (const auto& t : r.at.events.topics().all()) {
@@ -123,13 +126,14 @@ tree committed_partitions(const request& r, const feed::consumer_group& g) {
 tree offsets_of(const request& r, const tree& asked) {
   const auto g = find_group(r, text_at(asked, "group_id"), group_error::none);
   tree topics;
-  std::set<const feed::committed_offset*> told;  // each once, however often it is asked for
+  // Each offset is returned once, even if the request names its partition repeatedly.
+  std::set<const feed::committed_offset*> reported;
   for (const auto& t : asked["topics"].is_null() && g.is != nullptr ? committed_partitions(r, *g.is) : asked["topics"]) {
     const auto found = find_topic(r, text_at(t, "name"));
     tree partitions;
     for (const auto& p : t["partition_indexes"]) {
       const auto* const at = g.is != nullptr && found.is != nullptr ? g.is->committed(*found.is, p.get<std::uint32_t>()) : nullptr;
-      if (at != nullptr && !told.insert(at).second) continue;
+      if (at != nullptr && !reported.insert(at).second) continue;
       partitions.push_back({{"partition_index", p},
                             {"committed_offset", at != nullptr ? static_cast<std::int64_t>(at->offset) : -1},
                             {"metadata", at != nullptr ? at->metadata : ""},
@@ -162,7 +166,7 @@ tree describe_group(const request& r, const std::string& name) {
 }  // namespace
 
 void join_group(const request_ptr& r) {
-  const auto tell = [r](const feed::join_response& a) {
+  const auto respond = [r](const feed::join_response& a) {
     warn_of_limit(*r, a.error);
     tree members;
     for (const auto& m : a.members)
@@ -176,15 +180,16 @@ void join_group(const request_ptr& r) {
                {"members", std::move(members)}});
   };
   feed::member requester;
-  if (const auto why = read_member(*r, requester); why != group_error::none) return tell({why, requester.id});
+  if (const auto why = read_member(*r, requester); why != group_error::none) return respond({why, requester.id});
   const auto g = open_group(*r);
-  if (g.is == nullptr) return tell({g.why, requester.id});
+  if (g.is == nullptr) return respond({g.why, requester.id});
   constexpr std::size_t shown_name_bytes_max = 200;
   const auto new_id =
       (requester.client.size() <= shown_name_bytes_max ? requester.client : consumer) + "-" + std::to_string(process::random_number());
-  g.is->members.join(std::move(requester), new_id, r->version >= 4, r->at.events.now_ms(), tell);
+  g.is->members.join(std::move(requester), new_id, r->version >= 4, r->at.events.now_ms(), respond);
   if (g.is->members.state() != feed::group_state::empty) g.is->partition_claims.clear();
-  r->body = {};  // it may wait for long, and no limit counts it
+  // Frees the request's body now, because the request may wait for a long time, and no memory limit covers the body.
+  r->body = {};
 }
 
 void sync_group(const request_ptr& r) {
@@ -192,11 +197,11 @@ void sync_group(const request_ptr& r) {
   if (g.is == nullptr) return r->answer({{"error_code", g.why}});
   std::map<std::string, feed::assignment> shares;
   for (const auto& a : r->body["assignments"]) shares[text_at(a, "member_id")] = read_assignment(*r, text_at(a, "assignment"));
-  const auto tell = [r, protocol = g.is->members.protocol()](group_error why, const std::string& assigned) {
+  const auto respond = [r, protocol = g.is->members.protocol()](group_error why, const std::string& assigned) {
     warn_of_limit(*r, why);
     r->answer({{"error_code", why}, {"protocol_type", consumer}, {"protocol_name", protocol}, {"assignment", assigned}});
   };
-  g.is->members.sync(claim_in(r->body), std::move(shares), r->at.events.now_ms(), tell);
+  g.is->members.sync(claim_in(r->body), std::move(shares), r->at.events.now_ms(), respond);
   r->at.events.groups().store_members(text_at(r->body, "group_id"));
   r->body = {};
 }
@@ -234,15 +239,15 @@ void offset_commit(const request_ptr& r) {
     }
     topics.push_back({{"name", t["name"]}, {"partitions", std::move(partitions)}});
   }
-  auto tell = [r, topics](group_error why) mutable {
+  auto respond = [r, topics](group_error why) mutable {
     warn_of_limit(*r, why);
     set_where_no_error(topics, why);
     r->answer({{"topics", std::move(topics)}});
   };
   auto g = open_group(*r);
   if (g.is != nullptr) g.why = g.is->members.admit_commit(claim_in(r->body, "generation_id_or_member_epoch"), events.now_ms());
-  if (g.why != group_error::none) return tell(g.why);
-  events.groups().commit(text_at(r->body, "group_id"), entries, on_feed_thread(*r, tell));
+  if (g.why != group_error::none) return respond(g.why);
+  events.groups().commit(text_at(r->body, "group_id"), entries, on_feed_thread(*r, respond));
 }
 
 void offset_delete(const request_ptr& r) {
@@ -286,7 +291,7 @@ void offset_fetch(const request_ptr& r) {
   }));
 }
 
-// Clients ask every node, and put the lists together.
+// Only the active coordinator lists groups. Clients ask every node and merge the lists.
 void list_groups(const request_ptr& r) {
   auto& coordinator = r->at.events.groups();
   const auto& states = r->body["states_filter"];

@@ -27,7 +27,9 @@ struct sockets : std::enable_shared_from_this<sockets> {
     process::name_thread("kafka");
     while (!io.stopped()) try {
         io.run();
-      } catch (const std::exception& e) { telemetry::log(telemetry::level::error, "an io handler failed", {{"what", e.what()}}); }
+      } catch (const std::exception& e) {
+        telemetry::log(telemetry::level::error, "the Kafka listener caught an error", {{"what", e.what()}});
+      }
   }
   void warn(const std::shared_ptr<client>& of, const std::string& why) {
     shared.events.post([this, of, why] { request(shared, of, nullptr).warn(why); });
@@ -40,7 +42,7 @@ struct sockets : std::enable_shared_from_this<sockets> {
   net::basic_socket_acceptor<http::tcp, http::executor> acceptor{io.get_executor()};
   http::timer accept_pause{io.get_executor()};
   std::set<std::shared_ptr<connection>> open;
-  std::size_t of_consumers = 0;  // of these
+  std::size_t consumer_count = 0;  // how many of the open connections count against kafka.connectionsMax
   std::thread thread;
 };
 
@@ -55,17 +57,18 @@ class connection : public std::enable_shared_from_this<connection> {
   void start() {
     owner_.open.insert(shared_from_this());
     owner_.open_gauge.add(1);
-    close_after(limits().request_read_timeout_ms);  // not extended until the client is authenticated
-    is_authenticated_ = !owner_.shared.auth.asks();
-    if (!is_authenticated_ && limits().budget.enabled)
-      pay_as(http::client_at(client_->host));
+    // An unauthenticated client cannot extend this deadline by sending requests.
+    close_after(limits().request_read_timeout_ms);
+    is_authenticated_ = !owner_.shared.auth.requires_credentials();
+    if (!is_authenticated_ && limits().quota.enabled)
+      charge_quota_of(http::client_at(client_->host));
     else if (!become_consumer())
       return;
     const auto tls = owner_.http_server.tls();
     if (!tls) return read_size();
-    in_turn(http::handshake_ms, [this, tls] {
+    run_within_quota(http::handshake_ms, [this, tls] {
       socket_.async_open(tls, [this, self = shared_from_this()](const error_code& ec) {
-        if (ec) return refuse("TLS failed: " + ec.message() + "; set security.protocol to SSL or SASL_SSL.");
+        if (ec) return reject("The TLS handshake failed: " + ec.message() + "; set security.protocol to SSL or SASL_SSL.");
         client_->certificate_name = socket_.name_of_peer();
         read_size();
       });
@@ -73,41 +76,44 @@ class connection : public std::enable_shared_from_this<connection> {
   }
 
   void close() {
-    client_->may_have_executed = true;
+    client_->is_closed = true;
     socket_.close();
     deadline_.cancel();
     if (payer_) std::exchange(payer_, {}).shares->remove(holder_, http::steady_ms());
-    if (std::exchange(is_consumer_, false)) --owner_.of_consumers;
+    if (std::exchange(is_consumer_, false)) --owner_.consumer_count;
     if (owner_.open.erase(shared_from_this()) > 0) owner_.open_gauge.add(-1);
   }
 
  private:
   const http::server_settings& limits() const { return owner_.http_server.settings; }
 
-  // Returns a function for any thread that runs its argument on the listener's, unless the connection is gone.
-  auto back_on_thread() {
+  // Returns a function that any thread may call to run a task on the listener's thread. The task is skipped if the connection has closed.
+  auto listener_poster() {
     return [owner = owner_.weak_from_this(), weak = weak_from_this()](std::function<void()> then) {
       if (const auto all = owner.lock())
         net::post(all->io, [weak, then = std::move(then)] {
-          if (const auto self = weak.lock(); self && !self->client_->may_have_executed) then();
+          if (const auto self = weak.lock(); self && !self->client_->is_closed) then();
         });
     };
   }
 
-  // Until it turns out to be staff, a client has the same share of the node as it would have by HTTP.
-  void pay_as(const http::client_id& who, std::size_t request_bytes = 0) {
-    if (!payer_) on_evicted_ = [this, later = back_on_thread()] { later([this] { refuse("It has the most open connections."); }); };
+  // Until the client has authenticated with a staff role, its connection counts against the same quota as its HTTP requests would.
+  void charge_quota_of(const http::client_id& who, std::size_t request_bytes = 0) {
+    if (!payer_)
+      on_evicted_ = [this, later = listener_poster()] {
+        later([this] { reject("The connection was closed to make room for others, because this client has the most open connections."); });
+      };
     payer_ = {&owner_.http_server.shares, who};
     payer_.shares->hold(holder_, who, http::connection_bytes(owner_.http_server.tls() != nullptr) + request_bytes, http::steady_ms());
   }
 
   bool become_consumer() {
     if (payer_) std::exchange(payer_, {}).shares->remove(holder_, http::steady_ms());
-    if (owner_.of_consumers >= owner_.shared.settings.connections_max) {
-      refuse("The limit kafka.connectionsMax is reached.");
+    if (owner_.consumer_count >= owner_.shared.settings.connections_max) {
+      reject("The node has too many Kafka connections: the limit kafka.connectionsMax is reached.");
       return false;
     }
-    ++owner_.of_consumers;
+    ++owner_.consumer_count;
     return is_consumer_ = true;
   }
 
@@ -115,14 +121,14 @@ class connection : public std::enable_shared_from_this<connection> {
     const auto has_staff_role = [&](const feed::topic& t) { return http::is_staff(requester, t.declared->staff_roles); };
     if (http::is_staff(requester, limits().staff_roles) || std::ranges::any_of(owner_.shared.events.topics().all(), has_staff_role))
       return become_consumer();
-    pay_as(http::user_named(identity::stable_name_of(requester)));
+    charge_quota_of(http::user_named(identity::stable_name_of(requester)));
     return true;
   }
 
-  // No meter runs on this thread, so the cost is estimated.
-  void in_turn(double processor_ms, std::function<void()> work) {
+  // Runs `work` when the client's quota admits it. Processor time is not measured on this thread, so `processor_ms` is an estimate.
+  void run_within_quota(double processor_ms, std::function<void()> work) {
     if (!payer_) return work();
-    payer_.shares->enter(holder_, payer_.client, {}, http::steady_ms(), [=, this, later = back_on_thread()](const auto&) {
+    payer_.shares->enter(holder_, payer_.client, {}, http::steady_ms(), [=, this, later = listener_poster()](const auto&) {
       later([=, this] {
         payer_.charge(processor_ms);
         work();
@@ -131,7 +137,7 @@ class connection : public std::enable_shared_from_this<connection> {
     });
   }
 
-  void refuse(const std::string& why) {
+  void reject(const std::string& why) {
     owner_.warn(client_, why);
     close();
   }
@@ -143,12 +149,13 @@ class connection : public std::enable_shared_from_this<connection> {
     });
   }
 
-  // Nothing is read while a request waits, and a rebalance can take minutes. A client that has gone must not keep its place so long.
+  // Checks every second whether the client has disconnected. Nothing is read from the socket while a request waits, and a rebalance can
+  // take minutes. Without this check, a closed connection would count against the limits for that long.
   void watch_peer() {
     deadline_.expires_after(std::chrono::seconds(1));
     deadline_.async_wait([weak = weak_from_this()](const error_code& ec) {
       if (const auto self = weak.lock(); self && !ec && self->is_waiting_)
-        self->socket_.peer()->has_gone() ? self->close() : self->watch_peer();
+        self->socket_.peer()->has_disconnected() ? self->close() : self->watch_peer();
     });
   }
 
@@ -165,28 +172,28 @@ class connection : public std::enable_shared_from_this<connection> {
     fill(0, &connection::read_request);
   }
 
-  // An unauthenticated client has only a token to send, as in the headers of HTTP.
+  // An unauthenticated client needs to send only a token, so its requests get the same small size limit as HTTP headers.
   void read_request() {
     const auto size = read_big_endian(bytes_);
     if (size > (is_authenticated_ ? owner_.shared.settings.request_bytes_max : limits().header_bytes_max))
-      return refuse(std::string("It is longer than ") + (is_authenticated_ ? "kafka.requestBytesMax" : "http.headerBytesMax") +
-                    " allows, or it is another protocol, such as TLS or HTTP.");
+      return reject(std::string("The request is longer than ") + (is_authenticated_ ? "kafka.requestBytesMax" : "http.headerBytesMax") +
+                    " allows, or the client uses another protocol, such as TLS or HTTP.");
     if (is_authenticated_) close_after(limits().request_read_timeout_ms);
-    if (payer_) pay_as(payer_.client, size);
+    if (payer_) charge_quota_of(payer_.client, size);
     bytes_.resize(size);
     fill(0, &connection::await_turn);
   }
 
   void await_turn() {
     constexpr double request_ms = 0.2;
-    in_turn(request_ms, [this] { hand_over(); });
+    run_within_quota(request_ms, [this] { dispatch_request(); });
   }
 
-  // The answer may come when the connection or the listener is gone.
-  void hand_over() {
+  // Passes the request to the feed's thread. The response may arrive after the connection or the listener has been destroyed.
+  void dispatch_request() {
     is_waiting_ = true;
     if (is_authenticated_) watch_peer();
-    const auto send = [this, later = back_on_thread()](reply made) { later([this, made = std::move(made)] { write(made); }); };
+    const auto send = [this, later = listener_poster()](reply made) { later([this, made = std::move(made)] { write(made); }); };
     owner_.shared.events.post(
         [r = std::make_shared<request>(owner_.shared, client_, send), frame = std::exchange(bytes_, {})] { handle(r, frame); });
   }
@@ -205,21 +212,22 @@ class connection : public std::enable_shared_from_this<connection> {
   sockets& owner_;
   http::transport socket_;
   http::timer deadline_;
-  const std::shared_ptr<client> client_ = std::make_shared<client>();  // the feed's thread has it from the first request on
-  std::string bytes_;                                                  // being read
+  // The client's state, which the feed's thread uses from the first request on.
+  const std::shared_ptr<client> client_ = std::make_shared<client>();
+  std::string bytes_;  // the size prefix or the request that is being read
   http::payer payer_;
   std::function<void()> on_evicted_;
-  http::fair_shares::holder holder_{[this](http::budget) { on_evicted_(); }};
-  bool is_consumer_ = false;  // it counts against kafka.connectionsMax
+  http::fair_shares::holder holder_{[this](http::quota) { on_evicted_(); }};
+  bool is_consumer_ = false;  // whether the connection counts against kafka.connectionsMax
   bool is_authenticated_ = false;
-  bool is_waiting_ = false;  // for an answer
+  bool is_waiting_ = false;  // whether a request is waiting for its response
 };
 
 void sockets::accept() {
   if (!acceptor.is_open()) return;
   acceptor.async_accept([this](const error_code& ec, http::tcp_socket socket) {
     if (!acceptor.is_open()) return;
-    if (ec) {  // out of descriptors: the connection stays in the queue until one is free
+    if (ec) {  // out of file descriptors: the connection stays in the backlog until one is free
       accept_pause.expires_after(std::chrono::milliseconds(100));
       return accept_pause.async_wait([this](const error_code&) { accept(); });
     }
@@ -249,7 +257,8 @@ listener::~listener() {
 }
 
 void listener::start() {
-  sockets_->shared.events.post([] {});  // it counts the journal before the first client asks
+  // Wakes the feed, so that it indexes the journal before the first client's request.
+  sockets_->shared.events.post([] {});
   sockets_->accept();
   sockets_->thread = std::thread([&s = *sockets_] { s.run(); });
 }

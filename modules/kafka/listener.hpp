@@ -1,4 +1,4 @@
-// Kafka's protocol for readers of the event feed: docs/kafka.md. Start here.
+// The TCP listener that serves the event feed to Kafka clients (docs/kafka.md). Start here.
 //
 // One thread serves the sockets and blocks on nothing else. Each request runs on the feed's thread (requests.hpp). As in Kafka, a
 // connection handles one request at a time. The certificate, authentication and timeouts are the HTTP server's.
@@ -16,12 +16,12 @@ class listener {
  public:
   /// Binds the address, or throws std::runtime_error. The arguments must outlive the listener.
   listener(const listener_settings& settings, feed::event_feed& events, const http::server& beside, telemetry::metrics& metrics);
-  /// Also stops the feed, whose work refers to it.
+  /// Also stops the event feed, because tasks in the feed's queue refer to the listener.
   ~listener();
   listener(const listener&) = delete;
   listener& operator=(const listener&) = delete;
 
-  /// Once the systems have started.
+  /// Begins to accept connections. Call it after the systems have started.
   void start();
   /// Closes all connections: their clients go to another node, or reconnect. Safe to call twice.
   void stop();

@@ -41,7 +41,7 @@ std::optional<std::string> unreachable_address(const config::values& v) {
   return setting + " is " + address + ", to which no client can connect: set kafka.advertise to the HOST:PORT that clients use";
 }
 
-// Nodes ask each other for this, too: requests.cpp.
+// Handles GET /actuator/kafka. Nodes also request it from each other, to build Kafka's Metadata response (requests.cpp).
 http::action describe_listener(const http::site& s, const http::call_ptr&) {
   nlohmann::json report{{"address", ""}, {"node", ""}, {"leads", nlohmann::json::array()}, {"topics", nlohmann::json::array()}};
   if (s.facade.others() != nullptr) report["node"] = s.facade.shard(0).cluster_status().at("node");
@@ -64,7 +64,7 @@ class kafka_api final : public http::api_extension {
   void describe(nlohmann::json& document) const override {
     using http::openapi::described, http::openapi::list_of, http::openapi::number, http::openapi::object, http::openapi::text;
     document["components"]["schemas"]["kafkaListener"] =
-        object({{"address", described(text, "Empty: kafka.listen is not set.")},
+        object({{"address", described(text, "The address that Kafka clients connect to. Empty if kafka.listen is not set.")},
                 {"node", described(text, "The node's name in the cluster. Empty for a standalone node.")},
                 {"leads", described(list_of(number), "The shards that this node leads.")},
                 {"topics", list_of(object({{"name", text}, {"partitions", number}}))}});

@@ -26,11 +26,11 @@ class decimal_digits {
   const char* end_;
 };
 
-void set_position(std::string& place, std::string_view history, std::uint64_t offset) {
-  place.assign(history).append(1, '-').append(decimal_digits(offset).text());
+void set_position(std::string& place, std::string_view timeline, std::uint64_t offset) {
+  place.assign(timeline).append(1, '-').append(decimal_digits(offset).text());
 }
 
-// A record is written twice: first only to learn its size, which stands before it.
+// A record is preceded by its size. So each record is encoded twice: first with size_counter, and then with byte_writer.
 struct size_counter {
   std::size_t size = 0;
   void number(std::int64_t n) noexcept {
@@ -57,7 +57,7 @@ struct byte_writer {
 
 }  // namespace
 
-std::size_t record_batch::add(const system_declaration& system, const feed::partition_event& e, std::string_view history,
+std::size_t record_batch::add(const system_declaration& system, const feed::partition_event& e, std::string_view timeline,
                               bool shows_principal) {
   const auto before = bytes_.size();
   const auto& stored = e.stored;
@@ -68,8 +68,8 @@ std::size_t record_batch::add(const system_declaration& system, const feed::part
   value_.clear();
   http::append_event(value_, system, stored, shows_principal);
   const decimal_digits key(stored.id);
-  set_position(position_, history, stored.offset);
-  set_position(causation_, history, e.causation);
+  set_position(position_, timeline, stored.offset);
+  set_position(causation_, timeline, e.causation);
   const traceparent_text traceparent(stored.trace);
   const auto write = [&](auto& out) {
     const auto pair = [&](std::string_view name, std::string_view text) {
@@ -113,7 +113,7 @@ std::string record_batch::finish(compression by) && {
   out.fixed(4, static_cast<std::int64_t>(bytes_.size() - counted_from));
   out.fixed(4, -1);  // no leader epoch
   out.fixed(1, 2);   // the format's version
-  out.fixed(4, 0);   // the checksum, below
+  out.fixed(4, 0);   // a placeholder for the checksum, which is written below
   out.fixed(2, static_cast<std::int64_t>(by));
   out.fixed(4, count_ - 1);
   out.fixed(8, first_ms_);

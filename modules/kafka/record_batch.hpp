@@ -1,6 +1,7 @@
-// Events of one partition as a record batch: https://kafka.apache.org/documentation/#recordbatch. Pure.
+// Encodes events of one partition as a Kafka record batch: https://kafka.apache.org/documentation/#recordbatch. No I/O.
 //
-// The only bytes of the protocol that the crate does not write: this runs for each event (docs/adr/0077).
+// The Rust crate encodes all other parts of the protocol. Record batches are encoded here for speed, because this code runs for each event
+// (docs/adr/0077).
 #pragma once
 
 #include <string>
@@ -12,18 +13,20 @@ namespace crema::kafka {
 
 class record_batch {
  public:
-  /// Offsets must be consecutive. `history`: of the event's position. Returns how many bytes the batch has grown.
-  std::size_t add(const system_declaration& system, const feed::partition_event& e, std::string_view history, bool shows_principal);
+  /// Appends an event, and returns by how many bytes the batch has grown. The events' offsets must be consecutive. `timeline` becomes part
+  /// of the record's `position` header.
+  std::size_t add(const system_declaration& system, const feed::partition_event& e, std::string_view timeline, bool shows_principal);
   void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
-  /// Before compression.
+  /// The size of the batch in bytes, before compression.
   std::size_t size() const noexcept { return bytes_.size(); }
-  /// Empty where nothing was added.
+  /// Writes the batch's header, and returns the encoded batch. Returns "" if no event was added.
   std::string finish(compression by) &&;
 
  private:
   std::string bytes_;  // room for the header, then the records
   std::string value_;
-  std::string position_, causation_;  // of the latest event; kept for their memory
+  // Header values of the latest event. They are members so that their buffers are reused.
+  std::string position_, causation_;
   std::uint64_t first_offset_ = 0;
   std::int64_t count_ = 0, first_ms_ = 0, newest_ms_ = 0;
 };

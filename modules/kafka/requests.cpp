@@ -13,12 +13,12 @@ namespace crema::kafka {
 
 namespace {
 
-constexpr const char* writing_is_refused =
-    "Crema's topics can only be read: events come from commands, so send yours by HTTP (see /openapi.json).";
+constexpr const char* writing_is_rejected =
+    "Crema's topics can only be read. Events result from commands, so send a command to the HTTP API (see /openapi.json).";
 
 tree& node(void* handle) { return *static_cast<tree*>(handle); }
 
-// Nothing here throws for a node of another type: an exception cannot pass through Rust.
+// These callbacks must not throw, even for a node of an unexpected type, because an exception cannot unwind through Rust code.
 constexpr crema_kafka_tree tree_access{
     .add_member = [](void* n, crema_kafka_bytes name) -> void* { return &node(n)[std::string(name.data, name.size)]; },
     .set_list = [](void* n, std::size_t size) { node(n) = tree::array_t(size); },
@@ -38,7 +38,7 @@ constexpr crema_kafka_tree tree_access{
           return text == nullptr ? crema_kafka_bytes{} : crema_kafka_bytes{text->data(), text->size()};
         }};
 
-// With size and header. Throws std::logic_error for a field that this version cannot have.
+// Encodes a response with its size prefix and header. Throws std::logic_error if `body` has a field that this version does not support.
 encoded_frame encode_response(std::int16_t api, std::int16_t version, std::int32_t correlation, const tree& body) {
   tree out;
   if (const auto made = crema_kafka_encode(&tree_access, api, version, correlation, const_cast<tree*>(&body), &out); made.size > 0)
@@ -47,11 +47,12 @@ encoded_frame encode_response(std::int16_t api, std::int16_t version, std::int32
                          out.get<std::string>());
 }
 
-// Authentication by SASL or certificate. The principals and rules are those of GET /events.
+// Authentication by SASL or by a client certificate. Kafka clients have the same identities and permissions as HTTP clients of GET /events.
 
 constexpr const char *plain = "PLAIN", *oauth_bearer = "OAUTHBEARER";
 
-// RFC 4616: two names and the password, with zero bytes between. RFC 7628: pairs that each end with the byte 1. Empty: there is none.
+// Extracts the token from a SASL message, or returns "" if the message has none. PLAIN (RFC 4616) has two names and the password, separated
+// by zero bytes. OAUTHBEARER (RFC 7628) has key-value pairs that each end with the byte 1.
 std::string token_in(std::string_view message, std::string_view mechanism) {
   if (mechanism == plain)
     return std::count(message.begin(), message.end(), '\0') == 2 ? std::string(message.substr(message.rfind('\0') + 1)) : "";
@@ -62,22 +63,22 @@ std::string token_in(std::string_view message, std::string_view mechanism) {
   return std::string(message.substr(0, message.find('\1')));
 }
 
-// The reason for refusal; empty if the client is admitted.
+// Authenticates the client, and sets `r.requester`. Returns the reason for a rejection, or "" if the client is admitted.
 std::string verify_credential(request& r) {
   http::request shown;
   shown.certificate_name = r.from->certificate_name;
   shown.now = r.at.wall_clock();
-  const bool by_token = r.at.auth.asks() && !r.from->token.empty();
-  const auto verdict = by_token ? r.at.auth.admit(r.from->token, shown.now) : r.at.auth.admit(shown);
-  const auto* const refused = std::get_if<http::problem>(&verdict);
-  r.requester = refused != nullptr ? nullptr : std::get<http::principal_ptr>(verdict);
-  return refused != nullptr ? "The token or API key is not valid. " + refused->detail : "";
+  const bool by_token = r.at.auth.requires_credentials() && !r.from->token.empty();
+  const auto authenticated = by_token ? r.at.auth.admit(r.from->token, shown.now) : r.at.auth.admit(shown);
+  const auto* const rejected = std::get_if<http::problem>(&authenticated);
+  r.requester = rejected != nullptr ? nullptr : std::get<http::principal_ptr>(authenticated);
+  return rejected != nullptr ? "The token or API key is not valid. " + rejected->detail : "";
 }
 
 void sasl_handshake(const request_ptr& r) {
   const auto wanted = text_at(r->body, "mechanism");
   const bool is_known = wanted == plain || wanted == oauth_bearer;
-  if (!is_known) r->warn("Its SASL mechanism is not supported; set sasl.mechanism to PLAIN or OAUTHBEARER.");
+  if (!is_known) r->warn("The client's SASL mechanism is not supported; set sasl.mechanism to PLAIN or OAUTHBEARER.");
   r->from->mechanism = wanted;
   r->from->sends_bare_token = r->version == 0;
   r->answer(
@@ -85,7 +86,7 @@ void sasl_handshake(const request_ptr& r) {
       !is_known);
 }
 
-// Ends the exchange that a handshake began. Empty: the client is admitted.
+// Completes the SASL exchange that SaslHandshake began. Returns the reason for a rejection, or "" if the client is admitted.
 std::string sign_in(request& r, std::string_view message) {
   r.from->token = token_in(message, std::exchange(r.from->mechanism, {}));
   auto why = r.from->token.empty() ? "Send a token or an API key: as the password of PLAIN, or as the token of OAUTHBEARER."
@@ -96,8 +97,8 @@ std::string sign_in(request& r, std::string_view message) {
   return why;
 }
 
-// As before Kafka 1.0: the answer is an empty frame, and a refusal is the end of the connection.
-void take_bare_token(request& r, std::string_view frame) {
+// Authenticates as Kafka did before version 1.0: the response is an empty frame on success, and the connection is closed on failure.
+void handle_bare_token(request& r, std::string_view frame) {
   static constexpr char empty_frame[4] = {};
   r.name = "SaslHandshake";
   if (sign_in(r, frame).empty())
@@ -107,30 +108,30 @@ void take_bare_token(request& r, std::string_view frame) {
 
 void sasl_authenticate(const request_ptr& r) {
   if (r->from->mechanism.empty()) {
-    constexpr const char* why = "Send SaslHandshake first.";
+    constexpr const char* why = "The client sent SaslAuthenticate without a handshake. Send SaslHandshake first.";
     r->warn(why);
     return r->answer({{"error_code", error::illegal_sasl_state}, {"error_message", why}}, true);
   }
   if (const auto why = sign_in(*r, text_at(r->body, "auth_bytes")); !why.empty())
     return r->answer({{"error_code", error::sasl_authentication_failed}, {"error_message", why}}, true);
-  // Clients reauthenticate before this time. Some store it in 32 bits.
+  // Clients authenticate again before the session lifetime ends. The lifetime is capped because some clients store it in 32 bits.
   constexpr std::int64_t lifetime_s_max = 86'400;
   const auto left_s =
       r->requester ? std::clamp<std::int64_t>(r->requester->until_s - r->at.wall_clock().ms / 1000 - 1, 1, lifetime_s_max) : 0;
   r->answer({{"error_message", nullptr}, {"session_lifetime_ms", left_s * 1000}});
 }
 
-// Nodes as brokers. Each serves every partition; clients are directed to the shard's leader, which has new events first.
+// Each node acts as a Kafka broker, and can serve every partition. Clients are directed to the shard's leader, which has new events first.
 
-// FNV-1a of the node's name, so that all nodes agree, also about one that is down. Java's client counts a coordinator's id down from 2^31,
-// so ids stay below 2^30.
+// A broker's id is the FNV-1a hash of the node's name, so all nodes compute the same id, even for a node that is down. Ids stay below 2^30,
+// because Java's client derives a coordinator's id by subtracting the broker's id from 2^31.
 std::int32_t broker_id(std::string_view name) noexcept {
   std::uint32_t hash = 2166136261U;
   for (const auto c : name) hash = (hash ^ static_cast<std::uint8_t>(c)) * 16777619U;
   return static_cast<std::int32_t>(hash % 1'000'000'000U);
 }
 
-// Of the shard's replicas, as this node knows them. Null: the node is standalone.
+// Returns the status of the shard's replicas as this node knows it, or null on a standalone node.
 tree status_of(const feed::event_feed& events, std::uint32_t shard) {
   auto& whole = *events.systems().front().facade;
   return whole.others() == nullptr ? tree() : whole.shard(shard).cluster_status();
@@ -140,8 +141,8 @@ bool votes(const tree& member) { return member.at("role") == "leader" || member.
 bool has_replica(const tree& member) { return votes(member) || member.at("role") == "learner"; }
 
 struct live_node {
-  std::string name;     // its address, if it is standalone
-  std::string address;  // empty: it is no broker
+  std::string name;     // the node's name in the cluster; a standalone node uses its address
+  std::string address;  // the node's Kafka address; empty if the node has no Kafka listener
   std::vector<std::uint32_t> leads;
 
   std::int32_t id() const noexcept { return broker_id(name); }
@@ -151,7 +152,7 @@ struct live_node {
     return {{"node_id", id()}, {"host", host}, {"port", std::stoi(address.substr(colon + 1))}};
   }
 };
-using node_list = std::vector<live_node>;  // this one first
+using node_list = std::vector<live_node>;  // the local node is first
 
 const live_node* leader_of(const node_list& nodes, std::uint32_t shard) {
   for (const auto& n : nodes)
@@ -164,18 +165,20 @@ node_list nodes_in(const feed::event_feed& events, const std::vector<node_respon
   const auto address = events.listener_address();
   node_list nodes{{status.is_null() ? address : text_at(status, "node"), address, events.systems().front().led_shards()}};
   for (const auto& a : answers) {
-    if (a.status != 200) continue;  // of a version without Kafka's protocol
-    const auto told = tree::parse(a.body);
-    nodes.push_back({text_at(told, "node"), text_at(told, "address"), told.at("leads").get<std::vector<std::uint32_t>>()});
+    if (a.status != 200) continue;  // that node runs a program without the Kafka module
+    const auto reported = tree::parse(a.body);
+    nodes.push_back({text_at(reported, "node"), text_at(reported, "address"), reported.at("leads").get<std::vector<std::uint32_t>>()});
   }
   return nodes;
 }
 
-// A node without a majority gives no answer. It would name only itself, and its clients would forget the others.
+// Collects the nodes' addresses and leaderships, and passes them to `Answer`. A node that cannot reach a majority sends no response: it
+// would list only itself, and its clients would forget the other brokers.
 template <void (*Answer)(request&, const node_list&)>
 void with_nodes(const request_ptr& r) {
   const auto finish = [r](const std::vector<node_response>& of_others) {
-    if (const auto nodes = nodes_in(r->at.events, of_others); !nodes.front().address.empty()) Answer(*r, nodes);  // else it has stopped
+    // An empty address means that the listener has stopped.
+    if (const auto nodes = nodes_in(r->at.events, of_others); !nodes.front().address.empty()) Answer(*r, nodes);
   };
   auto& facade = r->at.events.systems().front().facade->shard(0);
   if (facade.others() == nullptr) return finish({});
@@ -189,17 +192,19 @@ void with_nodes(const request_ptr& r) {
   });
 }
 
-// 16 bytes, the same on every node. As in Kafka, a topic whose offsets begin anew has another id: here, after a restore.
+// Returns the topic's 16-byte id, which is the same on every node. As in Kafka, a topic gets a new id when its offsets start again. In
+// Crema, that happens after a restore.
 std::string topic_id(const request& r, const feed::topic& t) {
-  const auto history = r.at.events.systems()[t.system].facade->history();
-  const std::array halves{placement_hash(history) | 1U, placement_hash(t.name + "/" + t.key)};
+  const auto timeline = r.at.events.systems()[t.system].facade->timeline();
+  const std::array halves{placement_hash(timeline) | 1U, placement_hash(t.name + "/" + t.key)};
   std::string id;
   for (const auto half : halves)
     for (unsigned shift = 64; shift > 0;) id += static_cast<char>(half >> (shift -= 8));
   return id;
 }
 
-// A topic is asked for by its name, or else by its id. Adds an answer to `unknown` for each id that no readable topic has.
+// Returns the names of the requested topics. A request names a topic by its name, or else by its id. For each id that matches no readable
+// topic, an error entry is added to `unknown`.
 std::set<std::string> asked_topics(const request& r, tree& unknown) {
   std::set<std::string> names;
   const auto& all = r.at.events.topics().all();
@@ -219,7 +224,7 @@ std::set<std::string> asked_topics(const request& r, tree& unknown) {
   return names;
 }
 
-// A node stays a replica until it is removed from the shard. It is in sync while it votes and answers.
+// A node is listed as a replica until it is removed from the shard. It is listed as in sync while it is a voter and responds.
 tree replicas_of(const tree& status, const node_list& nodes) {
   tree all, in_sync, offline;
   if (status.is_null()) all = in_sync = tree::array({nodes.front().id()});
@@ -256,20 +261,23 @@ void handle_metadata(request& r, const node_list& nodes) {
     if (found.is != nullptr) topics.back()["topic_id"] = topic_id(r, *found.is);
   }
   r.answer({{"brokers", std::move(brokers)},
-            {"cluster_id", r.at.events.systems().front().facade->history()},
+            {"cluster_id", r.at.events.systems().front().facade->timeline()},
             {"controller_id", serving(0)},
             {"topics", std::move(topics)}});
 }
 
-// Any other type of key is a transaction's. Refused by another error, librdkafka asks again until its time is over.
+// A key type other than 0 (a group) asks for a transaction coordinator. It is rejected with an authorization error, because librdkafka
+// retries any other error until its timeout.
 void handle_coordinator(request& r, const node_list& nodes) {
   const auto none = [](const tree& code, const char* why) {
     return tree{{"error_code", code}, {"error_message", why}, {"node_id", -1}, {"port", -1}};
   };
   const auto* const leader = leader_of(nodes, 0);
-  auto found = none(feed::group_error::coordinator_not_available, "No node with kafka.listen leads now; set it on all nodes.");
+  auto found =
+      none(feed::group_error::coordinator_not_available,
+           "The group coordinator is unavailable, because no node with kafka.listen leads the first shard. Set kafka.listen on all nodes.");
   if (leader != nullptr) found = leader->described();
-  if (r.body["key_type"] != 0) found = none(error::transactional_id_authorization_failed, writing_is_refused);
+  if (r.body["key_type"] != 0) found = none(error::transactional_id_authorization_failed, writing_is_rejected);
   if (r.version < 4) return r.answer(found);
   tree all;
   for (const auto& key : r.body["coordinator_keys"]) {
@@ -279,33 +287,34 @@ void handle_coordinator(request& r, const node_list& nodes) {
   r.answer({{"coordinators", std::move(all)}});
 }
 
-// Without acknowledgements there is no answer. Kafka then ends the connection, too.
+// Rejects every write. With acks=0 the protocol has no response, so the connection is closed, as Kafka does after such an error.
 void produce(const request_ptr& r) {
-  if (r->body["acks"] == 0) return r->warn(writing_is_refused);
+  if (r->body["acks"] == 0) return r->warn(writing_is_rejected);
   tree topics;
   for (const auto& t : r->body["topic_data"]) {
     tree partitions;
     for (const auto& p : t["partition_data"])
       partitions.push_back(
-          {{"index", p["index"]}, {"error_code", error::policy_violation}, {"base_offset", -1}, {"error_message", writing_is_refused}});
+          {{"index", p["index"]}, {"error_code", error::policy_violation}, {"base_offset", -1}, {"error_message", writing_is_rejected}});
     topics.push_back({{"name", t["name"]}, {"partition_responses", std::move(partitions)}});
   }
   r->answer({{"responses", std::move(topics)}});
 }
 
-// An idempotent producer asks for this first. Refused here, it would never be told why.
+// An idempotent producer requests an id before it writes. The request succeeds, so that the producer goes on to Produce, whose error can
+// carry an explanation.
 void init_producer_id(const request_ptr& r) { r->answer({{"producer_id", 0}, {"producer_epoch", 0}}); }
 
-// Frameworks create the topics that they read, and go on if these are there.
+// No topic is ever created. Some frameworks try to create the topics that they read, and continue after TOPIC_ALREADY_EXISTS.
 void create_topics(const request_ptr& r) {
   tree topics;
   for (const auto& t : r->body["topics"]) {
     const bool is_there = r->at.events.topics().find(text_at(t, "name")) != nullptr;
-    topics.push_back(
-        {{"name", t["name"]},
-         {"error_code", is_there ? error::topic_already_exists : error::policy_violation},
-         {"error_message", is_there ? "The topic already exists."
-                                    : "Crema's topics are its systems and contexts; the setting kafka.aliases gives them more names."}});
+    topics.push_back({{"name", t["name"]},
+                      {"error_code", is_there ? error::topic_already_exists : error::policy_violation},
+                      {"error_message", is_there ? "The topic already exists."
+                                                 : "Topics cannot be created: Crema has one topic for each system and each context. Use "
+                                                   "the setting kafka.aliases to give a topic another name."}});
   }
   r->answer({{"topics", std::move(topics)}});
 }
@@ -363,10 +372,11 @@ struct known_request {
   bool has_public_access = false;
 };
 
-// Later versions name topics by ids, or belong to groups that the broker assigns.
+// The supported Kafka requests, with their ranges of versions. Later versions are left out, because they name topics by id, or need
+// consumer groups whose partitions the broker assigns.
 // clang-format off
 constexpr known_request known_requests[] = {
-    {"Produce", 0, 3, 9, produce},  // librdkafka reads nothing unless this is listed
+    {"Produce", 0, 3, 9, produce},  // librdkafka does not consume from a broker that lists no Produce
     {"Fetch", 1, 4, 12, fetch},
     {"ListOffsets", 2, 1, 6, list_offsets},
     {"Metadata", 3, 0, 12, with_nodes<handle_metadata>},
@@ -429,19 +439,19 @@ request::~request() {
 
 void request::answer(const tree& response, bool closes) {
   auto bytes = encode_response(api, version, correlation, response);
-  std::exchange(send, nullptr)({std::move(bytes), closes, requester != nullptr || !at.auth.asks(), requester});
+  std::exchange(send, nullptr)({std::move(bytes), closes, requester != nullptr || !at.auth.requires_credentials(), requester});
 }
 
 void request::warn(const std::string& why) const {
   if (at.events.now_ms() < at.warn_at_ms) return;
   at.warn_at_ms = at.events.now_ms() + 1000;
-  telemetry::log(telemetry::level::warn, "a request of a Kafka client is refused", {{"client", from->host}, {"reason", why}});
+  telemetry::log(telemetry::level::warn, "a request of a Kafka client is rejected", {{"client", from->host}, {"reason", why}});
 }
 
 bool identify(request& r) { return verify_credential(r).empty(); }
 
 bool may_read(const request& r, const feed::topic& t) {
-  return r.requester ? http::unreadable_context(*r.requester, *t.declared, t.context) == nullptr : !r.at.auth.asks();
+  return r.requester ? http::unreadable_context(*r.requester, *t.declared, t.context) == nullptr : !r.at.auth.requires_credentials();
 }
 
 void record_denial(const request& r, unsigned status, const std::string& what) {
@@ -460,25 +470,25 @@ named_topic find_topic(const request& r, const std::string& name) {
 }
 
 void handle(const request_ptr& r, std::string_view frame) {
-  if (std::exchange(r->from->sends_bare_token, false)) return take_bare_token(*r, frame);
-  if (frame.size() < 8) return r->warn("It is too short for a request.");
+  if (std::exchange(r->from->sends_bare_token, false)) return handle_bare_token(*r, frame);
+  if (frame.size() < 8) return r->warn("The request is too short to contain a Kafka request header.");
   r->api = static_cast<std::int16_t>(read_big_endian(frame.substr(0, 2)));
   r->version = static_cast<std::int16_t>(read_big_endian(frame.substr(2, 2)));
   r->correlation = static_cast<std::int32_t>(read_big_endian(frame.substr(4, 4)));
   const auto* const k = std::ranges::find(known_requests, r->api, &known_request::api);
   if (k == std::end(known_requests))
-    return r->warn("The API key " + std::to_string(r->api) + " is not supported; ApiVersions lists those that are.");
+    return r->warn("Kafka's request type " + std::to_string(r->api) + " is not supported; ApiVersions lists the supported types.");
   r->name = k->name;
   const bool is_known = identify(*r);
   if (r->version < k->version_min || r->version > k->version_max) {
     if (k->handler != api_versions)
       return r->warn(std::string(k->name) + " is not supported in version " + std::to_string(r->version) + "; use a newer client.");
-    r->version = 0;  // which every client reads
+    r->version = 0;  // every client can read version 0
     return r->answer(listed_versions(error::unsupported_version));
   }
   if (!is_known && !k->has_public_access) {
     record_denial(*r, 401, {});
-    return r->warn("It has no valid token or API key; set sasl.mechanism to PLAIN or OAUTHBEARER.");
+    return r->warn("The client sent no valid token or API key; set sasl.mechanism to PLAIN or OAUTHBEARER.");
   }
   auto decoded = decode(message_kind::request, frame, r->at.settings.request_entries_max);
   if (!decoded) return r->warn(std::string(k->name) + " cannot be read: " + decoded.why().detail);

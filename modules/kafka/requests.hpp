@@ -18,25 +18,27 @@
 
 namespace crema::kafka {
 
-/// A message, by the crate kafka-protocol (codec/). Fields have Kafka's names in snake case; codec/src/messages.rs lists them. A text of
-/// such a tree may be any bytes, so it is never printed as JSON.
+/// A Kafka message, as the crate kafka-protocol (codec/) decodes and encodes it. Fields have Kafka's names in snake case, and
+/// codec/src/messages.rs lists them. A string in this tree may hold arbitrary bytes, so never print the tree as JSON.
 using tree = nlohmann::json;
 
-/// Reads up to four bytes.
+/// Reads an unsigned big-endian integer of up to four bytes.
 std::uint32_t read_big_endian(std::string_view bytes) noexcept;
 
 enum class message_kind : std::uint8_t { request, subscription, assignment };
-/// A request comes without its size, and gets the `client_id` of its header. `entries_max`: of all its lists together.
+/// Decodes a message. Pass a request without its size prefix; the result includes the `client_id` of the request's header. `entries_max`
+/// limits the total number of entries in all lists of the message.
 result<tree> decode(message_kind kind, std::string_view bytes, std::size_t entries_max);
-/// Bytes that the crate has made: the answer to a fetch is too large to be copied once more.
+/// An encoded response, in memory that the Rust crate has allocated. It is shared and not copied, because a Fetch response can be large.
 struct encoded_frame {
   std::shared_ptr<const char> data;
   std::size_t size = 0;
 };
-/// Throws std::runtime_error, which says what to do, where the process may not reserve the address space that decode() can ask for.
+/// Checks that the process may reserve as much address space as decode() can request. Otherwise throws std::runtime_error, with
+/// instructions for the operator.
 void require_address_space();
 
-/// Kafka's names and numbers; those of groups are feed::group_error.
+/// Error codes, with Kafka's names and numbers. The errors of consumer groups are in feed::group_error.
 enum class error : std::int16_t {
   none = 0,
   offset_out_of_range = 1,
@@ -56,14 +58,14 @@ enum class error : std::int16_t {
   unknown_topic_id = 100,
 };
 
-/// What all connections share.
+/// The state that all connections of the listener share.
 struct broker {
   const listener_settings settings;
   feed::event_feed& events;
   const http::authenticator& auth;
-  identity::audit_log* audit;  ///< nullptr: there is none
+  identity::audit_log* audit;  ///< null if the node has no audit log
   std::function<timestamp()> wall_clock;
-  std::int64_t warn_at_ms = 0;  ///< not before
+  std::int64_t warn_at_ms = 0;  ///< the earliest time at which request::warn() may log its next line
 };
 
 /// One partition of a fetch.
@@ -74,35 +76,38 @@ struct fetched_partition {
   std::size_t bytes_max = 0;
   error why = error::none;
   std::string records = {};
-  std::uint64_t count = 0;     ///< of the records
-  std::uint64_t next = 0;      ///< the offset after them
-  std::uint64_t revision = 0;  ///< of their shard, before they were read ahead
+  std::uint64_t count = 0;  ///< the number of events in `records`
+  std::uint64_t next = 0;   ///< the offset that follows the last event in `records`
+  /// The revision of the shard's index when the records were read ahead. The records are discarded if the revision has changed.
+  std::uint64_t revision = 0;
 };
 
 /// The state of one connection.
 struct client {
   std::string host;
-  std::string certificate_name;                 ///< from the verified client certificate; empty: none
-  std::string mechanism;                        ///< of a SASL exchange that is under way
-  bool sends_bare_token = false;                ///< next, and not in a request: as after version 0 of SaslHandshake
-  std::string token;                            ///< or API key; verified with each request
-  std::atomic<bool> may_have_executed = false;  ///< set by the sockets' thread
+  std::string certificate_name;  ///< from the verified client certificate; empty without a certificate
+  std::string mechanism;         ///< the mechanism of the SASL exchange in progress, if any
+  /// Whether the next frame is a raw SASL token and not a request, as after version 0 of SaslHandshake.
+  bool sends_bare_token = false;
+  std::string token;                    ///< the client's token or API key, verified again for each request
+  std::atomic<bool> is_closed = false;  ///< set by the listener's thread when the connection closes
   std::size_t fetches = 0;
-  std::vector<fetched_partition> read_ahead;  ///< what it will probably ask for next
+  std::vector<fetched_partition> read_ahead;  ///< the records that the client will probably fetch next
 };
 
 struct reply {
   encoded_frame bytes;
-  bool closes = false;            ///< the connection, after these bytes
-  bool is_authenticated = false;  ///< authenticated, or no authentication is required
+  bool closes = false;            ///< whether to close the connection after sending `bytes`
+  bool is_authenticated = false;  ///< true if the client has authenticated, or the node requires no authentication
   http::principal_ptr requester = {};
 };
 
-/// A request that goes without an answer ends its connection. The client then connects again, perhaps to another node.
+/// One request of a client. If a request is destroyed without a response, its connection is closed. The client then connects again, perhaps
+/// to another node.
 struct request {
   broker& at;
   const std::shared_ptr<client> from;
-  std::function<void(reply)> send;  ///< any thread
+  std::function<void(reply)> send;  ///< passes the reply to the connection; any thread may call it
   std::string_view name = {};
   std::int16_t api = 0, version = 0;
   std::int32_t correlation = 0;
@@ -114,16 +119,17 @@ struct request {
   request(const request&) = delete;
   request& operator=(const request&) = delete;
 
-  /// Call at most once.
+  /// Encodes and sends the response. Call it at most once. With `closes`, the connection is closed after the response.
   void answer(const tree& response, bool closes = false);
-  /// Logs an error that the protocol cannot express. At most one line per second, since any client can cause one.
+  /// Logs an error that the Kafka protocol cannot report to the client. Logs at most one line per second, because any client can cause such
+  /// errors.
   void warn(const std::string& why) const;
 };
 using request_ptr = std::shared_ptr<request>;
 
-/// `frame`: without its size.
+/// Decodes and authenticates a request, and runs its handler. `frame` is the request without its size prefix.
 void handle(const request_ptr& r, std::string_view frame);
-/// Empty for null.
+/// Returns the string in the member `name`, or "" if the member is null.
 std::string text_at(const tree& in, const char* name);
 
 /// Sets `requester`. Returns false if the client must authenticate and has not.
@@ -132,7 +138,7 @@ bool may_read(const request& r, const feed::topic& t);
 /// Writes a denial to the audit log.
 void record_denial(const request& r, unsigned status, const std::string& what);
 struct named_topic {
-  const feed::topic* is = nullptr;  ///< nullptr: `why` says why not
+  const feed::topic* is = nullptr;  ///< null if the topic is unavailable; `why` then has the error
   error why = error::none;
 
   error error_of(std::int64_t partition) const { return is != nullptr && !is->has(partition) ? error::unknown_topic_or_partition : why; }

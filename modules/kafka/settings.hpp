@@ -7,15 +7,17 @@
 
 namespace crema::kafka {
 
-/// With Kafka's numbers.
+/// The compression of record batches. The values are Kafka's codec numbers.
 enum class compression : std::uint8_t { none = 0, gzip = 1, zstd = 4 };
 
 struct listener_settings {
-  std::string listen;  ///< empty: there is no listener
+  std::string listen;  ///< HOST:PORT; empty if the listener is disabled
   std::string advertise;
   compression compressed_by = compression::none;
   std::size_t connections_max = 1000;
-  std::size_t request_bytes_max = 1088U << 10U;  ///< producers send up to 1 MiB, and shall be told why that is refused
+  /// The size limit of a request. It is above the 1 MiB that producers send at most, so that a producer is told that topics are read-only,
+  /// and is not just disconnected.
+  std::size_t request_bytes_max = 1088U << 10U;
   std::size_t request_entries_max = 10'000;
 };
 

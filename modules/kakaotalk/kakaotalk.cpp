@@ -1,4 +1,5 @@
-// Requests and responses of AlimTalk at NHN Cloud. The service answers 200 also for an error; header.resultCode tells the result.
+// Builds the requests to NHN Cloud's AlimTalk API, and interprets its responses. The service returns HTTP 200 even for an error; the result
+// is in header.resultCode.
 #include <crema/kakaotalk.hpp>
 
 #include <algorithm>
@@ -21,7 +22,7 @@ using nlohmann::json;
 using namespace std::chrono_literals;
 
 constexpr std::size_t template_code_max = 20;
-constexpr std::size_t text_length_max = 700;  // a message has 1,000 characters at most, with those of its template
+constexpr std::size_t text_length_max = 700;  // a message has at most 1,000 characters, including its template
 
 enum result_code : int {
   success = 0,
@@ -38,7 +39,7 @@ const std::string& setting_text(const system_settings& settings, const std::stri
   return std::get<std::string>(settings.at("kakaotalk." + name));
 }
 
-// "Made.ko=READY_KO, Made=READY". Returns nullopt for any other format.
+// Parses the setting kakaotalk.templates, such as "Made.ko=READY_KO, Made=READY". Returns nullopt for any other format.
 std::optional<std::map<std::string, std::string>> parse_templates(std::string text) {
   std::map<std::string, std::string> codes;
   std::erase(text, ' ');
@@ -84,7 +85,7 @@ std::string shortened(const std::string& text) {
 http_request make_message(const notification& n, const call_context& x) {
   auto recipient = n.to;
   std::erase_if(recipient, [](char c) { return c < '0' || c > '9'; });
-  const json parameters{{"number", std::to_string(n.number)}, {"status", n.status}, {"text", shortened(n.text)}};
+  const json parameters{{"aboutId", std::to_string(n.about_id)}, {"status", n.status}, {"text", shortened(n.text)}};
   const json body{{"senderKey", setting_text(*x.settings, "senderKey")},
                   {"templateCode", template_code(n, *x.settings)},
                   {"senderGroupingKey", x.key},
@@ -95,37 +96,37 @@ http_request make_message(const notification& n, const call_context& x) {
           body.dump(-1, ' ', false, json::error_handler_t::replace)};
 }
 
-// Without resultMessage: it may quote the phone number, and reasons are logged.
-std::string reason_of(int code) { return "it answered with the result code " + std::to_string(code); }
+// The reason omits the service's resultMessage, because that text may quote the phone number, and reasons are logged.
+std::string reason_of(int code) { return "KakaoTalk answered with the result code " + std::to_string(code); }
 
 // Handles the responses common to all requests. Returns nullopt if the body has a specific result.
-std::optional<call_verdict> general_verdict(const http_response& r, const json& body) {
-  const auto answered = "it answered " + std::to_string(r.status);
-  if (r.status == 401 || r.status == 403) return call_verdict::unauthorized(answered + "; check kakaotalk.secretKeyFile");
-  if (r.status >= 500 || r.status == 429 || !body.contains("header")) return call_verdict::retry(answered + " without a result");
+std::optional<call_result> general_result(const http_response& r, const json& body) {
+  const auto answered = "KakaoTalk answered with HTTP status " + std::to_string(r.status);
+  if (r.status == 401 || r.status == 403) return call_result::unauthorized(answered + "; check kakaotalk.secretKeyFile");
+  if (r.status >= 500 || r.status == 429 || !body.contains("header")) return call_result::retry(answered + " without a result");
   switch (const auto code = body.at("header").at("resultCode").get<int>()) {
-    case invalid_secret_key: return call_verdict::unauthorized(reason_of(code) + "; check kakaotalk.secretKeyFile");
+    case invalid_secret_key: return call_result::unauthorized(reason_of(code) + "; check kakaotalk.secretKeyFile");
     case invalid_app_key:
     case no_such_app_key:
-    case app_key_disabled: return call_verdict::unauthorized(reason_of(code) + "; check kakaotalk.appKey");
+    case app_key_disabled: return call_result::unauthorized(reason_of(code) + "; check kakaotalk.appKey");
     case vendor_failed:
-    case system_failed: return call_verdict::retry(reason_of(code));
+    case system_failed: return call_result::retry(reason_of(code));
     default: return std::nullopt;
   }
 }
 
-call_verdict read_message_response(const notification&, const http_response& r, const call_context&) {
+call_result read_message_response(const notification&, const http_response& r, const call_context&) {
   const auto body = json::parse(r.body, nullptr, false);
-  if (auto verdict = general_verdict(r, body)) return std::move(*verdict);
+  if (auto result = general_result(r, body)) return std::move(*result);
   auto code = body.at("header").at("resultCode").get<int>();
-  // A repeated key is refused, whatever became of the first request.
-  if (code == key_was_used) return call_verdict::look_up("an earlier try has arrived");
+  // The service rejects a repeated idempotency key whether or not the first request succeeded, so the message must be looked up.
+  if (code == key_was_used) return call_result::look_up("an earlier attempt has reached the service, so the message is looked up");
   const json::json_pointer of_recipient("/message/sendResults/0/resultCode");
   if (code == success || (body.contains(of_recipient) && body.at(of_recipient) != success)) code = body.at(of_recipient).get<int>();
-  return code == success ? call_verdict::succeeded() : call_verdict::failed(reason_of(code));
+  return code == success ? call_result::succeeded() : call_result::failed(reason_of(code));
 }
 
-// "2026-12-21 20:00"
+// Formats `at` plus `shift` in Korean time, such as "2026-12-21 20:00".
 std::string korean_time(timestamp at, std::chrono::hours shift) {
   const auto seconds = static_cast<std::time_t>(at.ms / 1000 + std::chrono::seconds(9h + shift).count());
   std::tm parts{};
@@ -133,7 +134,8 @@ std::string korean_time(timestamp at, std::chrono::hours shift) {
   return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M", gmtime_r(&seconds, &parts))};
 }
 
-// The service demands a period. This one is wide enough for a wrong clock, and for a first attempt that came late.
+// The service requires a date range for a search. The range is wide enough to allow for a wrong clock, and for a first attempt that was
+// delayed.
 http_request make_lookup(const notification&, const call_context& x) {
   return {"GET", messages_path(x) + "?" +
                      form_encoded({{"senderGroupingKey", std::string(x.key)},
@@ -141,17 +143,18 @@ http_request make_lookup(const notification&, const call_context& x) {
                                    {"endRequestDate", korean_time(x.recorded_at, 28 * 24h)}})};
 }
 
-call_verdict read_lookup(const notification&, const http_response& r, const call_context& x) {
+call_result read_lookup(const notification&, const http_response& r, const call_context& x) {
   const auto body = json::parse(r.body, nullptr, false);
-  if (auto verdict = general_verdict(r, body)) return std::move(*verdict);
-  if (const auto code = body.at("header").at("resultCode").get<int>(); code != success) return call_verdict::retry(reason_of(code));
+  if (auto result = general_result(r, body)) return std::move(*result);
+  if (const auto code = body.at("header").at("resultCode").get<int>(); code != success) return call_result::retry(reason_of(code));
   for (const auto& message : body.at("messageSearchResultResponse").at("messages")) {
     if (message.at("senderGroupingKey") != x.key) continue;
     const auto status = message.at("messageStatus").get<std::string>();
-    return status == "FAILED" || status == "CANCEL" ? call_verdict::failed("its status is " + status) : call_verdict::succeeded();
+    return status == "FAILED" || status == "CANCEL" ? call_result::failed("KakaoTalk lists the message with the status " + status)
+                                                    : call_result::succeeded();
   }
-  return x.is_repeatable ? call_verdict::retry("it is not in the list of messages yet")
-                         : call_verdict::failed("it was not accepted while its idempotency key lasted");
+  return x.is_repeatable ? call_result::retry("KakaoTalk does not list the message yet")
+                         : call_result::failed("KakaoTalk did not accept the message before its idempotency key expired");
 }
 
 }  // namespace
@@ -162,7 +165,7 @@ void declare(system_builder& system) {
   system.setting({"kakaotalk.senderKey", std::string(), "The sender key of the KakaoTalk channel that messages come from.", 0, 100});
   system.setting({"kakaotalk.templates", std::string(),
                   "Codes of approved templates, by status and language: Made=READY,Made.ko=READY_KO,*=NEWS. Without an entry, the status "
-                  "is the code. A template may use #{number}, #{status} and #{text}."});
+                  "is the code. A template may use #{aboutId}, #{status} and #{text}."});
   system.external("kakaotalk", "https://kakaotalk-bizmessage.api.nhncloudservice.com")
       .used_when([](const system_settings& settings) {
         const auto adapter = settings.find("notify.adapter");

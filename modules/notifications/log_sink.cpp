@@ -9,8 +9,8 @@ namespace crema::notifications {
 
 void log_sink::deliver(outgoing_notification n, std::function<void(delivery_report)> done) {
   telemetry::log_notification(n.id, n.to, n.text, [tell = std::move(done)](bool on_disk) {
-    using verdict = call_verdict::kind;
-    tell(on_disk ? delivery_report{verdict::succeeded} : delivery_report{verdict::retry, "the log file could not be written"});
+    using result_kind = call_result::kind;
+    tell(on_disk ? delivery_report{result_kind::succeeded} : delivery_report{result_kind::retry, "the log file could not be written"});
   });
 }
 

@@ -78,11 +78,13 @@ class notifications_module final : public node_module {
                     const client_source& client) const override {
     if (const auto* const service = system.find_context(adapter_); service != nullptr && takes_notifications(*service)) {
       runtime.notification_service = adapter_;
-      runtime.system["notify.adapter"] = adapter_;  // for the service's used_when()
+      // An external service reads this value in used_when(), to know whether it is the chosen adapter.
+      runtime.system["notify.adapter"] = adapter_;
     }
     if (adapter_ == "webhook") {
       adapters.sink = std::make_shared<webhook_sink>(client(), webhook_);
-    } else if (adapter_ != "log" && !smtp_.url.empty()) {  // beside an external service, for notifications without `to`
+      // An external service delivers the notifications that have a recipient in `to`. The other notifications are sent by e-mail.
+    } else if (adapter_ != "log" && !smtp_.url.empty()) {
       adapters.sink = std::make_shared<smtp_sink>(client(), smtp_, std::make_shared<log_sink>());
     } else {
       adapters.sink = std::make_shared<log_sink>();

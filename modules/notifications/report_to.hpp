@@ -10,12 +10,13 @@
 
 namespace crema::notifications {
 
-/// Turns the answer into a report by `report_of`, and hands that to `done`. `refused`: the line for the log.
-outbound::client::response_callback report_to(std::function<void(delivery_report)> done, std::string id, const char* refused,
+/// Returns a callback that converts a server's response into a delivery report with `report_of`, and passes the report to `done`. If the
+/// delivery failed, the callback logs the message `rejected` with the notification's `id`.
+outbound::client::response_callback report_to(std::function<void(delivery_report)> done, std::string id, const char* rejected,
                                               auto report_of) {
-  return [done = std::move(done), id = std::move(id), refused, report_of](const outbound::answer& a) {
+  return [done = std::move(done), id = std::move(id), rejected, report_of](const outbound::response& a) {
     auto report = report_of(a);
-    if (!report.reason.empty()) telemetry::log(telemetry::level::warn, refused, {{"id", id}, {"reason", report.reason}});
+    if (!report.reason.empty()) telemetry::log(telemetry::level::warn, rejected, {{"id", id}, {"reason", report.reason}});
     done(std::move(report));
   };
 }

@@ -13,11 +13,12 @@ namespace crema::notifications {
 
 namespace {
 
-using verdict = call_verdict::kind;
+using result_kind = call_result::kind;
 
-// The text's first line, as encoded words (RFC 2047): each has whole characters, and fits a line of 76.
+// The subject is the first line of the text, as encoded words (RFC 2047). Each word has only whole characters, and fits a line of 76
+// characters.
 std::string subject_of(const notification& n) {
-  const auto line = (n.number > 0 ? "#" + std::to_string(n.number) + " " : "") + n.text.substr(0, n.text.find('\n'));
+  const auto line = (n.about_id > 0 ? "#" + std::to_string(n.about_id) + " " : "") + n.text.substr(0, n.text.find('\n'));
   constexpr std::size_t word_bytes = 36;
   std::string words;
   for (std::size_t begin = 0, end = 0; begin < line.size(); begin = end) {
@@ -33,7 +34,7 @@ std::string mail_date(std::time_t t) {
   return {text.data(), std::strftime(text.data(), text.size(), "%a, %d %b %Y %H:%M:%S +0000", gmtime_r(&t, &utc))};
 }
 
-// RFC 5322.
+// Formats the notification as an e-mail message (RFC 5322).
 std::string mail_of(const outgoing_notification& n, const std::string& from) {
   std::string mail;
   const auto line = [&](const std::string& text) { mail.append(text).append("\r\n"); };
@@ -55,10 +56,10 @@ std::string mail_of(const outgoing_notification& n, const std::string& from) {
   return mail;
 }
 
-delivery_report report_of_mail(const outbound::answer& a) {
-  if (a.failure_reason.empty() && a.status / 100 == 2) return {verdict::succeeded};
-  return {a.status >= 550 && a.status <= 554 ? verdict::failed : verdict::retry,
-          a.status >= 400 ? "it answered " + std::to_string(a.status) : a.failure_reason};
+delivery_report report_of_mail(const outbound::response& a) {
+  if (a.failure_reason.empty() && a.status / 100 == 2) return {result_kind::succeeded};
+  return {a.status >= 550 && a.status <= 554 ? result_kind::failed : result_kind::retry,
+          a.status >= 400 ? "the mail server answered " + std::to_string(a.status) : a.failure_reason};
 }
 
 }  // namespace
@@ -75,7 +76,7 @@ void smtp_sink::deliver(outgoing_notification n, std::function<void(delivery_rep
   if (!is_email_address(n.email)) return without_address_->deliver(std::move(n), std::move(done));
   const auto& s = settings_;
   outbound::request r{
-      .url = s.url, .body = mail_of(n, s.from), .trusted = trust_->present(), .connect_limit = s.timeout, .time_limit = s.timeout};
+      .url = s.url, .body = mail_of(n, s.from), .trusted = trust_->current(), .connect_limit = s.timeout, .time_limit = s.timeout};
   r.bypasses_proxies = true;
   r.mail = {s.from, n.email, s.user, s.password, !outbound::is_loopback(s.url) || !s.ca_file.empty()};
   client_->send(std::move(r), report_to(std::move(done), std::move(n.id), "the mail server did not accept a notification", report_of_mail));

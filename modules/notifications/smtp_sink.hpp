@@ -14,7 +14,7 @@ struct smtp_settings {
   std::string url, from;
   std::string user, password;
   std::string ca_file;
-  std::chrono::milliseconds timeout{10000};  ///< of a whole try
+  std::chrono::milliseconds timeout{10000};  ///< the time limit of one delivery attempt, including connecting
 };
 
 /// Sends notifications by e-mail if the recipient has an address, and otherwise to another sink. Every attempt has the same Message-ID.
@@ -22,7 +22,8 @@ struct smtp_settings {
 /// Replies 550 to 554, such as an unknown mailbox, are final. Other failures are retried, including a rejected password.
 class smtp_sink final : public notification_sink {
  public:
-  /// Throws std::invalid_argument with one sentence where the URL or the CA file cannot be used.
+  /// Throws std::invalid_argument if the URL or the CA file cannot be used. `without_address` gets the notifications that have no e-mail
+  /// address.
   smtp_sink(std::shared_ptr<outbound::client> by, smtp_settings s, std::shared_ptr<notification_sink> without_address);
 
   void deliver(outgoing_notification n, std::function<void(delivery_report)> done) override;

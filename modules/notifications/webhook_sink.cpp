@@ -16,7 +16,7 @@ namespace crema::notifications {
 
 namespace {
 
-using verdict = call_verdict::kind;
+using result_kind = call_result::kind;
 
 constexpr std::string_view key_prefix = "whsec_";
 constexpr std::size_t key_bytes_min = 24, key_bytes_max = 64;
@@ -45,7 +45,7 @@ std::string signature_of(std::string_view signed_text, std::string_view key) {
   unsigned int length = 0;
   if (HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), bytes_of(signed_text), signed_text.size(), mac.data(), &length) ==
       nullptr)
-    throw std::runtime_error("a notification could not be signed");
+    throw std::runtime_error("a notification could not be signed with the key in notify.webhookSecret");
   return "v1," + base64({reinterpret_cast<const char*>(mac.data()), length});
 }
 
@@ -58,25 +58,25 @@ std::string body_of(const outgoing_notification& n) {
   if (!n.email.empty()) append_json_text(body += ",\"email\":", n.email);
   if (!n.about.empty()) {
     append_json_text(body += ",\"data\":{", n.about + "Id");
-    append_json_text(body += ":" + std::to_string(n.number) + ",\"status\":", n.status);
+    append_json_text(body += ":" + std::to_string(n.about_id) + ",\"status\":", n.status);
     body += "}";
   }
   return body + "}";
 }
 
-delivery_report report_of_post(const std::string& url, const outbound::answer& a) {
+delivery_report report_of_post(const std::string& url, const outbound::response& a) {
   const auto http = std::make_shared<http_exchange>();
   http->method = "POST";
   http->status = a.status;
   http->error = a.error;
   http->url = url;
-  delivery_report r{verdict::succeeded};
+  delivery_report r{result_kind::succeeded};
   r.retry_after = a.retry_after;
   r.http = http;
   if (a.status / 100 == 2) return r;
-  const bool for_good = a.status >= 400 && a.status < 500 && a.status != 408 && a.status != 425 && a.status != 429;
-  r.is = for_good ? verdict::failed : verdict::retry;
-  r.reason = a.status != 0 ? "it answered " + std::to_string(a.status) : a.failure_reason;
+  const bool is_permanent = a.status >= 400 && a.status < 500 && a.status != 408 && a.status != 425 && a.status != 429;
+  r.is = is_permanent ? result_kind::failed : result_kind::retry;
+  r.reason = a.status != 0 ? "the webhook answered " + std::to_string(a.status) : a.failure_reason;
   return r;
 }
 
@@ -106,12 +106,12 @@ webhook_sink::webhook_sink(std::shared_ptr<outbound::client> by, const webhook_s
 
 void webhook_sink::deliver(outgoing_notification n, std::function<void(delivery_report)> done) {
   const auto& s = settings_;
-  outbound::request r{.url = s.url, .body = body_of(n), .trusted = trust_->present(), .connect_limit = s.timeout, .time_limit = s.timeout};
+  outbound::request r{.url = s.url, .body = body_of(n), .trusted = trust_->current(), .connect_limit = s.timeout, .time_limit = s.timeout};
   r.headers = {"Idempotency-Key: " + n.id, "traceparent: " + to_traceparent(n.trace)};
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   for (auto& line : signer_.lines(n.id, std::chrono::floor<std::chrono::seconds>(now), r.body)) r.headers.push_back(std::move(line));
   if (n.trace.state) r.headers.push_back("tracestate: " + *n.trace.state);
-  const auto report_of = [url = s.url](const outbound::answer& a) { return report_of_post(url, a); };
+  const auto report_of = [url = s.url](const outbound::response& a) { return report_of_post(url, a); };
   client_->send(std::move(r), report_to(std::move(done), std::move(n.id), "the webhook did not accept a notification", report_of));
 }
 

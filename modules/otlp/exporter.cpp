@@ -22,7 +22,7 @@ namespace {
 using nlohmann::json;
 using std::chrono::milliseconds;
 
-// Those that OpenTelemetry names, and what people commonly call a secret.
+// The query parameters whose values are redacted: the list from OpenTelemetry's conventions, and other common names of secrets.
 constexpr std::array<std::string_view, 14> secret_names{
     "awsaccesskeyid", "signature", "sig", "x-goog-signature", "x-amz-signature", "token",  "access_token",
     "api_key",        "apikey",    "key", "password",         "client_secret",   "secret", "auth"};
@@ -33,7 +33,7 @@ bool is_secret(std::string name) {
   return std::ranges::count(secret_names, name) > 0;
 }
 
-// "a=1&token=REDACTED": the values of parameters that are known to hold secrets are taken out.
+// Replaces the values of parameters that are known to hold secrets. For example, "a=1&token=abc" becomes "a=1&token=REDACTED".
 std::string redacted_query(std::string_view query) {
   std::string out;
   while (!query.empty()) {
@@ -66,7 +66,7 @@ std::pair<std::string_view, std::uint16_t> server_of(std::string_view url) {
   const auto host = authority.starts_with('[') ? authority.substr(1, colon - 2) : authority.substr(0, colon);
   const auto port = authority.substr(std::min(colon + 1, authority.size()));
   std::uint16_t number = url.starts_with("https:") ? 443 : 80;
-  std::from_chars(port.data(), port.data() + port.size(), number);  // leaves it as it is where there is none
+  std::from_chars(port.data(), port.data() + port.size(), number);  // keeps the default if the URL has no port
   return {host, number};
 }
 
@@ -131,7 +131,8 @@ json attributes_of(const telemetry::span& s) {
   return all;
 }
 
-// "{method} {route}" of what was answered, "{method}" of what was posted or matched no route.
+// The name of an HTTP span is "{method} {route}" for an incoming request. It is only "{method}" for an outgoing request, or if no route
+// matched.
 std::string name_of(const telemetry::span& s) {
   if (!s.http) return s.kind == "request" ? std::string(s.what) : std::string(s.kind) + " " + std::string(s.what);
   const auto method = s.http->method == "OTHER" ? std::string("HTTP") : s.http->method;
@@ -154,7 +155,7 @@ json to_json(const telemetry::span& s) {
   return j;
 }
 
-// A later one of the same key takes the place of an earlier.
+// If a key occurs more than once, its last value is used.
 json resource_attributes(const resource& r, std::string_view system) {
   json all = json::array();
   const auto put = [&](std::string_view key, std::string_view value) {
@@ -194,7 +195,8 @@ std::string otlp_json(const resource& r, const std::vector<system_spans>& all) {
   return dump_json(json{{"resourceSpans", std::move(resources)}});
 }
 
-// Everything but stop() runs on the client's thread, which keeps it until the last call is over. At most one batch is on its way.
+// Everything except stop() runs on the HTTP client's thread, whose callbacks keep the worker alive until the last request has ended. At
+// most one batch is in flight.
 class exporter::worker : public std::enable_shared_from_this<worker> {
  public:
   worker(outbound::client& by, const exporter_settings& s, std::vector<span_source> sources, telemetry::metrics& m)
@@ -212,7 +214,7 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
 
   void start() { wait(settings_.interval); }
 
-  telemetry::duty duty() const { return progress_.report(duty_name, now_ms(), settings_.interval + std::chrono::minutes(1)); }
+  telemetry::background_job job() const { return progress_.report(job_name, now_ms(), settings_.interval + std::chrono::minutes(1)); }
 
   void stop() {
     if (std::exchange(stopped_, true)) return;
@@ -228,9 +230,9 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
 
  private:
   using steady = std::chrono::steady_clock;
-  static constexpr char duty_name[] = "spanExport";
+  static constexpr char job_name[] = "spanExport";
   static std::int64_t now_ms() { return std::chrono::duration_cast<milliseconds>(steady::now().time_since_epoch()).count(); }
-  static std::string error_in(const outbound::answer& a) {
+  static std::string error_in(const outbound::response& a) {
     return a.status != 0 ? "the collector answered " + std::to_string(a.status) : a.failure_reason;
   }
 
@@ -239,15 +241,15 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     telemetry::span what;
   };
 
-  // A later wait takes the place of an earlier one.
+  // Schedules resume() after the delay, and cancels any earlier wait.
   void wait(milliseconds d) {
     client_.call_after(d, [self = shared_from_this(), turn = ++turn_] {
-      if (turn == self->turn_) self->go_on();
+      if (turn == self->turn_) self->resume();
     });
   }
 
-  // What is queued while a batch is tried again waits behind it.
-  void go_on() {
+  // Sends the current batch again, or else the next batch. New spans stay in the queue while a batch is being retried.
+  void resume() {
     if (is_in_flight_ || ended_) return;
     take_new();
     if (!batch_.empty()) return send();
@@ -261,7 +263,7 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     queue_.erase(queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(n));
     if (!batch_.empty()) return send();
     if (stopping_) return end();
-    if (!has_failed_) progress_.succeed(duty_name, now_ms());
+    if (!has_failed_) progress_.succeed(job_name, now_ms());
     wait(settings_.interval);
   }
 
@@ -280,39 +282,40 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     for (const auto& q : batch_) all[q.source].spans.push_back(q.what);
     ++tries_;
     is_in_flight_ = true;
-    outbound::request r{.url = settings_.url, .body = otlp_json(from_, all), .trusted = trust_->present()};
+    outbound::request r{.url = settings_.url, .body = otlp_json(from_, all), .trusted = trust_->current()};
     r.time_limit = r.connect_limit = stopping_ ? left_to_stop() : settings_.timeout;
-    client_.send(std::move(r), [self = shared_from_this()](const outbound::answer& a) { self->on_answer(a); });
+    client_.send(std::move(r), [self = shared_from_this()](const outbound::response& a) { self->on_answer(a); });
   }
 
   static bool may_be_tried_again(unsigned status) noexcept {
     return status == 0 || status == 429 || status == 502 || status == 503 || status == 504;
   }
 
-  void on_answer(const outbound::answer& a) {
-    if (ended_) return;  // it went with its connection
+  void on_answer(const outbound::response& a) {
+    if (ended_) return;  // the worker has already stopped
     is_in_flight_ = false;
     const bool taken = a.status >= 200 && a.status < 300;
     has_failed_ = !taken;
-    taken ? progress_.succeed(duty_name, now_ms()) : progress_.fail(duty_name, error_in(a));
+    taken ? progress_.succeed(job_name, now_ms()) : progress_.fail(job_name, error_in(a));
     if (!taken) failed_posts_.add();
     if (!taken && may_be_tried_again(a.status) && tries_ < settings_.tries_max && !stopping_) return try_again(a);
     (taken ? exported_ : dropped_).add(static_cast<double>(batch_.size()));
-    if (!taken) say_dropped(a);
+    if (!taken) log_dropped_batch(a);
     batch_.clear();
     take_new();
     if (queue_.size() >= settings_.batch_spans || stopping_) return next_batch();
     wait(settings_.interval);
   }
 
-  // Waits longer if the collector asks.
-  void try_again(const outbound::answer& a) {
+  // Schedules a retry with backoff. A longer Retry-After from the collector is honoured, up to retry_max.
+  void try_again(const outbound::response& a) {
     const auto jittered = process::backoff(tries_, settings_.retry_min, settings_.retry_max, random_());
     wait(std::min(std::max(jittered, a.retry_after.value_or(milliseconds(0))), settings_.retry_max));
   }
 
-  void say_dropped(const outbound::answer& a) const {
-    telemetry::log(telemetry::level::warn, "a batch of spans was dropped; see trace.otlp.url",
+  void log_dropped_batch(const outbound::response& a) const {
+    telemetry::log(telemetry::level::warn,
+                   "a batch of spans was dropped, because the collector did not accept it; check the collector at trace.otlp.url",
                    {{"spans", std::to_string(batch_.size())}, {"tries", std::to_string(tries_)}, {"reason", error_in(a)}});
   }
 
@@ -320,8 +323,8 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     stopping_ = true;
     ends_ = steady::now() + settings_.stop_limit;
     client_.call_after(settings_.stop_limit, [self = shared_from_this()] { self->end(); });
-    ++turn_;  // nothing waits any longer
-    go_on();
+    ++turn_;  // cancels the pending wait
+    resume();
   }
   void end() {
     if (!std::exchange(ended_, true)) all_ended_.set_value();
@@ -336,16 +339,16 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
   std::minstd_rand random_;
   telemetry::counter exported_, dropped_, failed_posts_;
   std::deque<queued> queue_;
-  std::vector<queued> batch_;  // on its way, or to be tried again
-  unsigned tries_ = 0;         // of the batch
-  telemetry::duty_progress progress_{now_ms()};
-  bool has_failed_ = false;  // the last request
+  std::vector<queued> batch_;  // the batch that is in flight, or waits for a retry
+  unsigned tries_ = 0;         // how often the current batch has been sent
+  telemetry::job_progress progress_{now_ms()};
+  bool has_failed_ = false;  // whether the last request failed
   bool is_in_flight_ = false;
   bool stopping_ = false, ended_ = false;
   steady::time_point ends_;
   std::promise<void> all_ended_;
   std::uint64_t turn_ = 0;
-  bool stopped_ = false;  // the caller's
+  bool stopped_ = false;  // used only by the thread that calls stop()
 };
 
 exporter::exporter(std::shared_ptr<outbound::client> by, const exporter_settings& s, std::vector<span_source> sources,
@@ -357,6 +360,6 @@ exporter::~exporter() { stop(); }
 
 void exporter::stop() { worker_->stop(); }
 
-telemetry::duty exporter::duty() const { return worker_->duty(); }
+telemetry::background_job exporter::job() const { return worker_->job(); }
 
 }  // namespace crema::otlp

@@ -19,7 +19,7 @@ class export_task final : public module_task {
   export_task(const exporter_settings& settings, std::vector<span_source> sources, const process_parts& parts)
       : exporter_(parts.client(), settings, std::move(sources), parts.metrics) {}
 
-  std::vector<telemetry::duty> duties() const override { return {exporter_.duty()}; }
+  std::vector<telemetry::background_job> jobs() const override { return {exporter_.job()}; }
   void on_stopped() override { exporter_.stop(); }
 
  private:
@@ -30,13 +30,14 @@ class otlp_module final : public node_module {
  public:
   void bind_settings(const config::binder& bind, config::node_settings&, std::span<const system_declaration>) override {
     bind(settings_.url, "trace.otlp.url",
-         config::http_url().also_by({{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", ""}, {"OTEL_EXPORTER_OTLP_ENDPOINT", "/v1/traces"}}),
+         config::http_url().with_standard_variables(
+             {{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", ""}, {"OTEL_EXPORTER_OTLP_ENDPOINT", "/v1/traces"}}),
          "OTLP/HTTP endpoint for spans, such as http://127.0.0.1:4318/v1/traces. If empty, spans are not exported.");
-    bind(settings_.service_name, "trace.serviceName", config::text().also_by({{"OTEL_SERVICE_NAME", ""}}),
+    bind(settings_.service_name, "trace.serviceName", config::text().with_standard_variables({{"OTEL_SERVICE_NAME", ""}}),
          "The service.name of exported spans. If empty, it is taken from trace.resourceAttributes and defaults to the name of the node's "
          "microservice, to gateway, or to crema.");
     bind(settings_.resource_attributes, "trace.resourceAttributes",
-         config::list("key=value", config::is_assignment).also_by({{"OTEL_RESOURCE_ATTRIBUTES", ""}}),
+         config::list("key=value", config::is_assignment).with_standard_variables({{"OTEL_RESOURCE_ATTRIBUTES", ""}}),
          "Additional resource attributes of exported spans. Values are percent-encoded.");
     bind(settings_.ca_file, "trace.otlp.caFile", config::text(),
          "PEM file of CA certificates to trust for trace.otlp.url, in addition to the system trust store.");
@@ -48,7 +49,8 @@ class otlp_module final : public node_module {
     if (settings_.url.empty()) return nullptr;
     auto settings = settings_;
     settings.seed = process::random_number();
-    auto& attributes = settings.resource_attributes;  // a later one wins, so the operator's do
+    // Later attributes override earlier ones, so defaults go before the operator's.
+    auto& attributes = settings.resource_attributes;
     if (const auto& node = parts.settings.cluster.node; !node.empty())
       attributes.insert(attributes.begin(), {"service.instance.id=" + node, "crema.node=" + node});
     if (const auto& system = parts.systems.front().facade->system(); !system.microservices.empty())  // a cluster serves one system

@@ -49,7 +49,7 @@ outcome count_problem(account_problems all, repeated_problem account_problems::*
 
 void evolve(account& s, const check_progressed& e) {
   const auto passes = [&](finding findings::*part) { return (s.*part).result != is::passed && (e.*part).result == is::passed; };
-  if (passes(&findings::session)) s.refused_checkouts = {};
+  if (passes(&findings::session)) s.rejected_checkouts = {};
   if (passes(&findings::webhook)) s.unreadable_webhooks = {};
   s = compose<account>(s, e);
 }
@@ -79,7 +79,7 @@ result<outcome> decide(const account& s, const note_check_session& c, const give
   return progress_to(f);
 }
 
-result<outcome> decide(const account& s, const note_check_refused& c, const given&) {
+result<outcome> decide(const account& s, const note_check_rejected& c, const given&) {
   return awaits_session(s, c) ? fail_session(s, c.reason) : nothing();
 }
 
@@ -100,7 +100,8 @@ result<outcome> decide(const account& s, const note_check_visit& c, const given&
 
 result<outcome> decide(const account& s, const end_check&, const given&) {
   if (s.check != is::pending) return nothing();
-  if (s.session.result == is::pending) return fail_session(s, "The provider has not answered. The command 'calls list' shows why.");
+  if (s.session.result == is::pending)
+    return fail_session(s, "The payment provider has not responded in time. Run the command 'calls list' to see why.");
   findings f = s;
   f.webhook = {is::failed, s.unreadable_webhooks.last_at >= s.checked_at
                                ? s.unreadable_webhooks.last_reason
@@ -109,8 +110,8 @@ result<outcome> decide(const account& s, const end_check&, const given&) {
   return progress_to(f);
 }
 
-result<outcome> decide(const account& s, const note_refused_checkout& c, const given& g) {
-  return count_problem(s, &account_problems::refused_checkouts, c.reason, g);
+result<outcome> decide(const account& s, const note_rejected_checkout& c, const given& g) {
+  return count_problem(s, &account_problems::rejected_checkouts, c.reason, g);
 }
 
 result<outcome> decide(const account& s, const note_unreadable_webhook& c, const given& g) {

@@ -38,7 +38,7 @@ void list_parts_if_due(movement_step& d) {
   d.call<list_payout>(statement_source::list, cursor{});
 }
 
-outcome with_book_entries(const account_movement& before, movement_step&& d) {
+outcome with_invariant_entries(const account_movement& before, movement_step&& d) {
   for (const auto& change : item_changes(before, d.s)) d.record<account_item_changed>(change);
   return std::move(d.decided);
 }
@@ -60,7 +60,7 @@ void evolve(account_movement& s, const payout_listing_failed& e) {
   if (!e.reason.empty()) put_item(s, item_kind::unreadable_movement, s.amount.amount, e.reason);
 }
 
-// Its parts count in a later payout.
+// The payments and fees in a failed payout move to a later payout, so the failed payout is no longer compared with their sum.
 void evolve(account_movement& s, const payout_failed& e) {
   s.has_failed = true;
   s.explanation = e.reason;
@@ -86,14 +86,13 @@ void evolve(account_movement& s, const payout_summed& e) {
     put_item(s, item_kind::payout_difference, left, {});
 }
 
-std::uint64_t movement_number(const note_movement& c) {
-  return 2 * hashed_number_min +
-         placement_hash(c.provider + ":" + std::string(literal_of(c.mode)) + ":" + c.provider_id) % hashed_number_min;
+std::uint64_t movement_id(const note_movement& c) {
+  return 2 * hashed_id_min + placement_hash(c.provider + ":" + std::string(literal_of(c.mode)) + ":" + c.provider_id) % hashed_id_min;
 }
 
 result<outcome> decide(const account_movement& s, const note_movement& c, const given& g) {
   if (g.exists && c.provider_id != s.provider_id)
-    return rejection::conflict("The movement " + c.provider_id + " has the same number as " + s.provider_id +
+    return rejection::conflict("The movement " + c.provider_id + " cannot be recorded: its id hashes to that of " + s.provider_id +
                                "; check it at the provider.");
   movement_step d(s, g);
   if (!g.exists) {
@@ -102,14 +101,14 @@ result<outcome> decide(const account_movement& s, const note_movement& c, const 
   } else if (c.has_failed && !s.has_failed) {
     d.record<payout_failed>(reason{c.explanation});
   }
-  return with_book_entries(s, std::move(d));
+  return with_invariant_entries(s, std::move(d));
 }
 
 result<outcome> decide(const account_movement& s, const audit_movement&, const given& g) {
   movement_step d(s, g);
   if (g.exists && is_left_from_testing(s, g)) d.record<movement_excluded>();
   list_parts_if_due(d);
-  return with_book_entries(s, std::move(d));
+  return with_invariant_entries(s, std::move(d));
 }
 
 result<outcome> decide(const account_movement& s, const note_payout_page& c, const given& g) {
@@ -121,7 +120,7 @@ result<outcome> decide(const account_movement& s, const note_payout_page& c, con
     d.record<payout_summed>(c);
   else
     d.call<list_payout>(statement_source::list, c);
-  return with_book_entries(s, std::move(d));
+  return with_invariant_entries(s, std::move(d));
 }
 
 result<outcome> decide(const account_movement& s, const note_payout_unlisted& c, const given& g) {
@@ -129,7 +128,7 @@ result<outcome> decide(const account_movement& s, const note_payout_unlisted& c,
   const bool is_stuck = c.reason.empty() && g.now.ms - s.created_at.ms > itemized_within_ms;
   if (s.is_listing)
     d.record<payout_listing_failed>(is_stuck ? reason{"The provider has not itemized this payout for a week."} : reason{c.reason});
-  return with_book_entries(s, std::move(d));
+  return with_invariant_entries(s, std::move(d));
 }
 
 result<outcome> decide(const account_movement& s, const resolve_account_item& c, const given& g) {
@@ -137,7 +136,7 @@ result<outcome> decide(const account_movement& s, const resolve_account_item& c,
   if (auto why = check_resolution(s, c)) return std::move(*why);
   movement_step d(s, g);
   d.record<account_item_resolved>(resolved{c});
-  return with_book_entries(s, std::move(d));
+  return with_invariant_entries(s, std::move(d));
 }
 
 }  // namespace crema::payments

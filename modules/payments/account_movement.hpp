@@ -1,5 +1,5 @@
-// A payout, a fee or another movement that belongs to no payment. A payout is compared with the sum of its parts. Whatever is
-// not routine is an open item.
+// The aggregate for a movement of the account's balance that belongs to no payment, such as a payout or a fee. A payout is compared with
+// the sum of its parts. A difference, a failed payout or an unexpected movement becomes an open item.
 //
 // Pure; called by its entity, one message at a time.
 #pragma once
@@ -16,10 +16,11 @@ struct movement_found : event<"AccountMovementFound", provider, mode, movement> 
 struct payout_listing_began : event<"PayoutListingBegan"> {};
 struct payout_listing_failed : event<"PayoutListingFailed", reason> {};
 struct payout_summed : event<"PayoutSummed", movement, breakdown> {};
-/// The provider paid nothing on that day.
+/// The expected payout does not exist. Toss has no payout objects, so Crema assumes one payout for each day, and drops it if Toss paid
+/// nothing on that day.
 struct payout_dropped : event<"PayoutDropped"> {};
 struct payout_failed : event<"PayoutFailed", reason> {};
-/// It is test money, and the system has gone live.
+/// The movement is no longer compared with the provider's records, because it was made in test mode and the system is now in live mode.
 struct movement_excluded : event<"AccountMovementExcluded"> {};
 struct account_item_changed : event<"AccountItemChanged", item_change, mode, movement> {};
 struct account_item_resolved : event<"AccountItemResolved", resolved> {};
@@ -43,12 +44,13 @@ void evolve(account_movement&, const movement_excluded&);
 void evolve(account_movement&, const account_item_resolved&);
 
 struct note_movement : command<"note_account_movement", provider, mode, movement> {};
-/// A reconciliation asks again for the parts of a payout that could not be listed.
+/// Sent after a reconciliation. It requests the parts of a payout again, if the provider could not list them before.
 struct audit_movement : command<"audit_account_movement"> {};
 struct resolve_account_item : command<"resolve_account_item", resolution_request> {};
 
-/// FROZEN. No checkout has such a number, so the list of open items and the books keep the two apart.
-std::uint64_t movement_number(const note_movement&);
+/// Returns the aggregate's id, a hash of the provider's id. No checkout has an id in this range, so the list of open items and the
+/// invariants cannot confuse a movement with a checkout. FROZEN: the ids are stored.
+std::uint64_t movement_id(const note_movement&);
 
 result<outcome> decide(const account_movement&, const note_movement&, const given&);
 result<outcome> decide(const account_movement&, const audit_movement&, const given&);

@@ -1,4 +1,5 @@
-// The calls that each provider declares, and their result commands.
+// The calls that Crema makes to a payment provider, and the commands that carry their results. They are independent of the provider:
+// stripe.cpp and toss.cpp turn them into HTTP requests.
 #pragma once
 
 #include <cstddef>
@@ -12,17 +13,19 @@
 
 namespace crema::payments {
 
-/// Sent to a checkout for a call's result, a webhook, or an entry of the provider's list.
+/// Delivers a statement (the provider's report about one payment) to a checkout. The statement comes from a call's result, a webhook, or
+/// the provider's list of balance movements.
 struct note_statement : command<"note_payment_statement", statement> {};
 
 struct source {
   statement_source source = statement_source::fetch;
   static field_list fields() { return {field<&source::source>("source")}; }
 };
-/// Which payment a call is about, and the source of the statement that answers it.
+/// The fields that all calls about a payment share. They identify the payment. `source` names the kind of call, and is copied into the
+/// report of the call's result.
 using subject = facts<source, provider, reference, session_id, payment_id, price>;
 
-/// Whether the present session has been confirmed, with or without a result.
+/// Whether a confirmation was requested for the current payment session, even if its result is not known yet.
 struct is_confirmed {
   bool is_confirmed = false;
   static field_list fields() { return {field<&is_confirmed::is_confirmed>("isConfirmed").hide()}; }
@@ -35,24 +38,27 @@ struct attempt {
 };
 
 using session_request = facts<subject, description, expires_at, or_default<tax_free>, or_default<attempt>>;
-/// It needs no lookup: nobody can pay a session whose page was never shown, so the checkout requests another.
+/// Creates a payment session at the provider. If the response is lost, the session need not be looked up: its page is never shown and
+/// cannot be paid, so the checkout just requests another session.
 struct create_session : call<"create_payment_session", session_request> {};
 struct fetch_session : call<"fetch_payment_session", subject> {};
 struct confirm_session : call<"confirm_payment_session", subject> {};
 /// Ends the session if it is still open, and reports its outcome.
 struct close_session : call<"close_payment_session", subject, is_confirmed> {};
-/// Uses the refund's key as its idempotency key, because a restore can cause a second call for the same refund.
+/// Asks the provider to make a refund. The idempotency key is the refund's own key, because a restore from a backup can cause a second call
+/// for the same refund.
 struct create_refund : call<"create_refund", subject, refund> {};
 struct fetch_refunds : call<"fetch_refunds", subject> {};
 struct fetch_disputes : call<"fetch_disputes", subject> {};
-/// Its result is the same statement, with the call's session if the payment came from that.
+/// Finds out whether a payment in the provider's list was made in this checkout's session. The result is the given `statement`, with the
+/// session's id added if the payment belongs to the session.
 struct identify_payment : call<"identify_payment", subject, statement> {};
 
-inline constexpr std::size_t page_size = 100;  ///< the most that Stripe allows
+inline constexpr std::size_t page_size = 100;  ///< entries per page of a list; Stripe allows no more
 
 struct run {
   std::int64_t run = 0;
-  static field_list fields() { return {field<&run::run>("run").described_as("Counts the reconciliations.")}; }
+  static field_list fields() { return {field<&run::run>("run").described_as("The sequence number of the reconciliation run.")}; }
 };
 struct period {
   timestamp since{}, began_at{};
@@ -60,12 +66,13 @@ struct period {
     return {field<&period::since>("since").described_as("Movements from this time on are listed."), field<&period::began_at>("beganAt")};
   }
 };
-/// Only the provider's functions read it. Empty: in a call, the first page; in a result, there is no further page.
+/// A position in one of the provider's lists, in a format that only stripe.cpp or toss.cpp knows. In a call, an empty cursor requests the
+/// first page. In a result, it means that there is no further page.
 struct cursor {
   std::string cursor;
   static field_list fields() { return {field<&cursor::cursor>("cursor")}; }
 };
-/// A page of the provider's movements: those that belong to a payment, and the others.
+/// One page of the provider's balance movements. `entries` belong to a payment, and `others` do not, such as payouts.
 struct entries {
   std::vector<provider_statement> entries{};
   std::vector<movement> others{};
@@ -81,14 +88,16 @@ struct note_list_failed : command<"note_movements_list_failed", run, reason> {};
 struct breakdown {
   std::optional<payout_breakdown> breakdown{};
   static field_list fields() {
-    return {field<&breakdown::breakdown>("breakdown").described_as("Of a payout whose parts the provider has listed.")};
+    return {
+        field<&breakdown::breakdown>("breakdown").described_as("The sums of a payout's parts, once the provider has listed the parts.")};
   }
 };
 
-/// The call has the sums so far, and its result adds one page to them. If the last has no breakdown, there was no payout.
+/// Lists one page of a payout's parts. The call carries the running totals, and its result adds the page to them. If the last result has no
+/// breakdown, the payout does not exist.
 struct list_payout : call<"list_payout", movement, breakdown, cursor> {};
 struct note_payout_page : command<"note_payout_page", movement, breakdown, cursor> {};
-/// Without a reason: the provider has not itemized it yet.
+/// The parts of a payout could not be listed. An empty reason means that the provider has not itemized the payout yet.
 struct note_payout_unlisted : command<"note_payout_unlisted", reason> {};
 
 }  // namespace crema::payments

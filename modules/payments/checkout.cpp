@@ -20,10 +20,10 @@ using by = statement_source;
 
 constexpr char expiry_timer[] = "expiry", poll_timer[] = "poll";
 constexpr std::int64_t poll_ms_max = 6L * 3'600'000;
-constexpr std::int64_t renewal_ms_min = 250;  // doubles with each attempt
+constexpr std::int64_t renewal_ms_min = 250;  // the delay before a new payment session is requested; it doubles with each attempt
 constexpr milliseconds confirm_pause{3000};
 
-bool is_answer(const provider_statement& told) { return told.source != by::webhook && told.source != by::list; }
+bool is_call_result(const provider_statement& reported) { return reported.source != by::webhook && reported.source != by::list; }
 bool needs_polling(const checkout& s) { return s.has_live_session || s.has_unsettled(); }
 
 // The polling interval grows for operations that take days.
@@ -50,117 +50,122 @@ void request_session(checkout_step& d) {
   d.call<create_session>(by::create);
 }
 
-// Only one payment is the checkout's: that of its price, from the page that it has shown. If a page was paid that the checkout has not
-// shown, a restore has lost what happened next, and the order may have been delivered.
-bool is_other_money(const checkout& s, const provider_statement& told) {
-  if (told.reference != s.reference || told.provider != s.provider) return true;
-  if (told.payment_id.empty()) return false;
-  if (is_paid(s)) return told.payment_id != s.payment_id;
-  if (was_passed_on(s, told.payment_id)) return true;
-  return told.state == session_state::paid && (told.price != s.price || told.session_id != s.session_id || !s.is_page_shown);
+// Whether the provider's report is about a payment that this checkout must not accept as its own. A checkout accepts only one payment,
+// which must have the checkout's price and come from the page that the checkout has shown. A payment from another page means that a restore
+// has lost events, so its order may already have been delivered.
+bool is_other_payment(const checkout& s, const provider_statement& reported) {
+  if (reported.reference != s.reference || reported.provider != s.provider) return true;
+  if (reported.payment_id.empty()) return false;
+  if (is_paid(s)) return reported.payment_id != s.payment_id;
+  if (was_forwarded(s, reported.payment_id)) return true;
+  return reported.state == session_state::paid && (reported.price != s.price || reported.session_id != s.session_id || !s.is_page_shown);
 }
 
-// Stripe's list does not name a payment's session.
-bool needs_identifying(const checkout& s, const provider_statement& told) {
-  return told.source == by::list && told.session_id.empty() && told.reference == s.reference && told.provider == s.provider &&
-         !is_paid(s) && s.is_page_shown && !was_passed_on(s, told.payment_id);
+// Whether the provider must be asked which session a payment belongs to. Stripe's list of balance movements does not name the session.
+bool needs_identifying(const checkout& s, const provider_statement& reported) {
+  return reported.source == by::list && reported.session_id.empty() && reported.reference == s.reference &&
+         reported.provider == s.provider && !is_paid(s) && s.is_page_shown && !was_forwarded(s, reported.payment_id);
 }
 
-void note_not_created(checkout_step& d, const provider_statement& told) {
+void note_not_created(checkout_step& d, const provider_statement& reported) {
   if (!is_waiting(d.s)) return;
-  if (told.is_unknown && d.s.attempt < sessions_max)
+  if (reported.is_unknown && d.s.attempt < sessions_max)
     d.decided = std::move(d.decided).then_after(milliseconds(renewal_ms_min << (d.s.attempt - 1)), renew_session{});
   else
-    close_as(d, checkout_status::failed, told.reason, told.failure.value_or(payment_failure::unavailable));
+    close_as(d, checkout_status::failed, reported.reason, reported.failure.value_or(payment_failure::unavailable));
 }
 
-void note_created(checkout_step& d, const provider_statement& told) {
-  if (told.session_id.empty()) return note_not_created(d, told);
-  if (told.session_id == d.s.session_id) return;
-  const bool is_open = told.state == session_state::open;
-  if (is_waiting(d.s) && d.s.mode != mode_in(*d.g.settings))  // the call has waited, and was sent with the new key
-    close_as(d, checkout_status::failed, "payment.mode has changed.", payment_failure::unavailable);
-  if (is_waiting(d.s) && is_open && told.price != d.s.price)
-    close_as(d, checkout_status::failed, "The provider's page asks for " + to_text(told.price) + ".", payment_failure::unavailable);
-  if (is_waiting(d.s) && is_open) return d.record<checkout_opened>(session_id{told.session_id}, page_url{told.page_url});
-  if (!is_paid(d.s)) d.record<session_noted>(session_id{told.session_id});
-  if (is_open) d.call<close_session>(by::close, session_id{told.session_id}, is_confirmed{false});
+void note_created(checkout_step& d, const provider_statement& reported) {
+  if (reported.session_id.empty()) return note_not_created(d, reported);
+  if (reported.session_id == d.s.session_id) return;
+  const bool is_open = reported.state == session_state::open;
+  if (is_waiting(d.s) && d.s.mode != mode_in(*d.g.settings))  // the mode changed while the call waited
+    close_as(d, checkout_status::failed, "The checkout was closed, because payment.mode changed before its payment page was ready.",
+             payment_failure::unavailable);
+  if (is_waiting(d.s) && is_open && reported.price != d.s.price)
+    close_as(d, checkout_status::failed, "The provider's page asks for " + to_text(reported.price) + ".", payment_failure::unavailable);
+  if (is_waiting(d.s) && is_open) return d.record<checkout_opened>(session_id{reported.session_id}, page_url{reported.page_url});
+  if (!is_paid(d.s)) d.record<session_noted>(session_id{reported.session_id});
+  if (is_open) d.call<close_session>(by::close, session_id{reported.session_id}, is_confirmed{false});
 }
 
-void note_unpaid(checkout_step& d, const provider_statement& told) {
-  if (!d.s.has_live_session || told.session_id != d.s.session_id) return;
-  const bool is_declined = told.state == session_state::declined;
-  const bool has_ended = is_declined || told.state == session_state::expired || told.state == session_state::missing;
-  const auto cause = is_declined ? told.failure.value_or(payment_failure::declined) : told.failure;
-  if (is_waiting(d.s) && cause == payment_failure::declined && (cause != d.s.failure || told.reason != d.s.reason))
-    d.record<payment_declined>(failure{cause}, reason{told.reason});
-  if (told.source == by::confirm && told.state == session_state::open) d.record<confirm_refused>();
-  if (has_ended) d.record<session_ended>(reason{told.reason});
+void note_unpaid(checkout_step& d, const provider_statement& reported) {
+  if (!d.s.has_live_session || reported.session_id != d.s.session_id) return;
+  const bool is_declined = reported.state == session_state::declined;
+  const bool has_ended = is_declined || reported.state == session_state::expired || reported.state == session_state::missing;
+  const auto cause = is_declined ? reported.failure.value_or(payment_failure::declined) : reported.failure;
+  if (is_waiting(d.s) && cause == payment_failure::declined && (cause != d.s.failure || reported.reason != d.s.reason))
+    d.record<payment_declined>(failure{cause}, reason{reported.reason});
+  if (reported.source == by::confirm && reported.state == session_state::open) d.record<confirm_rejected>();
+  if (has_ended) d.record<session_ended>(reason{reported.reason});
   if (!is_waiting(d.s)) return;
   if (d.s.status == checkout_status::expiring) {
-    if ((has_ended || told.source == by::close) && d.s.failed_confirms >= confirms_max)
+    if ((has_ended || reported.source == by::close) && d.s.failed_confirms >= confirms_max)
       close_as(d, checkout_status::failed, d.s.reason, payment_failure::unavailable);
-    else if (has_ended || told.source == by::close)
+    else if (has_ended || reported.source == by::close)
       close_as(d, checkout_status::expired, d.s.reason);
-  } else if (told.source == by::confirm && told.state == session_state::authorized) {
-    d.record<confirm_failed>(failure{payment_failure::unavailable}, reason{told.reason});
+  } else if (reported.source == by::confirm && reported.state == session_state::authorized) {
+    d.record<confirm_failed>(failure{payment_failure::unavailable}, reason{reported.reason});
     d.decided = std::move(d.decided).then_after(confirm_pause, repeat_confirm{});
   } else if (is_declined && cause == payment_failure::declined && d.s.attempt < sessions_max) {
     request_session(d);
   } else if (has_ended) {
-    close_as(d, told.state == session_state::expired ? checkout_status::expired : checkout_status::failed, told.reason, cause);
-  } else if (told.state == session_state::authorized && !d.s.is_confirmed && told.price == d.s.price) {
+    close_as(d, reported.state == session_state::expired ? checkout_status::expired : checkout_status::failed, reported.reason, cause);
+  } else if (reported.state == session_state::authorized && !d.s.is_confirmed && reported.price == d.s.price) {
     d.record<confirm_requested>();
     d.call<confirm_session>(by::confirm);
   }
 }
 
-// Treats what a browser says like a statement, as long as it is about the open session.
-result<outcome> follow_return(const checkout& s, const reference& named, const provider_statement& told, const given& g) {
+// Handles the customer's return from Toss's payment window. The browser's report is handled like a report from the provider, but only if it
+// is about the open session.
+result<outcome> follow_return(const checkout& s, const reference& named, const provider_statement& reported, const given& g) {
   if (!g.exists || named.reference != s.reference || s.provider != toss_name) return rejection::no_such("checkout");
-  if (s.hints >= hints_max || !s.has_live_session || s.is_confirmed || told.session_id != s.session_id) return nothing();
+  if (s.hints >= hints_max || !s.has_live_session || s.is_confirmed || reported.session_id != s.session_id) return nothing();
   checkout_step d(s, g);
   d.record<hint_followed>();
-  note_unpaid(d, told);
+  note_unpaid(d, reported);
   return with_timers(s, std::move(d));
 }
 
-void note_paid(checkout_step& d, const provider_statement& told) {
+void note_paid(checkout_step& d, const provider_statement& reported) {
   if (is_waiting(d.s))
-    d.record<checkout_paid>(payment_id{told.payment_id}, session_id{told.session_id});
+    d.record<checkout_paid>(payment_id{reported.payment_id}, session_id{reported.session_id});
   else
-    d.record<checkout_paid_late>(payment_id{told.payment_id}, session_id{told.session_id});
+    d.record<checkout_paid_late>(payment_id{reported.payment_id}, session_id{reported.session_id});
 }
 
-// For the checkout that is numbered after the payment itself.
-result<outcome> note_unmatched(const checkout& s, const provider_statement& told, const given& g) {
-  if (g.exists && told.payment_id != s.payment_id)
-    return rejection::conflict("The payment " + told.payment_id + " has the same number as " + s.payment_id +
+// Handles the provider's report about a payment that has no order. Such a payment has a separate checkout, whose id is unmatched_id().
+result<outcome> note_unmatched(const checkout& s, const provider_statement& reported, const given& g) {
+  if (g.exists && reported.payment_id != s.payment_id)
+    return rejection::conflict("The payment " + reported.payment_id + " cannot be recorded: its id hashes to that of " + s.payment_id +
                                "; check it at the provider.");
-  if (!g.exists && told.state != session_state::paid && told.source != by::list) return nothing();  // a list will have it
+  // A report that does not show the payment as paid creates no checkout. A later reconciliation finds the payment in the provider's list.
+  if (!g.exists && reported.state != session_state::paid && reported.source != by::list) return nothing();
   checkout_step d(s, g);
-  const bool lists_sale = told.source == by::list && !told.mentions_refunds() && told.disputes.empty();
+  const bool lists_sale = reported.source == by::list && !reported.mentions_refunds() && reported.disputes.empty();
   if (!g.exists) {
-    d.record<unmatched_payment_found>(provider{told.provider}, mode{mode_in(*g.settings)}, reference{told.reference},
-                                      session_id{told.session_id}, payment_id{told.payment_id}, price{told.price},
-                                      precedes_lists{!lists_sale && !number_in(told.reference)});
-    if (!told.refunds.empty() || !told.disputes.empty()) d.call<fetch_refunds>(by::fetch);  // others may be older than the list
-  } else if (told.state == session_state::paid && (s.price.amount == 0 || (s.precedes_lists && lists_sale))) {
-    d.record<unmatched_payment_found>(price{told.price}, precedes_lists{s.precedes_lists && !lists_sale});
+    d.record<unmatched_payment_found>(provider{reported.provider}, mode{mode_in(*g.settings)}, reference{reported.reference},
+                                      session_id{reported.session_id}, payment_id{reported.payment_id}, price{reported.price},
+                                      precedes_lists{!lists_sale && !checkout_id_in(reported.reference)});
+    // Fetches all refunds of the payment, because some may be older than the period that the provider's list covers.
+    if (!reported.refunds.empty() || !reported.disputes.empty()) d.call<fetch_refunds>(by::fetch);
+  } else if (reported.state == session_state::paid && (s.price.amount == 0 || (s.precedes_lists && lists_sale))) {
+    d.record<unmatched_payment_found>(price{reported.price}, precedes_lists{s.precedes_lists && !lists_sale});
   }
-  note_money(d, told);
+  note_money(d, reported);
   post_changes(s, d);
-  return with_timers(s, std::move(d), is_answer(told));
+  return with_timers(s, std::move(d), is_call_result(reported));
 }
 
-result<outcome> pass_on_other_money(const checkout& s, const provider_statement& told, const given& g) {
-  if (told.state != session_state::paid && !told.mentions_refunds()) return nothing();
+result<outcome> forward_other_payment(const checkout& s, const provider_statement& reported, const given& g) {
+  if (reported.state != session_state::paid && !reported.mentions_refunds()) return nothing();
   checkout_step d(s, g);
-  d.record<payment_unmatched>(statement{told});
+  d.record<payment_unmatched>(statement{reported});
   const bool is_own_session =
-      told.reference == s.reference && ((s.has_live_session && told.session_id == s.session_id) || told.source == by::create);
-  if (!is_own_session || is_paid(s) || told.state != session_state::paid) return std::move(d.decided);
-  const auto why = "The provider has taken " + to_text(told.price) + ".";
+      reported.reference == s.reference && ((s.has_live_session && reported.session_id == s.session_id) || reported.source == by::create);
+  if (!is_own_session || is_paid(s) || reported.state != session_state::paid) return std::move(d.decided);
+  const auto why = "The provider charged " + to_text(reported.price) + " in a payment that does not match this checkout.";
   if (s.has_live_session) d.record<session_ended>(reason{why});
   if (is_waiting(s)) close_as(d, checkout_status::failed, why);
   return with_timers(s, std::move(d));
@@ -196,11 +201,12 @@ result<outcome> decide(const checkout& s, const cancel_checkout&, const given& g
 result<outcome> decide(const checkout& s, const expire_checkout&, const given& g) {
   if (!g.exists || !is_waiting(s) || s.status == checkout_status::expiring) return nothing();
   checkout_step d(s, g);
-  if (s.has_live_session) {  // the customer may have paid, and the webhook be lost
+  if (s.has_live_session) {  // the customer may have paid, and the webhook may have been lost
     d.record<expiry_began>();
     d.call<close_session>(by::close);
   } else if (s.sessions == 0) {
-    close_as(d, checkout_status::expired, "The provider has opened no payment page in time.", payment_failure::unavailable);
+    close_as(d, checkout_status::expired, "The payment provider did not create a payment page before the checkout expired.",
+             payment_failure::unavailable);
   } else {
     close_as(d, checkout_status::expired, s.reason);
   }
@@ -211,7 +217,8 @@ result<outcome> decide(const checkout& s, const poll_checkout&, const given& g) 
   if (is_left_from_testing(s, g)) return nothing();
   checkout_step d(s, g);
   if (s.has_live_session && !is_waiting(s) && s.provider == toss_name)
-    d.call<close_session>(by::close);  // a fetch may never report the end of a window that was not approved
+    // Closes the session, because a fetch may never report the end of a payment window that the customer did not approve.
+    d.call<close_session>(by::close);
   else if (s.has_live_session)
     d.call<fetch_session>(by::fetch);
   if (s.has_unsettled()) d.call<fetch_refunds>(by::fetch);
@@ -224,8 +231,9 @@ result<outcome> decide(const checkout& s, const renew_session&, const given& g) 
   return std::move(d.decided);
 }
 
-// A new call has a new key, so the provider does not replay its error. It confirms a session only once. After the last attempt, the session
-// stays under observation, and money that still comes is refunded.
+// Confirms the payment again after an error. The new call has a new idempotency key, so the provider does not replay the error. That is
+// safe, because the provider confirms a session only once. After the last attempt, the checkout keeps polling the session, and refunds a
+// payment that still arrives.
 result<outcome> decide(const checkout& s, const repeat_confirm&, const given& g) {
   if (!g.exists || s.status != checkout_status::open || !s.has_live_session || !s.is_confirmed) return nothing();
   checkout_step d(s, g);
@@ -247,7 +255,8 @@ result<outcome> decide(const checkout& s, const note_declined& c, const given& g
                        {.session_id = c.attempt == s.attempt ? s.session_id : "", .state = session_state::declined, .reason = c.reason}, g);
 }
 
-// Only the customer and the provider know the reference, and hints_max bounds the requests that they can trigger.
+// A hint is not authenticated. That is safe, because only the customer and the provider know the checkout's random reference, and hints_max
+// limits the requests to the provider that hints can trigger.
 result<outcome> decide(const checkout& s, const follow_hint& c, const given& g) {
   if (!g.exists || c.reference != s.reference) return rejection::no_such("checkout");
   if (s.hints >= hints_max || !(s.has_live_session || (is_paid(s) && c.is_about_refund))) return nothing();
@@ -261,35 +270,36 @@ result<outcome> decide(const checkout& s, const follow_hint& c, const given& g) 
 }
 
 result<outcome> decide(const checkout& s, const note_statement& c, const given& g) {
-  const auto& told = c.statement;
-  if (g.id >= hashed_number_min && g.id == unmatched_number(told)) return note_unmatched(s, told, g);
-  if (needs_identifying(s, told)) return nothing().then_call_at<identify_payment>(s.provider, s, source{by::audit}, c);
-  if (is_other_money(s, told)) return pass_on_other_money(s, told, g);
+  const auto& reported = c.statement;
+  if (const auto own_id = static_cast<std::uint64_t>(g.id); own_id >= hashed_id_min && own_id == unmatched_id(reported))
+    return note_unmatched(s, reported, g);
+  if (needs_identifying(s, reported)) return nothing().then_call_at<identify_payment>(s.provider, s, source{by::audit}, c);
+  if (is_other_payment(s, reported)) return forward_other_payment(s, reported, g);
   checkout_step d(s, g);
-  if (told.is_unknown) d.record<result_unknown>(reason{told.reason});
-  if (told.source == by::create) note_created(d, told);
+  if (reported.is_unknown) d.record<result_unknown>(reason{reported.reason});
+  if (reported.source == by::create) note_created(d, reported);
 
-  if (told.state != session_state::paid)
-    note_unpaid(d, told);
+  if (reported.state != session_state::paid)
+    note_unpaid(d, reported);
   else if (!is_paid(s))
-    note_paid(d, told);
+    note_paid(d, reported);
 
   if (is_paid(d.s)) {
-    note_money(d, told);
+    note_money(d, reported);
     if (!is_paid(s) && !is_waiting(s)) refund_up_to(d, s.price.amount, refund_cause::cancel);
     post_changes(s, d);
-  } else if (told.mentions_refunds() && !is_answer(told)) {  // the refund has overtaken its payment
-    const session_id session{told.session_id.empty() ? s.session_id : told.session_id};
+  } else if (reported.mentions_refunds() && !is_call_result(reported)) {  // the refund was reported before its payment
+    const session_id session{reported.session_id.empty() ? s.session_id : reported.session_id};
     if (!session.session_id.empty()) d.call<fetch_session>(by::fetch, session);
-    d.call<fetch_refunds>(by::fetch, payment_id{told.payment_id});
+    d.call<fetch_refunds>(by::fetch, payment_id{reported.payment_id});
   }
-  return with_timers(s, std::move(d), is_answer(told));
+  return with_timers(s, std::move(d), is_call_result(reported));
 }
 
 result<outcome> decide(const checkout&, const acknowledge_page& c, const given&) { return record_event<page_acknowledged>(c); }
 
-std::uint64_t unmatched_number(const provider_statement& told) {
-  return hashed_number_min + placement_hash(told.provider + ":" + told.payment_id) % hashed_number_min;
+std::uint64_t unmatched_id(const provider_statement& reported) {
+  return hashed_id_min + placement_hash(reported.provider + ":" + reported.payment_id) % hashed_id_min;
 }
 
 }  // namespace crema::payments

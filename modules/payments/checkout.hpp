@@ -1,7 +1,8 @@
-// The payment of one order at a provider, under the order's number. A payment that belongs to no order gets a checkout of its own.
-// docs/payments.md has the life cycle.
+// The aggregate "checkout": the payment of one order at a provider. A checkout has the id of its order. A payment that belongs to no order
+// gets a separate checkout. docs/payments.md describes the life cycle.
 //
-// Pure; called by the checkout's entity, one message at a time. Statements may come twice, late and in any order.
+// These are pure functions, which the checkout's entity calls for one message at a time. The provider's reports (statements, see
+// statement.hpp) may arrive twice, late and in any order.
 #pragma once
 
 #include <algorithm>
@@ -9,33 +10,42 @@
 
 #include <crema/payments.hpp>
 #include "modules/payments/calls.hpp"
-#include "modules/payments/payment_book.hpp"
+#include "modules/payments/payment_ledger.hpp"
 
 namespace crema::payments {
 
-inline constexpr std::int64_t sessions_max = 10;          ///< that one checkout requests: a decline or an error may end one
-inline constexpr std::int64_t confirms_max = 3;           ///< that end with an error, before the checkout gives up
-inline constexpr std::int64_t hints_max = 30;             ///< hints that trigger a query, per checkout; polling continues
-inline constexpr std::size_t passed_on_max = 10;          ///< other payments under its reference; after these, it accepts none
-inline constexpr std::size_t requested_refunds_max = 50;  ///< refund_checkout leaves room in the list for a cancel and for retries
+/// The most payment sessions that one checkout requests. A decline or an error may end a session.
+inline constexpr std::int64_t sessions_max = 10;
+/// The most times that a request to confirm the payment may end with an error before the checkout fails.
+inline constexpr std::int64_t confirms_max = 3;
+/// The most times that one checkout queries the provider because of a hint (a returning browser or an unsigned webhook). Later hints are
+/// ignored, and regular polling continues.
+inline constexpr std::int64_t hints_max = 30;
+/// A payment may name this checkout without matching it, for example in its price. The checkout forwards such a payment to a separate
+/// checkout. After forwarding this many, it accepts no payment at all.
+inline constexpr std::size_t passed_on_max = 10;
+/// The most partial refunds that refund_checkout can make for one payment. The limit is below refunds_max, to leave room for a cancellation
+/// and for retries.
+inline constexpr std::size_t requested_refunds_max = 50;
 
 enum class refund_summary : std::uint8_t { none, pending, unknown, failed, succeeded, held };
 constexpr auto texts(refund_summary) { return one_of("None", "Pending", "Unknown", "Failed", "Succeeded", "Held"); }
 
 struct expiry_began : event<"CheckoutExpiryBegan"> {};
-/// Of a session whose page is not shown.
+/// The provider has created a payment session whose page is not shown to the customer, for example because the checkout has closed.
 struct session_noted : event<"PaymentSessionNoted", session_id> {};
 struct session_ended : event<"PaymentSessionEnded", reason> {};
 struct session_requested : event<"PaymentSessionRequested", attempt> {};
 struct hint_followed : event<"PaymentHintFollowed"> {};
 struct confirm_requested : event<"PaymentConfirmRequested"> {};
-/// The provider had nothing to confirm.
-struct confirm_refused : event<"PaymentConfirmRefused"> {};
-/// The provider has answered with an error, which does not say whether it has taken the money.
+/// The provider rejected the confirmation, because the customer had not approved the payment or the approval had expired.
+struct confirm_rejected : event<"PaymentConfirmRejected"> {};
+/// The provider answered the confirmation with an error that does not say whether the customer was charged.
 struct confirm_failed : event<"PaymentConfirmFailed", failure, reason> {};
 struct tax_free_due_raised : event<"TaxFreeDueRaised", tax_free_due> {};
 struct result_unknown : event<"PaymentResultUnknown", reason> {};
-/// The statement names this checkout's number, but is about another payment.
+/// A report from the provider was addressed to this checkout, but is about another payment. A policy (an event handler) forwards the report
+/// to a separate checkout for that payment.
 struct payment_unmatched : event<"PaymentUnmatched", statement> {};
 struct unmatched_payment_found : event<"UnmatchedPaymentFound", provider, mode, reference, session_id, payment_id, price, precedes_lists> {
 };
@@ -49,27 +59,30 @@ struct dispute_changed : event<"DisputeChanged", dispute> {};
 struct item_changed : event<"OpenItemChanged", item_change, mode, payment_id> {};
 struct item_resolved : event<"OpenItemResolved", resolution_request> {};
 
-/// What follows from the payment's book.
-struct book_summary {
+/// Values that are derived from the payment's ledger (payment_ledger.hpp), so that clients can read and query them.
+struct ledger_summary {
   std::int64_t refunded = 0;
   refund_summary refund_state = refund_summary::none;
   dispute_status dispute_state = dispute_status::none;
   payment_balance balance{};
 
   static field_list fields() {
-    using b = book_summary;
+    using b = ledger_summary;
     return {field<&b::refunded>("refunded").described_as("The sum of the refunds that have succeeded."),
-            field<&b::refund_state>("refundStatus").described_as("Failed, Held: a manager has to resolve an open item."),
-            field<&b::dispute_state>("disputeStatus").described_as("Of the most urgent dispute."), field<&b::balance>("balance")};
+            field<&b::refund_state>("refundStatus")
+                .described_as("The combined status of the refunds. If it is Failed or Held, a manager has to resolve an open item."),
+            field<&b::dispute_state>("disputeStatus").described_as("The status of the most urgent dispute."),
+            field<&b::balance>("balance")};
   }
 };
 
 struct checkout_progress {
   std::int64_t sessions = 0, hints = 0, failed_confirms = 0;
   bool is_revoked = false;
-  bool has_live_session = false;         ///< money may still come through session_id
-  bool is_page_shown = false;            ///< of session_id
-  std::vector<std::string> passed_on{};  ///< payments under its reference that have checkouts of their own
+  bool has_live_session = false;  ///< whether the session `session_id` can still be paid
+  bool is_page_shown = false;     ///< whether the page of the session `session_id` was shown
+  /// Payments that have this checkout's reference, but were forwarded to separate checkouts as unmatched.
+  std::vector<std::string> passed_on{};
 
   static field_list fields() {
     using p = checkout_progress;
@@ -84,20 +97,21 @@ struct checkout_progress {
 };
 
 struct checkout
-    : state<"checkout", payment_book, provider, reference, description, expires_at, page_url, session_id, payment_id, reason, book_summary,
-            comparison, open_items, checkout_progress, mode, failure, tax_free, tax_free_due, attempt, is_confirmed> {};
+    : state<"checkout", payment_ledger, provider, reference, description, expires_at, page_url, session_id, payment_id, reason,
+            ledger_summary, comparison, open_items, checkout_progress, mode, failure, tax_free, tax_free_due, attempt, is_confirmed> {};
 
-/// It has only passed on statements about other payments.
+/// A checkout without a provider was never opened, and has only forwarded reports about other payments. It is therefore archived.
 inline bool archived(const checkout& s) { return s.provider.empty(); }
-/// Whether it has recorded neither checkout_paid nor checkout_closed.
+/// Whether the checkout still waits for a payment: it has recorded neither checkout_paid nor checkout_closed.
 inline bool is_waiting(const checkout& s) { return s.status <= checkout_status::expiring; }
 inline bool is_paid(const checkout& s) { return !s.payment_id.empty(); }
-inline bool was_passed_on(const checkout& s, const std::string& payment) {
+inline bool was_forwarded(const checkout& s, const std::string& payment) {
   return s.passed_on.size() >= passed_on_max || std::ranges::count(s.passed_on, payment) > 0;
 }
 
-/// The number of a checkout without an order. It is a hash of the provider's id, since a lost order's number may be reused. FROZEN.
-std::uint64_t unmatched_number(const provider_statement& told);
+/// Returns the id of the checkout for a payment without an order. The id is a hash of the provider's payment id, because the id of an order
+/// that a restore has lost may be reused. FROZEN: the ids are stored.
+std::uint64_t unmatched_id(const provider_statement& reported);
 
 void evolve(checkout&, const checkout_requested&);
 void evolve(checkout&, const checkout_opened&);
@@ -105,7 +119,7 @@ void evolve(checkout&, const session_noted&);
 void evolve(checkout&, const session_ended&);
 void evolve(checkout&, const hint_followed&);
 void evolve(checkout&, const confirm_requested&);
-void evolve(checkout&, const confirm_refused&);
+void evolve(checkout&, const confirm_rejected&);
 void evolve(checkout&, const confirm_failed&);
 void evolve(checkout&, const expiry_began&);
 void evolve(checkout&, const checkout_closed&);
@@ -127,7 +141,7 @@ void evolve(checkout&, const refund_held&);
 void evolve(checkout&, const refund_offset&);
 void evolve(checkout&, const dispute_changed&);
 void evolve(checkout&, const item_resolved&);
-// These only report to others.
+// These events only trigger policies, and do not change the checkout's state.
 inline void evolve(checkout&, const page_acknowledged&) {}
 inline void evolve(checkout&, const refund_balance_changed&) {}
 
@@ -137,17 +151,20 @@ struct renew_session : command<"renew_payment_session"> {};
 struct repeat_confirm : command<"repeat_payment_confirm"> {};
 /// From a browser: the customer has agreed to pay. The provider verifies this when the payment is confirmed.
 struct note_authorized : command<"note_payment_authorized", reference, session_id, price> {};
-/// From a browser. It is safe to believe: a session that is never confirmed takes no money.
+/// The customer's browser reports that the payment was declined. The report is not verified with the provider, because a false report only
+/// leaves the session unconfirmed, which charges nothing.
 struct note_declined : command<"note_payment_declined", reference, attempt, reason> {};
 struct is_about_refund {
   bool is_about_refund = false;
   static field_list fields() { return {field<&is_about_refund::is_about_refund>("isAboutRefund")}; }
 };
-/// From a browser or an unsigned webhook: only a reason to ask the provider.
+/// From a browser or an unsigned webhook. Neither is trusted, so the command only makes the checkout ask the provider.
 struct follow_hint : command<"follow_payment_hint", reference, is_about_refund> {};
-/// Sent if a reconciliation found no match. The checkout then queries the provider itself.
+/// Makes the checkout query the provider about its payment. It is sent if a reconciliation (a comparison with the provider's list of
+/// movements) found no matching entry.
 struct audit_checkout : command<"audit_checkout", period> {};
-/// It follows the statements of a page, and tells the reconciliation that the checkouts have kept up.
+/// Paces a reconciliation, which reads the provider's list of movements page by page. This command is sent after the entries of one page.
+/// Its arrival shows that the checkouts have kept up, so the next page can be requested.
 struct acknowledge_page : command<"acknowledge_movements_page", run, cursor> {};
 struct resolve_item : command<"resolve_open_item", resolution_request> {};
 

@@ -13,7 +13,8 @@ namespace {
 
 using by = statement_source;
 
-// What the system has asked for, within the taxed and the tax-free amounts that are left: Toss refuses a refund beyond either.
+// Returns the tax-free part of a refund of `amount`. It is the part that the system has requested, limited by the taxed and tax-free
+// amounts that remain, because Toss rejects a refund that exceeds either.
 std::int64_t tax_free_part(const checkout& s, std::int64_t amount) {
   std::int64_t returned = 0;
   for (const auto& r : s.refunds) returned += r.status == refund_status::failed ? 0 : r.tax_free;
@@ -21,8 +22,9 @@ std::int64_t tax_free_part(const checkout& s, std::int64_t amount) {
   return std::max<std::int64_t>(0, std::min({std::max(s.tax_free_due - returned, amount - taxed_left), amount, left}));
 }
 
-// A call cannot be withdrawn. So a read goes first, and does the waiting while the provider is down or refuses the key. Its answer shows
-// whether somebody has made the refund in the dashboard meanwhile.
+// Records a refund, but does not send it yet, because a call to the provider cannot be withdrawn. The checkout first reads the payment's
+// refunds from the provider, which may take long during an outage. The result shows whether the merchant has already made the refund in the
+// provider's dashboard.
 void request_refund(checkout_step& d, std::int64_t amount, refund_cause cause) {
   if (amount <= 0) return;
   d.record<refund_requested>(refund{{.key = d.g.random_token(),
@@ -39,17 +41,18 @@ std::optional<refund_entry> first_unsent(const checkout& s) {
   return found == s.refunds.end() ? std::nullopt : std::optional(*found);
 }
 
-void send_checked_refund(checkout_step& d, const provider_statement& told) {
+void send_checked_refund(checkout_step& d, const provider_statement& reported) {
   auto next = first_unsent(d.s);
   if (!next || holds_refunds(d.s) || d.s.is_excluded) return;
-  if (told.is_unknown) return d.call<fetch_refunds>(by::check);
+  if (reported.is_unknown) return d.call<fetch_refunds>(by::check);
   next->is_unsent = false;
   next->requested_at = d.g.now;
   d.record<refund_sent>(refund{*next});
   d.call<create_refund>(by::refund, refund{*next});
 }
 
-// Together with the order's total, a manager's own refunds never exceed the price: the order takes them over. Returns the increase.
+// Sets the total amount to refund: the refunds that the order requires, plus the refunds that a manager has granted. Returns the increase.
+// The total is capped at the price, by reducing the manager's part.
 std::int64_t raise_due(checkout_step& d, std::int64_t of_order, std::int64_t of_manager) {
   const auto before = d.s.refund_due, due = std::min(of_order + of_manager, d.s.price.amount);
   d.record<refund_due_raised>(refund_due{due}, granted{due - of_order});
@@ -61,41 +64,45 @@ void exclude_if_left_from_testing(checkout_step& d) {
 }
 
 void ask_for_disputes(checkout_step& d) {
-  if (d.s.provider == stripe_name) d.call<fetch_disputes>(by::fetch);  // Toss has no API for them
+  if (d.s.provider == stripe_name) d.call<fetch_disputes>(by::fetch);  // Toss has no API for disputes
 }
 
-void note_refunds(checkout_step& d, const provider_statement& told) {
+void note_refunds(checkout_step& d, const provider_statement& reported) {
   bool has_failed = false;
-  for (const auto& changed : d.s.changes_by(told, d.g.now)) {
+  for (const auto& changed : d.s.changes_by(reported, d.g.now)) {
     has_failed = has_failed || changed.status == refund_status::failed;
     if (changed.status == refund_status::succeeded)
       d.record<refund_succeeded>(refund{changed});
     else if (changed.status == refund_status::failed)
-      d.record<refund_failed>(refund{changed}, reason{told.reason});
+      d.record<refund_failed>(refund{changed}, reason{reported.reason});
     else
       d.record<refund_unsettled>(refund{changed});
   }
-  // A refund or a dispute that the checkout does not know of may be the cause of a failure.
-  if ((has_failed && told.source == by::refund) || (told.coverage == refund_coverage::unlisted && !d.s.has(told.refund_id)))
+  // A refund may have failed because of another refund or a dispute that the checkout does not know yet, so both are fetched.
+  if ((has_failed && reported.source == by::refund) || (reported.coverage == refund_coverage::unlisted && !d.s.has(reported.refund_id)))
     d.call<fetch_refunds>(by::fetch);
   if (has_failed) ask_for_disputes(d);
 }
 
-// A list may be older than what the checkout knows. Only a further movement reopens a dispute that is decided.
-void note_dispute(checkout_step& d, const dispute_entry& told) {
+// An entry of the provider's list may be older than the checkout's state. So an entry reopens a decided dispute only if it shows that the
+// bank has moved money again.
+void note_dispute(checkout_step& d, const dispute_entry& reported) {
   const auto progress = [](const dispute_entry& e) { return std::pair(e.movements, !is_undecided(e.status)); };
-  const auto known = std::ranges::find(d.s.disputes, told.provider_id, &dispute_entry::provider_id);
-  if (known == d.s.disputes.end() || (*known != told && progress(told) >= progress(*known))) d.record<dispute_changed>(dispute{told});
+  const auto known = std::ranges::find(d.s.disputes, reported.provider_id, &dispute_entry::provider_id);
+  if (known == d.s.disputes.end() || (*known != reported && progress(reported) >= progress(*known)))
+    d.record<dispute_changed>(dispute{reported});
 }
 
-void compare_payment(checkout_step& d, const provider_statement& told) {
-  if (told.state == session_state::unstated || d.s.mode != mode_in(*d.g.settings)) return;
-  const bool is_there = told.state == session_state::paid && told.price.currency == d.s.price.currency;
-  const auto found = is_there ? told.price.amount : 0;
+void compare_payment(checkout_step& d, const provider_statement& reported) {
+  if (reported.state == session_state::unstated || d.s.mode != mode_in(*d.g.settings)) return;
+  const bool is_there = reported.state == session_state::paid && reported.price.currency == d.s.price.currency;
+  const auto found = is_there ? reported.price.amount : 0;
   if (d.s.charged != found) d.record<payment_compared>(charged{found});
 }
 
-// The last adjustment carries the change of the loss. A refund that the order decides after a chargeback changes only that.
+// Records one takings_adjusted event for each cause (such as a dispute) whose amount has changed. The last event also carries the change of
+// the loss, which is the money that the customer has received beyond the price. For example, a refund after a chargeback changes only the
+// loss.
 void post_adjustments(const checkout& before, checkout_step& d) {
   const auto earlier = adjustments_of(before), now = adjustments_of(d.s);
   std::vector<adjustment> all;
@@ -109,7 +116,8 @@ void post_adjustments(const checkout& before, checkout_step& d) {
   for (const auto& a : all) d.record<takings_adjusted>(a);
 }
 
-// checkout_paid itself counts on both sides, so that a payment needs no further event.
+// Records balance_changed, which feeds the invariant "provider-net" (money counted as received equals the provider's net amount). A normal
+// payment does not need this event, because checkout_paid already counts on both sides of the invariant.
 void post_balance(const checkout& before, checkout_step& d) {
   const bool is_new_sale = before.status != d.s.status && d.s.status == checkout_status::paid;
   const auto posted = is_new_sale ? payment_balance{d.s.price.amount, d.s.price.amount} : before.balance;
@@ -122,8 +130,8 @@ outcome with_changes_posted(const checkout& before, checkout_step&& d) {
   return std::move(d.decided);
 }
 
-// Makes the whole price due, of which the customer has the outside money already.
-void give_up_payment(checkout_step& d) {
+// Makes the whole price due for a refund. Money that the customer has already received from the dashboard or the bank counts toward it.
+void make_price_due(checkout_step& d) {
   raise_due(d, d.s.price.amount, 0);
   if (outside_money(d.s) > 0) d.record<refund_offset>();
   if (has_order(d.s)) d.record<checkout_refunded>();
@@ -132,13 +140,13 @@ void give_up_payment(checkout_step& d) {
 void apply_resolution(checkout_step& d, const resolution_request& c) {
   switch (c.resolution) {
     case item_resolution::accept:
-      if (c.kind == item_kind::provider_refund && is_rest_refunded_outside(d.s)) give_up_payment(d);
+      if (c.kind == item_kind::provider_refund && is_rest_refunded_outside(d.s)) make_price_due(d);
       return;
     case item_resolution::waive: return d.record<refund_waived>();
     case item_resolution::exclude: return d.record<payment_excluded>();
     case item_resolution::offset: d.record<refund_offset>(); break;
     case item_resolution::refund:
-      if (c.kind == item_kind::unmatched_payment) give_up_payment(d);
+      if (c.kind == item_kind::unmatched_payment) make_price_due(d);
       break;
   }
   request_refund(d, outstanding(d.s), d.s.is_revoked || d.s.status != checkout_status::paid ? refund_cause::cancel : refund_cause::request);
@@ -146,21 +154,23 @@ void apply_resolution(checkout_step& d, const resolution_request& c) {
 
 }  // namespace
 
-// What an earlier failure left outstanding is not sent again: the merchant may have repaid it in another way.
+// Only the increase is sent. An amount that an earlier failure left outstanding is not sent again, because the merchant may have repaid it
+// in another way.
 void refund_up_to(checkout_step& d, std::int64_t total, refund_cause cause) {
   if (total <= d.s.refund_due - d.s.granted) return;
   exclude_if_left_from_testing(d);
   request_refund(d, raise_due(d, total, d.s.granted), cause);
 }
 
-void note_money(checkout_step& d, const provider_statement& told) {
+void note_money(checkout_step& d, const provider_statement& reported) {
   exclude_if_left_from_testing(d);
-  note_refunds(d, told);
-  for (const auto& entry : told.disputes) note_dispute(d, entry);
-  if (told.source == by::list || told.source == by::audit) compare_payment(d, told);
-  if (told.source == by::check) send_checked_refund(d, told);
-  // A list names a refund only once, and this fetch may have been the only way to learn its amount.
-  if (told.source == by::fetch && told.is_unknown && !d.s.is_excluded) d.call<fetch_refunds>(by::fetch);
+  note_refunds(d, reported);
+  for (const auto& entry : reported.disputes) note_dispute(d, entry);
+  if (reported.source == by::list || reported.source == by::audit) compare_payment(d, reported);
+  if (reported.source == by::check) send_checked_refund(d, reported);
+  // Fetches the refunds again if the last fetch ended without a result. The provider's list names a refund only once, so a fetch may be the
+  // only way to learn the refund's amount.
+  if (reported.source == by::fetch && reported.is_unknown && !d.s.is_excluded) d.call<fetch_refunds>(by::fetch);
 }
 
 void post_changes(const checkout& before, checkout_step& d) {
@@ -191,7 +201,10 @@ result<outcome> decide(const checkout& s, const refund_checkout& c, const given&
   if (!g.exists) return rejection::no_such("checkout");
   if (!is_paid(s)) return rejection::conflict("This checkout is not paid, so there is nothing to refund.");
   if (is_left_from_testing(s, g)) return rejection::conflict("This checkout was paid in test mode, so there is nothing to refund.");
-  if (is_unclaimed(s)) return rejection::conflict("This payment has not been accepted; refund it by its open item, or at the provider.");
+  if (is_unclaimed(s))
+    return rejection::conflict(
+        "This payment belongs to no order, and has not been accepted. To refund it, resolve its open item or use the provider's "
+        "dashboard.");
   const money left{s.price.amount - s.refund_due, s.price.currency};
   if (left.amount <= 0) return rejection::already("checkout", "refunded");
   const money wanted{c.amount.value_or(left.amount), left.currency};

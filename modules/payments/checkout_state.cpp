@@ -21,7 +21,7 @@ comparison_status comparison_of(const checkout& s) {
   return is_settled ? comparison_status::equal : comparison_status::due;
 }
 
-// After each change of the payment's book.
+// Recomputes the derived fields of the checkout. Call it after each change of the payment's ledger.
 void summarize(checkout& s) {
   release_offsets(s);
   s.refunded = s.sum_of(refund_status::succeeded);
@@ -55,7 +55,7 @@ void end_session(checkout& s) {
 void evolve(checkout& s, const checkout_requested& e) { s = compose<checkout>(checkout{}, e); }
 void evolve(checkout& s, const hint_followed&) { ++s.hints; }
 void evolve(checkout& s, const confirm_requested&) { s.is_confirmed = true; }
-void evolve(checkout& s, const confirm_refused&) { s.is_confirmed = false; }
+void evolve(checkout& s, const confirm_rejected&) { s.is_confirmed = false; }
 void evolve(checkout& s, const confirm_failed& e) {
   s = compose<checkout>(s, e);
   ++s.failed_confirms;
@@ -154,9 +154,9 @@ void evolve(checkout& s, const unmatched_payment_found& e) {
 }
 
 void evolve(checkout& s, const payment_unmatched& e) {
-  const auto& told = e.statement;
-  if (!archived(s) && told.reference == s.reference && !is_paid(s) && !was_passed_on(s, told.payment_id))
-    s.passed_on.push_back(told.payment_id);
+  const auto& reported = e.statement;
+  if (!archived(s) && reported.reference == s.reference && !is_paid(s) && !was_forwarded(s, reported.payment_id))
+    s.passed_on.push_back(reported.payment_id);
 }
 
 }  // namespace crema::payments

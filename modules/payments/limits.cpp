@@ -10,13 +10,14 @@ namespace {
 constexpr std::int64_t stripe_units_max = 99'999'999;
 constexpr std::int64_t toss_won_min = 100, toss_won_max = 999'999'999;
 
-// In minor units. For any other currency, Stripe's minimum depends on the rate of the day, and the checkout fails below it.
+// Stripe's minimum amounts, in minor units. For other currencies, the minimum depends on the day's exchange rate, so it is not checked
+// here: Stripe rejects the session, and the checkout fails.
 constexpr std::pair<std::string_view, std::int64_t> stripe_minimums[] = {
     {"AED", 200}, {"AUD", 50},  {"BRL", 50},    {"CAD", 50},  {"CHF", 50},  {"CZK", 1500}, {"DKK", 250},  {"EUR", 50},
     {"GBP", 30},  {"HKD", 400}, {"HUF", 17500}, {"INR", 50},  {"JPY", 50},  {"KRW", 100},  {"MXN", 1000}, {"MYR", 200},
     {"NOK", 300}, {"NZD", 50},  {"PLN", 200},   {"RON", 200}, {"SEK", 300}, {"SGD", 50},   {"THB", 1000}, {"USD", 50}};
 
-// Here Stripe differs from ISO 4217.
+// For these currencies, Stripe uses another number of decimals than ISO 4217.
 bool has_extra_decimals(std::string_view currency) { return currency == "ISK" || currency == "UGX"; }
 bool lacks_decimals(std::string_view currency) { return currency == "MGA"; }
 

@@ -53,10 +53,10 @@ class payments_module final : public node_module {
              "check",
              "Check the payment provider's key, the public address and the webhook",
              "The node creates a real session at the provider, and expires it. No money moves.\n"
-             "Exit code 1: a part has failed.\n"
+             "The exit code is 1 if any part of the check has failed.\n"
              "Examples:\n  crema payments check\n  crema payments check --currency EUR --amount 250",
              {{"--currency", "Currency of the session; default: USD at Stripe, KRW at Toss Payments", ""},
-              {"--amount", "With --currency: its price, in minor units", "1000"}},
+              {"--amount", "Price of the session, in minor units; used only with --currency", "1000"}},
              check}};
   }
 };

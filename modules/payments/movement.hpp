@@ -10,7 +10,8 @@
 
 namespace crema::payments {
 
-/// Reserve: a routine hold or release, such as for a minimum balance. These cancel each other out.
+/// The kinds of balance movements. Reserve is a routine hold or release of funds, such as for a minimum balance. Holds and releases cancel
+/// each other out, so a manager need not review them.
 enum class movement_kind : std::uint8_t { payout, fee, other, reserve, unreadable };
 constexpr auto texts(movement_kind) { return one_of("Payout", "Fee", "Other", "Reserve", "Unreadable"); }
 
@@ -19,18 +20,20 @@ struct movement {
   std::string provider_id{}, description{};
   timestamp created_at{};
   money amount{};
-  bool is_itemized = false;  ///< a payout whose parts the provider can list
+  bool is_itemized = false;  ///< whether this is a payout whose parts the provider can list
   bool has_failed = false;
   std::string explanation{};
   static field_list fields() {
-    return {field<&movement::kind>("kind"),
-            field<&movement::provider_id>("providerId"),
-            field<&movement::description>("description").described_as("The provider's name for this type of movement."),
-            field<&movement::created_at>("createdAt"),
-            field<&movement::amount>("amount").described_as("Of a payout: what goes to the bank. Otherwise: the change of the balance."),
-            field<&movement::is_itemized>("isItemized").hide(),
-            field<&movement::has_failed>("hasFailed").described_as("Of a payout: its amount is back in the balance."),
-            field<&movement::explanation>("explanation").length(0, reason_length_max).described_as("In the provider's words.")};
+    return {
+        field<&movement::kind>("kind"),
+        field<&movement::provider_id>("providerId"),
+        field<&movement::description>("description").described_as("The provider's name for this type of movement."),
+        field<&movement::created_at>("createdAt"),
+        field<&movement::amount>("amount").described_as(
+            "For a payout, the amount sent to the bank. For other movements, the change of the balance."),
+        field<&movement::is_itemized>("isItemized").hide(),
+        field<&movement::has_failed>("hasFailed").described_as("Whether the payout has failed, so that its amount is back in the balance."),
+        field<&movement::explanation>("explanation").length(0, reason_length_max).described_as("The provider's message.")};
   }
 };
 

@@ -15,8 +15,10 @@ const open_item* find_item(const open_items& of, item_kind kind) {
 
 std::optional<rejection> check_resolution(const open_items& of, const resolution_request& wanted) {
   const auto* const item = find_item(of, wanted.kind);
-  if (item == nullptr) return rejection::conflict("No item of this kind is open here. Read the open items again.");
-  if (item->amount != wanted.amount) return rejection::conflict("The item's amount is now " + to_text(item->amount) + ". Check it again.");
+  if (item == nullptr)
+    return rejection::conflict("There is no open item of this kind for this payment or movement. Read /openItems again.");
+  if (item->amount != wanted.amount)
+    return rejection::conflict("The open item's amount is now " + to_text(item->amount) + ". Check it again.");
   if (std::ranges::count(item->resolutions, wanted.resolution) > 0) return std::nullopt;
   std::string possible;
   for (const auto r : item->resolutions) possible.append(possible.empty() ? "" : " or ").append(literal_of(r));
@@ -34,14 +36,14 @@ std::vector<item_change> item_changes(const open_items& before, const open_items
 }
 
 void list_item(rows<open_item_row>& all, const item_change& change, item_owner owner, const mode& in) {
-  if (const auto listed = all.last(open_item_finder, {owner.number, static_cast<std::int64_t>(change.item.kind)}))
+  if (const auto listed = all.last(open_item_finder, {owner.aggregate_id, static_cast<std::int64_t>(change.item.kind)}))
     owner = *listed;
   else
-    owner.row_number = all.next_id();
+    owner.row_id = all.next_id();
   if (change.count < 0)
-    all.erase(owner.row_number);
+    all.erase(owner.row_id);
   else
-    all.put(owner.row_number, compose<open_item_row>(change.item, owner, in));
+    all.put(owner.row_id, compose<open_item_row>(change.item, owner, in));
 }
 
 }  // namespace crema::payments

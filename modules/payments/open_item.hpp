@@ -13,8 +13,9 @@
 
 namespace crema::payments {
 
-/// Aggregates that are numbered by a hash of the provider's id have numbers from here on. A browser still reads them exactly.
-inline constexpr std::uint64_t hashed_number_min = std::uint64_t{1} << 48U;
+/// The lowest id of the aggregates that are identified by a hash of the provider's id. All these ids are below 2^53, so JavaScript
+/// represents them exactly.
+inline constexpr std::uint64_t hashed_id_min = std::uint64_t{1} << 48U;
 
 enum class item_kind : std::uint8_t {
   unmatched_payment,
@@ -36,9 +37,9 @@ constexpr auto texts(item_kind) {
 }
 
 enum class item_resolution : std::uint8_t {
-  accept,   ///< the takings follow the provider
+  accept,   ///< the money counted as received is adjusted to match the provider's records
   refund,   ///< the amount is sent to the customer
-  offset,   ///< what the customer has received from the dashboard or the bank counts as this refund; the rest is sent
+  offset,   ///< money that the customer already got by a dashboard refund or a chargeback is deducted; the rest is refunded
   waive,    ///< the merchant has repaid the amount in another way
   exclude,  ///< the payment belongs to another business of the same account
 };
@@ -50,10 +51,13 @@ struct open_item {
   std::vector<item_resolution> resolutions{};
   std::string explanation{};
   static field_list fields() {
-    return {
-        field<&open_item::kind>("kind"), field<&open_item::amount>("amount").described_as("The provider's amount less ours."),
-        field<&open_item::resolutions>("resolutions").items(0, texts(item_resolution{}).size()).described_as("The usual one is first."),
-        field<&open_item::explanation>("explanation").length(0, reason_length_max).described_as("In the provider's words, if it has any.")};
+    return {field<&open_item::kind>("kind"), field<&open_item::amount>("amount").described_as("The provider's amount minus Crema's."),
+            field<&open_item::resolutions>("resolutions")
+                .items(0, texts(item_resolution{}).size())
+                .described_as("The possible resolutions, with the usual one first."),
+            field<&open_item::explanation>("explanation")
+                .length(0, reason_length_max)
+                .described_as("The provider's message, if there is one.")};
   }
   friend bool operator==(const open_item&, const open_item&) = default;
 };
@@ -63,13 +67,16 @@ struct open_items {
   static field_list fields() { return {field<&open_items::open_items>("openItems").items(0, texts(item_kind{}).size())}; }
 };
 
-/// None: there is nothing to compare. Due and Different: the next reconciliation asks the provider.
+/// The result of comparing an aggregate with the provider's records. None means that there is nothing to compare. If the status is Due or
+/// Different, the next reconciliation asks the provider again.
 enum class comparison_status : std::uint8_t { none, due, equal, different };
 constexpr auto texts(comparison_status) { return one_of("None", "Due", "Equal", "Different"); }
 
 struct comparison {
   comparison_status comparison{};
-  static field_list fields() { return {field<&comparison::comparison>("comparison").described_as("With the provider's records.")}; }
+  static field_list fields() {
+    return {field<&comparison::comparison>("comparison").described_as("The result of the comparison with the provider's records.")};
+  }
 };
 
 struct resolution_request {
@@ -81,7 +88,7 @@ struct resolution_request {
     using r = resolution_request;
     return {
         field<&r::kind>("kind").mandatory(),
-        field<&r::amount>("amount").mandatory().described_as("The item's amount as last read. The request is refused if it has changed."),
+        field<&r::amount>("amount").mandatory().described_as("The item's amount as last read. The request is rejected if it has changed."),
         field<&r::resolution>("resolution").mandatory(), field<&r::note>("note").length(0, 200)};
   }
 };
@@ -98,7 +105,8 @@ struct item_change {
   open_item item{};
   std::int64_t count = 0;
   static field_list fields() {
-    return {field<&item_change::item>("item"), field<&item_change::count>("count").described_as("1: opened. 0: changed. -1: closed.")};
+    return {field<&item_change::item>("item"),
+            field<&item_change::count>("count").described_as("1 if the item was opened, 0 if it changed, and -1 if it was closed.")};
   }
 };
 
@@ -106,21 +114,21 @@ std::vector<item_change> item_changes(const open_items& before, const open_items
 
 struct item_owner {
   std::string collection{};
-  std::int64_t number = 0;
+  std::int64_t aggregate_id = 0;
   std::string provider_id{};
   timestamp since{};
-  std::int64_t row_number = 0;  ///< a finder returns a row without its number
+  std::int64_t row_id = 0;  ///< the row's own id, which a query's result would not otherwise include
   static field_list fields() {
-    return {field<&item_owner::collection>("collection").described_as("POST /{collection}/{number}/resolve resolves the item."),
-            field<&item_owner::number>("number"),
+    return {field<&item_owner::collection>("collection").described_as("POST /{collection}/{aggregateId}/resolve resolves the item."),
+            field<&item_owner::aggregate_id>("aggregateId"),
             field<&item_owner::provider_id>("providerId").described_as("The provider's id of the payment or movement."),
-            field<&item_owner::since>("since"), field<&item_owner::row_number>("rowNumber").hide()};
+            field<&item_owner::since>("since"), field<&item_owner::row_id>("rowId").hide()};
   }
 };
 
-/// The list of all open items.
+/// A row of the view /openItems, which lists the open items of all checkouts and account movements.
 struct open_item_row : row<"openItem", open_item, item_owner, mode> {};
-inline constexpr char open_item_finder[] = "findByNumberAndKind";
+inline constexpr char open_item_finder[] = "findByAggregateIdAndKind";
 
 void list_item(rows<open_item_row>& all, const item_change& change, item_owner owner, const mode& in);
 

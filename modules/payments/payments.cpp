@@ -32,10 +32,10 @@ void declare_settings(system_builder& s, std::string return_path) {
       {check_timeout_setting, std::int64_t{20'000}, "How long a payment check waits for the provider and its webhook.", 100, 600'000});
   s.setting({public_url_setting, "http://localhost:8080", "Public base URL of this system, as seen by customers.", 8, 255});
   s.setting({return_path_setting, std::move(return_path),
-             "The page to which a customer returns from the provider. {number} is the checkout's number.", 1, 255});
-  // Stripe's sessions live for at most 24 hours, and stripe.cpp adds a margin.
+             "The page to which a customer returns from the provider. {id} is the checkout's id.", 1, 255});
+  // The maximum is 22 hours, because a Stripe session lasts at most 24 hours, and stripe.cpp adds a margin.
   s.setting({expiry_setting, std::int64_t{900'000}, "How long a customer has to pay.", 1000, 22L * 3'600'000});
-  // Toss requires the confirm within 10 minutes.
+  // The maximum is 5 minutes, because Toss requires the confirmation within 10 minutes of the customer's approval.
   s.setting({poll_setting, std::int64_t{60'000}, "How often an open checkout asks its provider, in case a webhook is lost.", 100, 300'000});
 }
 
@@ -45,7 +45,7 @@ void declare_contexts(system_builder& s) {
       .handles<open_checkout, cancel_checkout, expire_checkout, poll_checkout, follow_hint, note_statement, audit_checkout, refund_checkout,
                refund_checkout_up_to, acknowledge_page, resolve_item>()
       .handles<renew_session, repeat_confirm, note_authorized, note_declined>()
-      .records<session_requested, payment_declined, confirm_refused, confirm_failed, tax_free_due_raised>()
+      .records<session_requested, payment_declined, confirm_rejected, confirm_failed, tax_free_due_raised>()
       .records<checkout_requested, checkout_opened, session_noted, session_ended, hint_followed, confirm_requested, expiry_began,
                result_unknown, checkout_closed, checkout_paid, checkout_paid_late, payment_revoked, refund_requested, refund_unsettled,
                refund_succeeded, refund_failed, refund_waived, checkout_refunded, payment_unmatched, payment_compared,
@@ -93,10 +93,10 @@ void declare_account(system_builder& s) {
       .used_when(is_in_use);
   s.whenever<checkout_closed>()
       .when([](const checkout_closed& e) { return e.failure == payment_failure::unavailable; })
-      .template tell<note_refused_checkout>();
+      .template tell<note_rejected_checkout>();
 }
 
-std::string mistake_in(const system_settings& settings) {
+std::string settings_error(const system_settings& settings) {
   const auto& url = std::get<std::string>(settings.at(public_url_setting));
   if ((!url.starts_with("https://") && !url.starts_with("http://")) || url.find_first_of("?# ") != std::string::npos)
     return "payment.publicUrl must be a URL without a query, such as https://shop.example";
@@ -106,13 +106,15 @@ std::string mistake_in(const system_settings& settings) {
 service_builder declare_service(system_builder& s, const char* name, std::string url) {
   return s.external(name, std::move(url))
       .rate_limit(80)  // Stripe allows 100 a second
-      .checks_settings(mistake_in)
+      .checks_settings(settings_error)
       .used_when([name](const system_settings& settings) { return provider_in(settings) == name; })
       .resumes_on<reconciliation_completed>(
           [name](const reconciliation_completed& e, timestamp restored_at) { return e.provider == name && e.began_at >= restored_at; });
 }
 
-std::uint64_t checkout_of(const provider_statement& told) { return number_in(told.reference).value_or(unmatched_number(told)); }
+std::uint64_t checkout_of(const provider_statement& reported) {
+  return checkout_id_in(reported.reference).value_or(unmatched_id(reported));
+}
 
 void declare_reconciliation(system_builder& s) {
   s.schedule<reconcile>("reconciliation", "30 4 * * *",
@@ -137,13 +139,13 @@ void declare_reconciliation(system_builder& s) {
         for (const auto& other : e.others) all.push_back(compose<note_movement>(e, other));
         return all;
       })
-      .at(movement_number);
+      .at(movement_id);
   s.whenever<page_listed>()
       .unless([](const page_listed& e) { return e.entries.empty(); })
       .tell<acknowledge_page>()
       .at([](const page_listed& e) { return checkout_of(e.entries.back()); });
   s.whenever<page_acknowledged>().tell<continue_listing>();
-  const auto own_checkout = [](const statement& e) { return unmatched_number(e.statement); };
+  const auto own_checkout = [](const statement& e) { return unmatched_id(e.statement); };
   s.whenever<payment_unmatched>().tell<note_statement>().at(own_checkout);
   s.whenever<stray_statement_noted>().tell<note_statement>().at(own_checkout);
   for (const auto* const unsettled : {"Due", "Different"})
@@ -152,30 +154,30 @@ void declare_reconciliation(system_builder& s) {
         .tell_all<audit_movement>("findByComparison", unsettled);
 }
 
-void declare_books(system_builder& s) {
+void declare_invariants(system_builder& s) {
   s.view<open_item_row>("reconciliation", "openItem", "openItems")
-      .lives_with(&item_owner::number)
+      .colocated_with(&item_owner::aggregate_id)
       .on<item_changed>([](auto& all, const auto& e, const event_meta& m) {
-        list_item(all, e, {"checkouts", m.number(), e.payment_id, m.at}, e);
+        list_item(all, e, {"checkouts", m.id, e.payment_id, m.at}, e);
       })
       .on<account_item_changed>([](auto& all, const auto& e, const event_meta& m) {
-        list_item(all, e, {"accountMovements", m.number(), e.provider_id, m.at}, e);
+        list_item(all, e, {"accountMovements", m.id, e.provider_id, m.at}, e);
       })
-      .finder(open_item_finder, &item_owner::number, &open_item::kind);
+      .finder(open_item_finder, &item_owner::aggregate_id, &open_item::kind);
 
   const auto paid = adds<checkout_paid>([](const checkout_paid& e) { return e.price.amount; });
-  s.book("provider-net", "The takings of each payment equal the provider's net.")
+  s.invariant("provider-net", "The takings of each payment equal the provider's net.")
       .compared_by("reconciliation")
       .left("takings", paid, adds<balance_changed>(&payment_balance::takings))
       .right("provider", paid, adds<balance_changed>(&payment_balance::provider_net));
-  // Two items of a payment may cancel each other out.
+  // Open items are counted and not summed, because the amounts of two items may cancel each other out.
   const auto opens = [](const item_change& e) { return e.count > 0; };
   const auto closes = [](const item_change& e) { return e.count < 0; };
-  s.book("open-items", "Each open item has been resolved.")
+  s.invariant("open-items", "Each open item has been resolved.")
       .compared_by("reconciliation")
       .left("opened", adds<item_changed>(opens))
       .right("closed", adds<item_changed>(closes));
-  s.book("provider-account", "Each payout equals its parts, and each other movement has been accepted.")
+  s.invariant("provider-account", "Each payout equals its parts, and each other movement has been accepted.")
       .compared_by("reconciliation")
       .left("opened", adds<account_item_changed>(opens))
       .right("closed", adds<account_item_changed>(closes));
@@ -187,12 +189,12 @@ void declare(system_builder& s, std::string return_path) {
   s.needs_module("payments");
   declare_settings(s, std::move(return_path));
   declare_contexts(s);
-  declare_account<check_account, note_check_session, note_check_refused, note_check_webhook, note_check_visit, end_check,
-                  note_refused_checkout, note_unreadable_webhook>(s);
+  declare_account<check_account, note_check_session, note_check_rejected, note_check_webhook, note_check_visit, end_check,
+                  note_rejected_checkout, note_unreadable_webhook>(s);
   declare_stripe(declare_service(s, stripe_name, "https://api.stripe.com"));
   declare_toss(declare_service(s, toss_name, "https://api.tosspayments.com"));
   declare_reconciliation(s);
-  declare_books(s);
+  declare_invariants(s);
 }
 
 bool has_provider(const given& g) { return g.settings != nullptr && is_in_use(*g.settings); }

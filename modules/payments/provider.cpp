@@ -78,7 +78,8 @@ std::int64_t required_amount(const json& object, std::string_view name) {
 }
 
 const json& required_list(const json& list) {
-  if (!list.is_array() || list.size() > page_size) throw std::runtime_error("a list is missing, or longer than was asked for");
+  if (!list.is_array() || list.size() > page_size)
+    throw std::runtime_error("a list in the provider's response is missing, or has more entries than were requested");
   return list;
 }
 
@@ -93,24 +94,24 @@ std::string code_or_empty(std::string_view code) {
   return code.size() <= 64 && std::ranges::all_of(code, is_plain) ? std::string(code) : std::string();
 }
 
-std::string provider_words(std::string_view code, std::string_view message) {
-  auto said = code_or_empty(code);
-  if (!said.empty() && !message.empty()) said += ':';
+std::string provider_message(std::string_view code, std::string_view message) {
+  auto summary = code_or_empty(code);
+  if (!summary.empty() && !message.empty()) summary += ':';
   std::string line(message);
   std::ranges::replace_if(
       line, [](unsigned char c) { return c < ' ' || c == 0x7F; }, ' ');
   std::istringstream words(line);
   for (std::string word; words >> word;) {
     const auto has = [&](const char* part) { return word.find(part) != std::string::npos; };
-    said.append(said.empty() ? "" : " ")
+    summary.append(summary.empty() ? "" : " ")
         .append(has("k_test_") || has("k_live_") || has("_sk_") || has("_gsk_") || has("***") ? "[key]" : word);
   }
-  return first_characters(said, reason_length_max - 100);  // leaves room for the status and the request id
+  return first_characters(summary, reason_length_max - 100);  // leaves room for the status and the request id
 }
 
 std::string describe_error(const http_response& r, std::string_view code, std::string_view message, std::string_view request_id_header) {
-  const auto said = provider_words(code, message), id = code_or_empty(r.header(request_id_header).value_or(""));
-  return "HTTP " + std::to_string(r.status) + (said.empty() ? "" : " " + said) + (id.empty() ? "" : " (request " + id + ")");
+  const auto summary = provider_message(code, message), id = code_or_empty(r.header(request_id_header).value_or(""));
+  return "HTTP " + std::to_string(r.status) + (summary.empty() ? "" : " " + summary) + (id.empty() ? "" : " (request " + id + ")");
 }
 
 movement unreadable_movement(std::string provider_id, std::string_view type, timestamp at, const std::exception& why) {
@@ -118,17 +119,17 @@ movement unreadable_movement(std::string provider_id, std::string_view type, tim
           .provider_id = std::move(provider_id),
           .description = code_or_empty(type),
           .created_at = at,
-          .explanation = provider_words(type, why.what())};
+          .explanation = provider_message(type, why.what())};
 }
 
-std::optional<std::uint64_t> number_in(std::string_view reference_text) {
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(reference_text.data(), reference_text.data() + reference_text.size(), number);
+std::optional<std::uint64_t> checkout_id_in(std::string_view reference_text) {
+  std::int64_t checkout_id = 0;
+  const auto [end, error] = std::from_chars(reference_text.data(), reference_text.data() + reference_text.size(), checkout_id);
   const auto token = reference_text.substr(static_cast<std::size_t>(end - reference_text.data()));
-  if (error != std::errc() || number < 1 || reference_text.front() == '0' || token.size() != 33 || token.front() != '-')
+  if (error != std::errc() || checkout_id < 1 || reference_text.front() == '0' || token.size() != 33 || token.front() != '-')
     return std::nullopt;
   if (!std::ranges::all_of(token.substr(1), [](char c) { return is_digit(c) || (c >= 'a' && c <= 'f'); })) return std::nullopt;
-  return static_cast<std::uint64_t>(number);
+  return static_cast<std::uint64_t>(checkout_id);
 }
 
 std::string title_of(const session_request& c) {
@@ -139,20 +140,20 @@ std::string return_url_of(const subject& c, const system_settings& settings) {
   return public_url(settings) + "/webhooks/" + c.provider + "/return?reference=" + c.reference;
 }
 
-webhook_verdict read_return(const webhook_context& x) {
+webhook_result read_return(const webhook_context& x) {
   const auto named = x.request.query("reference").value_or("");
   if (named.starts_with(check_prefix))
-    return webhook_verdict::hint(0, compose<note_check_visit>(reference{named})).redirecting_to(public_url(x.settings) + "/");
-  const auto number = number_in(named);
-  if (!number) return webhook_verdict::refused("Parameter 'reference' is not the reference of a checkout.");
+    return webhook_result::hint(0, compose<note_check_visit>(reference{named})).redirecting_to(public_url(x.settings) + "/");
+  const auto checkout_id = checkout_id_in(named);
+  if (!checkout_id) return webhook_result::rejected("Parameter 'reference' is not the reference of a checkout.");
   auto path = std::get<std::string>(x.settings.at(return_path_setting));
-  constexpr std::string_view placeholder = "{number}";
-  if (const auto at = path.find(placeholder); at != std::string::npos) path.replace(at, placeholder.size(), std::to_string(*number));
-  return webhook_verdict::hint(*number, compose<follow_hint>(reference{named}, is_about_refund{false}))
+  constexpr std::string_view placeholder = "{id}";
+  if (const auto at = path.find(placeholder); at != std::string::npos) path.replace(at, placeholder.size(), std::to_string(*checkout_id));
+  return webhook_result::hint(*checkout_id, compose<follow_hint>(reference{named}, is_about_refund{false}))
       .redirecting_to(public_url(x.settings) + path);
 }
 
-std::string mistake_in_key(payment_mode of_key, const std::string& key_setting, const secrets_context& x) {
+std::string key_configuration_error(payment_mode of_key, const std::string& key_setting, const secrets_context& x) {
   const bool is_of_mode = of_key == mode_in(x.settings);
   if (of_key == payment_mode::test)
     return is_of_mode ? "" : key_setting + " holds no live key, but payment.mode is live; change one of them";
@@ -164,32 +165,32 @@ std::string mistake_in_key(payment_mode of_key, const std::string& key_setting, 
   return needs.empty() ? "" : key_setting + " holds a live key" + needs;
 }
 
-call_verdict not_payable(const subject& c, payment_failure cause, const std::string& why) {
-  auto told = blank_statement(c);
-  told.state = session_state::declined;
-  told.failure = cause;
-  told.reason = why;
-  const auto noted = compose<note_statement>(statement{std::move(told)});
-  return cause == payment_failure::unavailable ? call_verdict::refused(noted, why) : call_verdict::failed(noted, why);
+call_result not_payable(const subject& c, payment_failure cause, const std::string& why) {
+  auto reported = blank_statement(c);
+  reported.state = session_state::declined;
+  reported.failure = cause;
+  reported.reason = why;
+  const auto noted = compose<note_statement>(statement{std::move(reported)});
+  return cause == payment_failure::unavailable ? call_result::rejected(noted, why) : call_result::failed(noted, why);
 }
 
-call_verdict unsettled_creation(const create_session& c, call_verdict verdict, bool is_stored_error, const call_context& x) {
-  if (verdict.is != call_verdict::kind::look_up) return verdict;
-  if (!is_stored_error && x.now < c.expires_at) return call_verdict::retry(verdict.reason);
-  auto told = blank_statement(c);
-  told.is_unknown = true;
-  told.reason = verdict.reason;
-  return call_verdict::unknown(compose<note_statement>(statement{std::move(told)}), verdict.reason);
+call_result unsettled_creation(const create_session& c, call_result result, bool is_stored_error, const call_context& x) {
+  if (result.is != call_result::kind::look_up) return result;
+  if (!is_stored_error && x.now < c.expires_at) return call_result::retry(result.reason);
+  auto reported = blank_statement(c);
+  reported.is_unknown = true;
+  reported.reason = result.reason;
+  return call_result::unknown(compose<note_statement>(statement{std::move(reported)}), result.reason);
 }
 
 provider_statement blank_statement(const subject& c) {
   return {c.source, c.provider, c.reference, c.source == statement_source::create ? "" : c.session_id, c.payment_id};
 }
 
-provider_statement answer_to(const subject& c, provider_statement told) {
-  if (told.reference != c.reference) throw std::runtime_error("the response is about another reference");
-  told.source = c.source;
-  return told;
+provider_statement answer_to(const subject& c, provider_statement reported) {
+  if (reported.reference != c.reference) throw std::runtime_error("the response is about another reference");
+  reported.source = c.source;
+  return reported;
 }
 
 }  // namespace crema::payments

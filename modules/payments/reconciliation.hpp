@@ -1,6 +1,6 @@
-// Reads the provider's list of balance movements, page by page. Policies pass each to the aggregate that compares it: a checkout or an
-// account movement. The next page is requested when the checkouts have kept up, so a run's memory does not grow with the list.
-// There is one; a new run replaces one that has not ended.
+// The aggregate that reads the provider's list of balance movements, page by page. Policies pass each movement to the aggregate that
+// compares it: a checkout or an account movement. The next page is requested only when the checkouts have kept up, so memory use does not
+// grow with the list. A system has only one reconciliation aggregate, and a new run replaces a run that has not ended.
 //
 // Pure; called by its entity, one message at a time.
 #pragma once
@@ -14,40 +14,41 @@
 namespace crema::payments {
 
 inline constexpr std::int64_t day_ms = 24L * 3'600'000;
-/// A run lists this much of the time before the last completed one: a provider may list a movement late.
+/// Each run reads the provider's list from this long before the last completed run began, because a provider may list a movement late.
 inline constexpr std::int64_t overlap_ms = 2 * day_ms;
 
 enum class reconciliation_status : std::uint8_t { running, completed, failed };
 constexpr auto texts(reconciliation_status) { return one_of("Running", "Completed", "Failed"); }
 
-/// A run that somebody has asked for must complete within this time, however often another one replaces it.
+/// A requested run is overdue after this time. The deadline does not move when another run replaces it.
 inline constexpr std::int64_t run_ms_max = 3'600'000;
 
-/// What the runs so far have proven.
+/// How far the completed runs have compared the provider's list. Health uses it to report an overdue reconciliation.
 struct comparison_progress {
   std::optional<timestamp> compared_until{}, due_at{};
   std::string last_error{};
   static field_list fields() {
     using p = comparison_progress;
     return {field<&p::compared_until>("comparedUntil").described_as("All movements up to this time have been read."),
-            field<&p::due_at>("dueAt").described_as("When a run must have completed. Null: the last one has."),
+            field<&p::due_at>("dueAt").described_as("The deadline by which a run must complete. Null if the last run has completed."),
             field<&p::last_error>("lastError").length(0, reason_length_max).hide()};
   }
 };
 
-/// The run lists another provider than payment.provider, so it proves nothing about that one.
+/// Whether the run lists a provider other than payment.provider. Such a run does not advance the progress of the current provider.
 struct is_former_provider {
   bool is_former_provider = false;
   static field_list fields() { return {field<&is_former_provider::is_former_provider>("isFormerProvider").hide()}; }
 };
 
-/// Where the next run for the other provider starts, if that was ever listed in this mode.
+/// The time from which the next run must read the list of the other provider, which the current run does not read. Null if that provider's
+/// list was never read in the current mode (test or live).
 struct other_since {
   std::optional<timestamp> other_since{};
   static field_list fields() { return {field<&other_since::other_since>("otherSince").hide()}; }
 };
 
-/// The provider whose run follows this one; empty: none.
+/// The provider for which another run starts when the current run ends. Empty if no run is queued.
 struct next_provider {
   std::string next_provider{};
   static field_list fields() { return {field<&next_provider::next_provider>("nextProvider").hide()}; }
@@ -69,7 +70,7 @@ struct reconciliation_progress {
 struct reconciliation : state<"reconciliation", status<reconciliation_status>, run, provider, mode, period, reconciliation_progress, reason,
                               other_since, is_former_provider, next_provider, comparison_progress> {};
 
-/// It has only passed on statements.
+/// A reconciliation aggregate that has never run is archived. It has only forwarded reports about payments that have no checkout.
 inline bool archived(const reconciliation& s) { return s.run == 0; }
 
 void evolve(reconciliation&, const reconciliation_began&);
@@ -87,11 +88,12 @@ struct run_request {
   }
 };
 struct reconcile : command<"reconcile_payments", run_request> {};
-/// For a webhook that does not name its checkout. It lets the present run end first.
+/// Starts a run, for a webhook that does not name its checkout. If a run is in progress, the new run starts after it has ended.
 struct reconcile_soon : command<"reconcile_payments_soon", provider> {};
-/// A webhook about money of a checkout that does not exist, as after a restore.
+/// Carries a webhook about a payment or refund whose checkout does not exist, for example because a restore has lost it.
 struct note_stray_statement : command<"note_stray_payment_statement", statement> {};
-/// Returns nullopt if the statement is not about money.
+/// Wraps a provider's report whose checkout does not exist, so that the reconciliation can handle it. Returns nullopt if the report has
+/// neither a payment nor a refund.
 std::optional<note_stray_statement> as_stray_statement(const note_statement& c);
 struct continue_listing : command<"continue_movements_list", run, cursor> {};
 

@@ -6,20 +6,21 @@ namespace crema::payments {
 
 namespace {
 
-// A provider may complete a request after its error, but not after it has forgotten the request's key.
+// A provider may still complete a request after it has returned an error, but not after it has forgotten the request's idempotency key.
 constexpr std::int64_t completes_within_ms = 24L * 3'600'000;
 
-// Our key counts only until the provider has named the refund: it may carry out one request twice.
+// Compares the provider's ids if both refunds have one, and otherwise Crema's idempotency keys. The ids take precedence, because the
+// provider may execute one request twice, which makes two refunds with one key.
 bool is_same_refund(const refund_entry& a, const refund_entry& b) {
   if (!a.provider_id.empty() && !b.provider_id.empty()) return a.provider_id == b.provider_id;
   return !a.key.empty() && a.key == b.key;
 }
 
-// The statuses are declared in the order in which they can follow each other. But a failure without a provider id was only inferred, so the
-// provider's statement overrides it.
-bool moves_forward(const refund_entry& known, const refund_entry& told) {
-  return told.status > known.status || (known.provider_id.empty() && !told.provider_id.empty()) ||
-         (told.status == known.status && told.stall_reason != known.stall_reason);
+// Whether the reported status replaces the known status. Normally only a later status in the enum does. The exception is a known failure
+// without a provider id: Crema only inferred that failure, so the provider's report overrides it.
+bool moves_forward(const refund_entry& known, const refund_entry& reported) {
+  return reported.status > known.status || (known.provider_id.empty() && !reported.provider_id.empty()) ||
+         (reported.status == known.status && reported.stall_reason != known.stall_reason);
 }
 
 }  // namespace
@@ -56,10 +57,10 @@ void refund_ledger::put(const refund_entry& changed) {
     *known = changed;
 }
 
-std::vector<refund_entry> refund_ledger::changes_by(const provider_statement& told, timestamp now) const {
+std::vector<refund_entry> refund_ledger::changes_by(const provider_statement& reported, timestamp now) const {
   std::vector<refund_entry> changes;
   auto after = *this;  // two refunds of one statement may have the same key
-  for (const auto& r : told.refunds) {
+  for (const auto& r : reported.refunds) {
     const auto known = std::ranges::find_if(after.refunds, [&](const auto& k) { return is_same_refund(k, r); });
     const bool is_duplicate = std::ranges::count(after.refunds, r.key, &refund_entry::key) > 0;
     if (known == after.refunds.end())
@@ -72,9 +73,9 @@ std::vector<refund_entry> refund_ledger::changes_by(const provider_statement& to
       continue;
     after.put(changes.back());
   }
-  if (told.coverage != refund_coverage::all) return changes;
+  if (reported.coverage != refund_coverage::all) return changes;
   for (const auto& known : refunds) {
-    const bool is_listed = std::ranges::any_of(told.refunds, [&](const auto& r) { return is_same_refund(known, r); });
+    const bool is_listed = std::ranges::any_of(reported.refunds, [&](const auto& r) { return is_same_refund(known, r); });
     if (!is_listed && known.status == refund_status::unknown && now.ms - known.requested_at.ms >= completes_within_ms)
       changes.emplace_back(known).status = refund_status::failed;
   }

@@ -12,29 +12,31 @@
 
 namespace crema::payments {
 
-inline constexpr std::size_t refunds_max = 100;  ///< of one payment
+inline constexpr std::size_t refunds_max = 100;  ///< the most refunds that are stored for one payment
 
 enum class session_state : std::uint8_t {
   unstated,    ///< the statement is about refunds, or the call has failed
   open,        ///< the customer can pay
   authorized,  ///< the customer has agreed; no money moves until the payment is confirmed
   processing,  ///< the customer has finished, and the money may still come
-  paid,        ///< also if it was refunded since
+  paid,        ///< the customer has paid, even if the payment was refunded later
   declined,    ///< this session cannot be paid any more, but another one could
   expired,
-  missing,  ///< the provider does not know it
+  missing,  ///< the provider does not know the session
 };
 constexpr auto texts(session_state) {
   return one_of("Unstated", "Open", "Authorized", "Processing", "Paid", "Declined", "Expired", "Missing");
 }
 
-/// Audit: a fetch whose answer is compared, like a list. Check: the fetch that precedes a refund.
+/// Where a statement (a report about one payment) comes from: a webhook, the provider's list, or a call to the provider. `audit` is a fetch
+/// that verifies the checkout during a reconciliation. `check` is the fetch that precedes a refund.
 enum class statement_source : std::uint8_t { webhook, list, create, fetch, audit, confirm, close, refund, check };
 constexpr auto texts(statement_source) {
   return one_of("Webhook", "List", "Create", "Fetch", "Audit", "Confirm", "Close", "Refund", "Check");
 }
 
-/// Some: those in the statement. Unlisted: there are refunds, and they have to be fetched.
+/// Which of the payment's refunds a statement contains: some of them, or all. Unlisted means that refunds exist, but must be fetched
+/// separately.
 enum class refund_coverage : std::uint8_t { some, all, unlisted };
 constexpr auto texts(refund_coverage) { return one_of("Some", "All", "Unlisted"); }
 
@@ -42,15 +44,15 @@ struct provider_statement {
   statement_source source = statement_source::webhook;
   std::string provider{}, reference{}, session_id{}, payment_id{};
   session_state state = session_state::unstated;
-  money price{};  ///< as the provider has it
+  money price{};  ///< the price according to the provider
   std::string page_url{};
   std::vector<refund_entry> refunds{};
   refund_coverage coverage = refund_coverage::some;
-  std::string reason{};     ///< the provider's words for a failure
+  std::string reason{};     ///< the provider's message about a failure
   bool is_unknown = false;  ///< the call has ended without a result
   std::optional<payment_failure> failure{};
   std::vector<dispute_entry> disputes{};
-  std::string refund_id{};  ///< with Unlisted, if it is known: the one refund that the statement is about
+  std::string refund_id{};  ///< with coverage Unlisted: the id of the refund that the statement is about, if known
 
   bool mentions_refunds() const noexcept { return !refunds.empty() || coverage == refund_coverage::unlisted; }
 

@@ -1,4 +1,5 @@
-// A decision that is made in several parts. Each part sees the state that the events before it have left.
+// Builds a decision that records several events. Each event is applied to a copy of the state at once, so later parts of the decision see
+// its effect.
 #pragma once
 
 #include <utility>

@@ -19,7 +19,7 @@ namespace {
 
 using form = std::vector<std::pair<std::string, std::string>>;
 
-constexpr char api_version[] = "2026-08-26.dahlia";  // stripe-mock checks requests against this one
+constexpr char api_version[] = "2026-08-26.dahlia";  // stripe-mock checks requests against this version
 constexpr char reference_key[] = "crema_reference", refund_key[] = "crema_refund";
 constexpr std::int64_t signature_tolerance_s = 300;
 // Stripe requires a session to live for 30 minutes from when the request arrives, which may be as late as the checkout's expiry.
@@ -45,29 +45,30 @@ std::string error_code(const http_response& r) {
   return code.empty() ? text_or_empty(member(body, "error"), "type") : code;
 }
 
-std::string refusal(const http_response& r) {
+std::string rejection_reason(const http_response& r) {
   const auto body = json::parse(r.body, nullptr, false);
   return describe_error(r, error_code(r), text_or_empty(member(body, "error"), "message"), "Request-Id");
 }
 
-// Returns nullopt for a 200 or a final rejection.
-std::optional<call_verdict> unsettled(const http_response& r) {
+// Returns how to continue after an inconclusive response. Returns nullopt for a 200 or a final rejection.
+std::optional<call_result> unsettled(const http_response& r) {
   if (r.status == 200) return std::nullopt;
   const auto code = error_code(r);
-  const auto why = refusal(r);
+  const auto why = rejection_reason(r);
   const auto advice = r.header("Stripe-Should-Retry");
   if (r.status == 401 || (r.status == 403 && !code.empty()))
-    return call_verdict::unauthorized("Stripe refuses the key in stripe.apiKeyFile (" + why + ")");
-  if (advice == "true" || (advice != "false" && (r.status == 409 || r.status == 429))) return call_verdict::retry(why);
-  // A 500 is stored and replayed, though Stripe may complete the request. An error without a code is not Stripe's.
+    return call_result::unauthorized("Stripe rejects the key in stripe.apiKeyFile (" + why + ")");
+  if (advice == "true" || (advice != "false" && (r.status == 409 || r.status == 429))) return call_result::retry(why);
+  // After these responses, the request's outcome must be looked up. Stripe may complete a request that returned 500, and replays the 500
+  // for every retry. An error without a code does not come from Stripe.
   if (r.status < 400 || r.status >= 500 || r.status == 409 || r.status == 429 || code.empty() || code == "idempotency_error")
-    return call_verdict::look_up(why);
+    return call_result::look_up(why);
   return std::nullopt;
 }
 
 bool is_missing(const http_response& r) { return r.status != 200 && error_code(r) == "resource_missing"; }
 
-// The id of a member that may be expanded.
+// Returns the id in a member, which Stripe sends either as a string or as an expanded object.
 std::string id_of(const json& object, std::string_view name) {
   const auto& found = member(object, name);
   return found.is_object() ? required_text(found, "id") : text_or_empty(object, name);
@@ -75,7 +76,7 @@ std::string id_of(const json& object, std::string_view name) {
 
 std::string reference_in_metadata(const json& object) { return text_or_empty(member(object, "metadata"), reference_key); }
 
-// Empty on the last page.
+// Returns the id after which the next page begins, or "" on the last page.
 std::string next_after(const json& list) {
   const auto& items = required_list(member(list, "data"));
   return member(list, "has_more").get<bool>() && !items.empty() ? required_text(items.back(), "id") : std::string();
@@ -91,57 +92,59 @@ session_state state_of(const json& session) {
 }
 
 provider_statement of_session(const json& session) {
-  provider_statement told{.provider = stripe_name,
-                          .reference = required_text(session, "client_reference_id"),
-                          .session_id = required_text(session, "id"),
-                          .state = state_of(session),
-                          .price = from_stripe_units(required_amount(session, "amount_total"), required_text(session, "currency"))};
-  if (told.state == session_state::paid) told.payment_id = id_of(session, "payment_intent");
-  if (told.state == session_state::paid && told.payment_id.empty()) throw std::runtime_error("a paid session has no payment_intent");
+  provider_statement reported{.provider = stripe_name,
+                              .reference = required_text(session, "client_reference_id"),
+                              .session_id = required_text(session, "id"),
+                              .state = state_of(session),
+                              .price = from_stripe_units(required_amount(session, "amount_total"), required_text(session, "currency"))};
+  if (reported.state == session_state::paid) reported.payment_id = id_of(session, "payment_intent");
+  if (reported.state == session_state::paid && reported.payment_id.empty())
+    throw std::runtime_error("a paid session has no payment_intent");
   if (const auto& error = member(member(session, "payment_intent"), "last_payment_error");
-      error.is_object() && told.state == session_state::open) {
-    told.failure = payment_failure::declined;
-    told.reason = provider_words(text_or_empty(error, "code"), text_or_empty(error, "message"));
+      error.is_object() && reported.state == session_state::open) {
+    reported.failure = payment_failure::declined;
+    reported.reason = provider_message(text_or_empty(error, "code"), text_or_empty(error, "message"));
   }
-  return told;
+  return reported;
 }
 
-// Of a refund that has neither succeeded nor failed. Empty if Stripe is working on it.
+// Returns why a pending refund needs a person, such as "insufficient_funds". Returns "" if Stripe is still processing the refund.
 std::string stall_reason_of(const json& refund) {
   const auto status = text_or_empty(refund, "status"), why = text_or_empty(refund, "pending_reason");
   if (!status.empty() && status != "pending") return code_or_empty(status);
   return why == "processing" || why == "charge_pending" ? "" : code_or_empty(why);
 }
 
-void add_refund(provider_statement& told, const json& item) {
+void add_refund(provider_statement& reported, const json& item) {
   const auto status = text_or_empty(item, "status");  // it may be null
   const bool has_failed = status == "failed" || status == "canceled";
-  told.payment_id = id_of(item, "payment_intent");
-  if (told.payment_id.empty()) throw std::runtime_error("a refund has no payment_intent");
-  told.refunds.push_back({code_or_empty(text_or_empty(member(item, "metadata"), refund_key)), required_text(item, "id"),
-                          from_stripe_units(required_amount(item, "amount"), required_text(item, "currency")).amount,
-                          has_failed              ? refund_status::failed
-                          : status == "succeeded" ? refund_status::succeeded
-                                                  : refund_status::pending});
-  if (told.refunds.back().status == refund_status::pending) told.refunds.back().stall_reason = stall_reason_of(item);
-  if (has_failed) told.reason = code_or_empty(text_or_empty(item, "failure_reason"));
+  reported.payment_id = id_of(item, "payment_intent");
+  if (reported.payment_id.empty()) throw std::runtime_error("a refund has no payment_intent");
+  reported.refunds.push_back({code_or_empty(text_or_empty(member(item, "metadata"), refund_key)), required_text(item, "id"),
+                              from_stripe_units(required_amount(item, "amount"), required_text(item, "currency")).amount,
+                              has_failed              ? refund_status::failed
+                              : status == "succeeded" ? refund_status::succeeded
+                                                      : refund_status::pending});
+  if (reported.refunds.back().status == refund_status::pending) reported.refunds.back().stall_reason = stall_reason_of(item);
+  if (has_failed) reported.reason = code_or_empty(text_or_empty(item, "failure_reason"));
 }
 
-void add_own_refund(provider_statement& told, const subject& c, const json& item) {
-  add_refund(told, item);
-  if (told.payment_id != c.payment_id) throw std::runtime_error("the refund belongs to another payment");
+void add_own_refund(provider_statement& reported, const subject& c, const json& item) {
+  add_refund(reported, item);
+  if (reported.payment_id != c.payment_id) throw std::runtime_error("the refund belongs to another payment");
 }
 
-// Returns nullopt if the refund does not name a checkout. For one that was made in Stripe's dashboard, charge.refunded does.
+// Returns nullopt if the refund does not name a checkout. A refund from Stripe's dashboard names none, and is reported by the event
+// charge.refunded instead.
 std::optional<provider_statement> of_refund(const json& item) {
-  provider_statement told{.provider = stripe_name, .reference = reference_in_metadata(item)};
-  if (!number_in(told.reference)) return std::nullopt;
-  add_refund(told, item);
-  return told;
+  provider_statement reported{.provider = stripe_name, .reference = reference_in_metadata(item)};
+  if (!checkout_id_in(reported.reference)) return std::nullopt;
+  add_refund(reported, item);
+  return reported;
 }
 
 std::optional<provider_statement> of_own_session(const json& session) {
-  return number_in(text_or_empty(session, "client_reference_id")) ? std::optional(of_session(session)) : std::nullopt;
+  return checkout_id_in(text_or_empty(session, "client_reference_id")) ? std::optional(of_session(session)) : std::nullopt;
 }
 
 http_request make_create(const session_request& c, const call_context& x) {
@@ -150,8 +153,9 @@ http_request make_create(const session_request& c, const call_context& x) {
   const auto back = return_url_of(c, *x.settings);
   return post("/v1/checkout/sessions",
               {{"mode", "payment"},
-               {"managed_payments[enabled]", "false"},  // on in new accounts, where it requires tax codes and may add tax
-               {"payment_method_types[0]", "card"},     // includes Apple Pay and Google Pay; a bank debit would take days
+               // Managed Payments is on by default in new Stripe accounts; it requires tax codes and may add tax.
+               {"managed_payments[enabled]", "false"},
+               {"payment_method_types[0]", "card"},  // includes Apple Pay and Google Pay; a bank debit would take days
                {"client_reference_id", c.reference},
                {"metadata[crema_reference]", c.reference},
                {"payment_intent_data[metadata][crema_reference]", c.reference},
@@ -165,15 +169,15 @@ http_request make_create(const session_request& c, const call_context& x) {
               x.key);
 }
 
-call_verdict read_create(const create_session& c, const http_response& r, const call_context& x) {
-  if (auto verdict = unsettled(r)) return unsettled_creation(c, *verdict, r.status == 500 || r.header("Stripe-Should-Retry") == "false", x);
+call_result read_create(const create_session& c, const http_response& r, const call_context& x) {
+  if (auto result = unsettled(r)) return unsettled_creation(c, *result, r.status == 500 || r.header("Stripe-Should-Retry") == "false", x);
   if (r.status != 200)
     return not_payable(c, error_code(r) == "amount_too_small" ? payment_failure::amount_too_small : payment_failure::unavailable,
-                       refusal(r));
+                       rejection_reason(r));
   const auto session = parse_json(r.body);
-  auto told = of_session(session);
-  if (told.state == session_state::open) told.page_url = required_url(session, "url");
-  return succeeded_with(c, std::move(told));
+  auto reported = of_session(session);
+  if (reported.state == session_state::open) reported.page_url = required_url(session, "url");
+  return succeeded_with(c, std::move(reported));
 }
 
 checked_session read_checked(const json& session) {
@@ -186,24 +190,25 @@ http_request make_expire(const subject& c, const call_context& x) { return post(
 http_request make_fetch(const subject& c, const call_context&) { return get(session_path(c), {{"expand[]", "payment_intent"}}); }
 
 template <class Call>
-call_verdict read_session(const Call& c, const http_response& r, const call_context&) {
-  if (auto verdict = unsettled(r)) return *verdict;
-  if (is_missing(r)) return failed_with(c, refusal(r), session_state::missing);
-  if (r.status != 200) return call_verdict::look_up(refusal(r));  // of an expiry: the session is not open any more
-  auto told = of_session(parse_json(r.body));
-  if (told.session_id != c.session_id) throw std::runtime_error("the response is about another session");
-  return succeeded_with(c, std::move(told));
+call_result read_session(const Call& c, const http_response& r, const call_context&) {
+  if (auto result = unsettled(r)) return *result;
+  if (is_missing(r)) return failed_with(c, rejection_reason(r), session_state::missing);
+  // An attempt to expire a session fails if the session is no longer open.
+  if (r.status != 200) return call_result::look_up(rejection_reason(r));
+  auto reported = of_session(parse_json(r.body));
+  if (reported.session_id != c.session_id) throw std::runtime_error("the response is about another session");
+  return succeeded_with(c, std::move(reported));
 }
 
 http_request refunds_of(const subject& c, const std::string& after = {}) {
   return get("/v1/refunds", {{"payment_intent", c.payment_id}, {"limit", "100"}}, after);
 }
 
-call_verdict refunded(const create_refund& c, const json& item) {
-  auto told = blank_statement(c);
-  add_own_refund(told, c, item);
-  if (told.refunds.front().key != c.refund.key) throw std::runtime_error("the response is about another refund");
-  return succeeded_with(c, std::move(told));
+call_result refunded(const create_refund& c, const json& item) {
+  auto reported = blank_statement(c);
+  add_own_refund(reported, c, item);
+  if (reported.refunds.front().key != c.refund.key) throw std::runtime_error("the response is about another refund");
+  return succeeded_with(c, std::move(reported));
 }
 
 void declare_refunds(service_builder& service) {
@@ -219,27 +224,27 @@ void declare_refunds(service_builder& service) {
                     c.refund.key);
       },
       [](const create_refund& c, const http_response& r, const call_context& x) {
-        if (auto verdict = unsettled(r)) return unsettled_refund(c, *verdict, x);
-        return r.status == 200 ? refunded(c, parse_json(r.body)) : failed_with(c, refusal(r));
+        if (auto result = unsettled(r)) return unsettled_refund(c, *result, x);
+        return r.status == 200 ? refunded(c, parse_json(r.body)) : failed_with(c, rejection_reason(r));
       })
       .looked_up_by(make_list, [](const create_refund& c, const http_response& r, const call_context& x) {
-        if (r.status != 200) return unsettled(r).value_or(call_verdict::retry(refusal(r)));
+        if (r.status != 200) return unsettled(r).value_or(call_result::retry(rejection_reason(r)));
         const auto list = parse_json(r.body);
         const auto after = next_after(list);
         for (const auto& item : member(list, "data"))
           if (text_or_empty(member(item, "metadata"), refund_key) == c.refund.key) return refunded(c, item);
-        if (!after.empty()) return call_verdict::follow(refunds_of(c, after));
-        return x.is_repeatable ? call_verdict::retry("Stripe has no such refund yet") : failed_with(c, "Stripe has made no refund.");
+        if (!after.empty()) return call_result::follow(refunds_of(c, after));
+        return x.is_repeatable ? call_result::retry("Stripe has no such refund yet") : failed_with(c, "Stripe has made no refund.");
       });
   declare_call<fetch_refunds>(service, make_list, [](const fetch_refunds& c, const http_response& r, const call_context&) {
-    if (auto verdict = unsettled(r)) return *verdict;
-    if (is_missing(r)) return failed_with(c, refusal(r), session_state::missing);
-    if (r.status != 200) return call_verdict::retry(refusal(r));
+    if (auto result = unsettled(r)) return *result;
+    if (is_missing(r)) return failed_with(c, rejection_reason(r), session_state::missing);
+    if (r.status != 200) return call_result::retry(rejection_reason(r));
     const auto list = parse_json(r.body);
-    auto told = blank_statement(c);
-    told.coverage = next_after(list).empty() ? refund_coverage::all : refund_coverage::some;
-    for (const auto& item : member(list, "data")) add_own_refund(told, c, item);
-    return succeeded_with(c, std::move(told));
+    auto reported = blank_statement(c);
+    reported.coverage = next_after(list).empty() ? refund_coverage::all : refund_coverage::some;
+    for (const auto& item : member(list, "data")) add_own_refund(reported, c, item);
+    return succeeded_with(c, std::move(reported));
   }).only_reads();
 }
 
@@ -248,15 +253,16 @@ money money_in(const json& object, std::string_view name) {
 }
 timestamp time_in(const json& object, std::string_view name) { return {required_amount(object, name) * 1000}; }
 
-// Stripe adds statuses. One that is not known here stays under observation.
+// Stripe may add statuses. An unknown status counts as under review, so that the dispute is checked again.
 dispute_status dispute_status_of(std::string_view status) {
   if (status.ends_with("needs_response")) return dispute_status::needs_response;
   if (status == "won" || status == "warning_closed" || status == "prevented") return dispute_status::won;
   return status == "lost" ? dispute_status::lost : dispute_status::under_review;
 }
 
-// In the dispute's currency. The first withdrawal is of the disputed amount, which gives the scale for an account that settles in another
-// currency. Without exchange rates, a change of the rate cannot be told from a partial return, except by the status.
+// Returns the net amount that the bank has withdrawn, in the dispute's currency. The account may settle in another currency; the first
+// withdrawal equals the disputed amount, and so gives the conversion factor. If Stripe states no exchange rates, only the status
+// distinguishes a change of the rate from a partial return.
 std::int64_t withdrawn_in(const json& transactions, const money& disputed, dispute_status status) {
   double net = 0, first = 0, rounding = 0;
   bool is_converted = false, has_rates = true;
@@ -276,7 +282,8 @@ std::int64_t withdrawn_in(const json& transactions, const money& disputed, dispu
   return std::abs(net - first) <= rounding ? disputed.amount : std::llround(static_cast<double>(disputed.amount) * net / first);
 }
 
-// Its movements tell where the money is; its status does not. A dispute that is partly won is `lost`.
+// The withdrawn amount comes from the dispute's balance transactions and not from its status, because a partly won dispute has the status
+// `lost`.
 dispute_entry of_dispute(const json& item) {
   const auto disputed = money_in(item, "amount");
   const auto& transactions = required_list(member(item, "balance_transactions"));
@@ -296,50 +303,51 @@ http_request make_fetch_disputes(const fetch_disputes& c, const call_context&) {
   return get("/v1/disputes", {{"payment_intent", c.payment_id}, {"limit", "100"}});
 }
 
-call_verdict read_disputes(const fetch_disputes& c, const http_response& r, const call_context&) {
-  if (auto verdict = unsettled(r)) return *verdict;
-  if (r.status != 200) return failed_with(c, refusal(r));
+call_result read_disputes(const fetch_disputes& c, const http_response& r, const call_context&) {
+  if (auto result = unsettled(r)) return *result;
+  if (r.status != 200) return failed_with(c, rejection_reason(r));
   const auto list = parse_json(r.body);
-  auto told = blank_statement(c);
-  for (const auto& item : required_list(member(list, "data"))) told.disputes.push_back(of_dispute(item));
-  return succeeded_with(c, std::move(told));
+  auto reported = blank_statement(c);
+  for (const auto& item : required_list(member(list, "data"))) reported.disputes.push_back(of_dispute(item));
+  return succeeded_with(c, std::move(reported));
 }
 
-call_verdict read_identified(const identify_payment& c, const http_response& r, const call_context&) {
-  if (auto verdict = unsettled(r)) return *verdict;
-  if (r.status != 200 && !is_missing(r)) return call_verdict::retry(refusal(r));
-  auto told = c.statement;
-  if (r.status == 200 && id_of(parse_json(r.body), "payment_intent") == told.payment_id) told.session_id = c.session_id;
-  return succeeded_with(c, std::move(told));
+call_result read_identified(const identify_payment& c, const http_response& r, const call_context&) {
+  if (auto result = unsettled(r)) return *result;
+  if (r.status != 200 && !is_missing(r)) return call_result::retry(rejection_reason(r));
+  auto reported = c.statement;
+  if (r.status == 200 && id_of(parse_json(r.body), "payment_intent") == reported.payment_id) reported.session_id = c.session_id;
+  return succeeded_with(c, std::move(reported));
 }
 
-// Of a charge, a refund or a dispute; otherwise nullopt. Each states its payment, since the list has the newest first.
+// Converts a listed charge, refund or dispute into a statement, and returns nullopt for other objects. Each statement includes its payment,
+// because the list is newest first: a refund is read before its charge.
 std::optional<provider_statement> of_listed(const json& object) {
   const auto& intent = member(object, "payment_intent");
   if (!intent.is_object() || required_amount(intent, "amount_received") == 0) return std::nullopt;
   const auto named = reference_in_metadata(intent), type = text_or_empty(object, "object");
-  provider_statement told{.source = statement_source::list,
-                          .provider = stripe_name,
-                          .reference = number_in(named) ? named : "",
-                          .payment_id = required_text(intent, "id"),
-                          .state = session_state::paid,
-                          .price = money_in(intent, "amount_received")};
-  if (type == "refund") add_refund(told, object);
-  if (type == "dispute") told.disputes.push_back(of_dispute(object));
-  return told;
+  provider_statement reported{.source = statement_source::list,
+                              .provider = stripe_name,
+                              .reference = checkout_id_in(named) ? named : "",
+                              .payment_id = required_text(intent, "id"),
+                              .state = session_state::paid,
+                              .price = money_in(intent, "amount_received")};
+  if (type == "refund") add_refund(reported, object);
+  if (type == "dispute") reported.disputes.push_back(of_dispute(object));
+  return reported;
 }
 
 // The part of a payout that a balance transaction belongs to.
 std::int64_t payout_breakdown::*part_of(const json& transaction) {
   const auto category = text_or_empty(transaction, "reporting_category"), source = text_or_empty(member(transaction, "source"), "object");
-  if (source == "refund" && category != "fee") return &payout_breakdown::refunds;  // a failed one may be an `adjustment`
+  if (source == "refund" && category != "fee") return &payout_breakdown::refunds;  // Stripe may list a failed refund as an `adjustment`
   if (category == "charge") return &payout_breakdown::payments;
   if (category == "refund" || category == "refund_failure") return &payout_breakdown::refunds;
   if (category == "dispute" || category == "dispute_reversal") return &payout_breakdown::disputes;
   return category == "fee" ? &payout_breakdown::fees : &payout_breakdown::other;
 }
 
-// Of the payout's own transaction, and of the one that returns its amount.
+// Converts the transaction of a payout, or the transaction that returns the amount of a failed payout.
 movement of_payout(const json& transaction, const json& payout) {
   const auto moved = money_in(transaction, "amount");
   const auto status = text_or_empty(payout, "status");
@@ -352,7 +360,7 @@ movement of_payout(const json& transaction, const json& payout) {
              member(payout, "automatic") == true,
              is_return || status == "failed" || status == "canceled"};
   const auto code = text_or_empty(payout, "failure_code");
-  if (m.has_failed) m.explanation = provider_words(code.empty() ? status : code, text_or_empty(payout, "failure_message"));
+  if (m.has_failed) m.explanation = provider_message(code.empty() ? status : code, text_or_empty(payout, "failure_message"));
   return m;
 }
 
@@ -369,11 +377,11 @@ movement of_account(const json& transaction) {
           .description = type,
           .created_at = time_in(transaction, "created"),
           .amount = money_in(transaction, "net"),
-          .explanation = provider_words(type, text_or_empty(transaction, "description"))};
+          .explanation = provider_message(type, text_or_empty(transaction, "description"))};
 }
 
-// A checkout counts its charge, refunds and disputes, so it explains only the transactions that these name. Types and categories are open
-// sets, so they decide only if the source names none.
+// Whether this balance transaction is already counted by a checkout. That is so if `source` (a charge, refund or dispute) names the
+// transaction. Only if `source` names no transaction are the transaction's type and category used, because Stripe may add new ones.
 bool is_explained_by(const json& source, const json& transaction) {
   std::vector<std::string> named{id_of(source, "balance_transaction"), id_of(source, "failure_balance_transaction")};
   for (const auto& own : member(source, "balance_transactions")) named.push_back(required_text(own, "id"));
@@ -385,8 +393,8 @@ bool is_explained_by(const json& source, const json& transaction) {
 
 void add_transaction(note_page& page, const json& transaction) {
   const auto& source = member(transaction, "source");
-  if (auto told = is_explained_by(source, transaction) ? of_listed(source) : std::nullopt)
-    page.entries.push_back(std::move(*told));
+  if (auto reported = is_explained_by(source, transaction) ? of_listed(source) : std::nullopt)
+    page.entries.push_back(std::move(*reported));
   else
     page.others.push_back(of_account(transaction));
 }
@@ -396,7 +404,7 @@ movement of_unreadable(const json& item, timestamp now, const std::exception& wh
   try {
     m.created_at = time_in(item, "created");
     m.amount = money_in(item, "net");
-  } catch (const std::exception&) {}  // the item then has no amount
+  } catch (const std::exception&) {}  // the unreadable movement is then reported without an amount
   return m;
 }
 
@@ -410,7 +418,7 @@ http_request make_list(const list_movements& c, const call_context&) {
              {{"limit", "100"}, {"created[gte]", since}, {"expand[]", "data.source"}, {"expand[]", "data.source.payment_intent"}}, after);
 }
 
-call_verdict read_list(const list_movements& c, const json& list) {
+call_result read_list(const list_movements& c, const json& list) {
   const bool is_of_disputes = c.cursor.starts_with('d');
   const auto after = next_after(list);
   auto page =
@@ -419,23 +427,24 @@ call_verdict read_list(const list_movements& c, const json& list) {
     try {
       if (!is_of_disputes)
         add_transaction(page, item);
-      else if (auto told = of_listed(item))
-        page.entries.push_back(std::move(*told));
+      else if (auto reported = of_listed(item))
+        page.entries.push_back(std::move(*reported));
     } catch (const std::exception& e) { page.others.push_back(of_unreadable(item, c.began_at, e)); }
   }
-  return call_verdict::succeeded(std::move(page));
+  return call_result::succeeded(std::move(page));
 }
 
-// The first request is for the payout itself, which says whether its list is complete. Then the cursor is as above.
+// The first request reads the payout itself, which says whether its list of transactions is complete. In later requests, the cursor is "b"
+// followed by the last id of the previous page.
 http_request make_payout_list(const list_payout& c, const call_context&) {
   if (c.cursor.empty()) return get("/v1/payouts/" + percent_encoded(c.provider_id), {});
   return get("/v1/balance_transactions", {{"payout", c.provider_id}, {"limit", "100"}, {"expand[]", "data.source"}}, c.cursor.substr(1));
 }
 
-call_verdict read_payout_list(const list_payout& c, const json& body) {
+call_result read_payout_list(const list_payout& c, const json& body) {
   if (c.cursor.empty() && required_text(body, "reconciliation_status") != "completed")
-    return call_verdict::succeeded(note_payout_unlisted{});
-  if (c.cursor.empty()) return call_verdict::succeeded(compose<note_payout_page>(c, cursor{"b"}));
+    return call_result::succeeded(note_payout_unlisted{});
+  if (c.cursor.empty()) return call_result::succeeded(compose<note_payout_page>(c, cursor{"b"}));
   const auto after = next_after(body);
   auto sums = c.breakdown.value_or(payout_breakdown{});
   for (const auto& transaction : member(body, "data")) {
@@ -445,11 +454,12 @@ call_verdict read_payout_list(const list_payout& c, const json& body) {
     sums.*part += money_in(transaction, "amount").amount * (is_income ? 1 : -1);
     sums.fees += money_in(transaction, "fee").amount;
   }
-  return call_verdict::succeeded(compose<note_payout_page>(c, breakdown{sums}, cursor{after.empty() ? "" : "b" + after}));
+  return call_result::succeeded(compose<note_payout_page>(c, breakdown{sums}, cursor{after.empty() ? "" : "b" + after}));
 }
 
-// Returns "" if the signature is valid. The header has several v1 while a secret is being rolled, and may have other items.
-std::string signature_mistake(const webhook_context& x) {
+// Returns "" if the webhook's signature is valid, and otherwise the reason. The header has several v1 signatures while a secret is being
+// rotated, and may have other items.
+std::string signature_error(const webhook_context& x) {
   const auto header = x.request.header("Stripe-Signature");
   if (!header) return "The header Stripe-Signature is missing.";
   std::string_view time;
@@ -468,46 +478,46 @@ std::string signature_mistake(const webhook_context& x) {
   return signed_at_s < seconds_of(x.now) - signature_tolerance_s ? "The header Stripe-Signature is older than 300 seconds." : "";
 }
 
-webhook_verdict read_event(const json& body) {
+webhook_result read_event(const json& body) {
   const auto type = required_text(body, "type");
   const auto& object = member(member(body, "data"), "object");
   if (type.starts_with("v1.")) throw std::runtime_error("it is a thin event; set the endpoint's payload style to Snapshot");
   if (!object.is_object() && !type.starts_with("v2.")) throw std::runtime_error("it has no data.object");
   if (const auto named = text_or_empty(object, "client_reference_id"); named.starts_with(check_prefix))
-    return webhook_verdict::hint(0, compose<note_check_webhook>(reference{named}));
-  if (type.starts_with("charge.dispute.")) return webhook_verdict::accepted(0, compose<reconcile_soon>(provider{stripe_name}));
-  std::optional<provider_statement> told;
+    return webhook_result::hint(0, compose<note_check_webhook>(reference{named}));
+  if (type.starts_with("charge.dispute.")) return webhook_result::accepted(0, compose<reconcile_soon>(provider{stripe_name}));
+  std::optional<provider_statement> reported;
   if (type.starts_with("checkout.session.")) {
-    told = of_own_session(object);
-    if (told && type == "checkout.session.async_payment_failed") told->state = session_state::declined;
+    reported = of_own_session(object);
+    if (reported && type == "checkout.session.async_payment_failed") reported->state = session_state::declined;
   } else if (type.starts_with("refund.")) {
-    told = of_refund(object);
-  } else if (type == "charge.refunded" && number_in(reference_in_metadata(object))) {
-    told = {.provider = stripe_name,
-            .reference = reference_in_metadata(object),
-            .payment_id = required_text(object, "payment_intent"),
-            .coverage = refund_coverage::unlisted};
+    reported = of_refund(object);
+  } else if (type == "charge.refunded" && checkout_id_in(reference_in_metadata(object))) {
+    reported = {.provider = stripe_name,
+                .reference = reference_in_metadata(object),
+                .payment_id = required_text(object, "payment_intent"),
+                .coverage = refund_coverage::unlisted};
   }
-  if (!told) return webhook_verdict::ignored("it is not about a checkout");
-  return webhook_verdict::accepted(*number_in(told->reference), compose<note_statement>(statement{*told}));
+  if (!reported) return webhook_result::ignored("it is not about a checkout");
+  return webhook_result::accepted(*checkout_id_in(reported->reference), compose<note_statement>(statement{*reported}));
 }
 
-webhook_verdict read_webhook(const webhook_context& x) {
-  if (auto why = signature_mistake(x); !why.empty()) return webhook_verdict::refused(std::move(why));
+webhook_result read_webhook(const webhook_context& x) {
+  if (auto why = signature_error(x); !why.empty()) return webhook_result::rejected(std::move(why));
   const auto body = json::parse(x.request.body, nullptr, false);
   try {
     if (member(body, "livemode") == json(mode_in(x.settings) != payment_mode::live))
       throw std::runtime_error("its mode differs from payment.mode; put the secret of the right endpoint in stripe.webhookSecretFile");
     return read_event(body);
   } catch (const std::exception& e) {
-    const auto why = provider_words(text_or_empty(body, "id"), text_or_empty(body, "type") + " cannot be read: " + e.what());
-    return webhook_verdict::unreadable(0, compose<note_unreadable_webhook>(reason{why}), why);
+    const auto why = provider_message(text_or_empty(body, "id"), text_or_empty(body, "type") + " cannot be read: " + e.what());
+    return webhook_result::unreadable(0, compose<note_unreadable_webhook>(reason{why}), why);
   }
 }
 
 std::string check_key(const secrets_context& x) {
   const bool is_live = x.secrets.at("apiKey").find("_live_") != std::string::npos;
-  return mistake_in_key(is_live ? payment_mode::live : payment_mode::test, "stripe.apiKeyFile", x);
+  return key_configuration_error(is_live ? payment_mode::live : payment_mode::test, "stripe.apiKeyFile", x);
 }
 
 }  // namespace
@@ -525,17 +535,18 @@ void declare_stripe(service_builder service) {
       .return_url("/webhooks/stripe/return", read_return);
 
   declare_call<create_session>(service, stripe::make_create, stripe::read_create).fails_fast();
-  declare_check<create_check_session>(service, stripe::make_create, stripe::read_checked, stripe::refusal);
-  declare_check<close_check_session>(service, stripe::make_expire, stripe::read_checked, stripe::refusal);
+  declare_check<create_check_session>(service, stripe::make_create, stripe::read_checked, stripe::rejection_reason);
+  declare_check<close_check_session>(service, stripe::make_expire, stripe::read_checked, stripe::rejection_reason);
   declare_call<fetch_session>(service, stripe::make_fetch, stripe::read_session<fetch_session>).only_reads();
   declare_call<close_session>(service, stripe::make_expire, stripe::read_session<close_session>)
       .looked_up_by(stripe::make_fetch, stripe::read_session<close_session>);
   stripe::declare_refunds(service);
   declare_call<fetch_disputes>(service, stripe::make_fetch_disputes, stripe::read_disputes).only_reads();
   declare_call<identify_payment>(service, stripe::make_fetch, stripe::read_identified).only_reads();
-  declare_list<list_movements, note_list_failed>(service, stripe::make_list, stripe::read_list, stripe::unsettled, stripe::refusal);
+  declare_list<list_movements, note_list_failed>(service, stripe::make_list, stripe::read_list, stripe::unsettled,
+                                                 stripe::rejection_reason);
   declare_list<list_payout, note_payout_unlisted>(service, stripe::make_payout_list, stripe::read_payout_list, stripe::unsettled,
-                                                  stripe::refusal);
+                                                  stripe::rejection_reason);
 }
 
 }  // namespace crema::payments

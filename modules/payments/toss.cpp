@@ -1,8 +1,8 @@
 // Toss Payments' payment window, created through its server API: requests, and what responses and webhooks mean. Pure.
 // Sources: Toss Payments' API reference, idempotency guide, error codes and webhook guide.
 //
-// Only a confirm takes money. Webhooks and the browser's return are not signed, so they are hints.
-// Toss documents the lookup only for approved payments. It may show earlier states, too, but nothing depends on that.
+// Only a confirmation request takes money. Webhooks and the browser's return are not signed, so they only prompt Crema to query Toss. Toss
+// documents that query only for approved payments. It may also show earlier states, but nothing depends on that.
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -22,19 +22,21 @@ namespace crema::payments {
 namespace toss {
 namespace {
 
-constexpr std::string_view refund_prefix = "Refund ";  // of cancelReason, the only text of a cancel that Toss gives back
+// The start of the cancelReason that Crema sends with a refund; the refund's key follows it. The key goes there because cancelReason is the
+// only text that Toss returns for a cancel (its term for a refund).
+constexpr std::string_view refund_prefix = "Refund ";
 constexpr std::array<std::string_view, 3> key_errors{"UNAUTHORIZED_KEY", "INVALID_API_KEY", "INCORRECT_BASIC_AUTH_FORMAT"};
-// These have a status of 400 or 403, like a decline, but do not say that nothing was done.
+// These errors have the status 400 or 403, like a decline, but do not prove that the request had no effect.
 constexpr std::array<std::string_view, 6> open_errors{"PROVIDER_ERROR",
                                                       "FORBIDDEN_CONSECUTIVE_REQUEST",
                                                       "ALREADY_PROCESSED_PAYMENT",
                                                       "ALREADY_PROCESSING_REQUEST",
                                                       "CARD_PROCESSING_ERROR",
                                                       "UNAPPROVED_ORDER_ID"};
-// Of a confirm: the merchant's contract is the cause, not the card.
+// Errors of a confirmation that are caused by the merchant's contract, and not by the customer's card.
 constexpr std::array<std::string_view, 3> merchant_errors{"INVALID_UNREGISTERED_SUBMALL", "NOT_REGISTERED_BUSINESS",
                                                           "NOT_FOUND_TERMINAL_ID"};
-constexpr std::int64_t approves_within_ms = 15L * 60'000;  // ten minutes, and a margin
+constexpr std::int64_t approves_within_ms = 15L * 60'000;  // the ten minutes that Toss allows for a confirmation, plus a margin
 
 http_request post(std::string path, const json& body, std::string_view key) {
   return {"POST",
@@ -46,7 +48,7 @@ http_request post(std::string path, const json& body, std::string_view key) {
 std::string payment_path(const subject& c) { return "/v1/payments/" + percent_encoded(c.session_id); }
 http_request make_fetch(const subject& c, const call_context&) { return {"GET", payment_path(c)}; }
 
-// Of calls about refunds. Toss has one key for the session and the payment.
+// The path for calls about refunds. Toss uses the same paymentKey for the session and the payment.
 std::string paid_path(const subject& c) { return "/v1/payments/" + percent_encoded(c.payment_id); }
 http_request make_fetch_paid(const subject& c, const call_context&) { return {"GET", paid_path(c)}; }
 
@@ -56,7 +58,7 @@ std::string error_text(const http_response& r, std::string_view name) {
 }
 
 std::string error_code(const http_response& r) { return error_text(r, "code"); }
-std::string refusal(const http_response& r) {
+std::string rejection_reason(const http_response& r) {
   return describe_error(r, error_code(r), error_text(r, "message"), "X-Tosspayments-Trace-Id");
 }
 
@@ -66,15 +68,15 @@ payment_failure failure_of(const http_response& r, payment_failure otherwise) {
   return std::ranges::count(merchant_errors, code) > 0 ? payment_failure::unavailable : otherwise;
 }
 
-// Returns nullopt for a 200 or a final rejection.
-std::optional<call_verdict> unsettled(const http_response& r) {
+// Returns how to continue after an inconclusive response. Returns nullopt for a 200 or a final rejection.
+std::optional<call_result> unsettled(const http_response& r) {
   if (r.status == 200) return std::nullopt;
   const auto code = error_code(r);
-  const auto why = refusal(r);
+  const auto why = rejection_reason(r);
   if (r.status == 401 || std::ranges::count(key_errors, code) > 0)
-    return call_verdict::unauthorized("Toss Payments refuses the key in toss.secretKeyFile (" + why + ")");
-  if (r.status == 409 || r.status == 429) return call_verdict::retry(why);
-  if (r.status < 400 || r.status >= 500 || code.empty() || std::ranges::count(open_errors, code) > 0) return call_verdict::look_up(why);
+    return call_result::unauthorized("Toss Payments rejects the key in toss.secretKeyFile (" + why + ")");
+  if (r.status == 409 || r.status == 429) return call_result::retry(why);
+  if (r.status < 400 || r.status >= 500 || code.empty() || std::ranges::count(open_errors, code) > 0) return call_result::look_up(why);
   return std::nullopt;
 }
 
@@ -105,33 +107,33 @@ refund_entry of_cancel(const json& cancel) {
 }
 
 provider_statement of_payment(const json& payment) {
-  provider_statement told{
+  provider_statement reported{
       .provider = toss_name,
       .reference = required_text(payment, "orderId"),
       .session_id = required_text(payment, "paymentKey"),
       .state = state_of(required_text(payment, "status")),
       .price = {required_amount(payment, "totalAmount"), required_text(payment, "currency")},
-      .reason = provider_words(text_or_empty(member(payment, "failure"), "code"), text_or_empty(member(payment, "failure"), "message"))};
-  if (told.state != session_state::paid) return told;
-  told.payment_id = told.session_id;
-  told.coverage = refund_coverage::all;
+      .reason = provider_message(text_or_empty(member(payment, "failure"), "code"), text_or_empty(member(payment, "failure"), "message"))};
+  if (reported.state != session_state::paid) return reported;
+  reported.payment_id = reported.session_id;
+  reported.coverage = refund_coverage::all;
   if (const auto& cancels = member(payment, "cancels"); !cancels.is_null())
-    for (const auto& cancel : required_list(cancels)) told.refunds.push_back(of_cancel(cancel));
-  return told;
+    for (const auto& cancel : required_list(cancels)) reported.refunds.push_back(of_cancel(cancel));
+  return reported;
 }
 
 provider_statement of_response(const http_response& r, const std::string& payment_key) {
-  auto told = of_payment(parse_json(r.body));
-  if (told.session_id != payment_key) throw std::runtime_error("the response is about another payment");
-  return told;
+  auto reported = of_payment(parse_json(r.body));
+  if (reported.session_id != payment_key) throw std::runtime_error("the response is about another payment");
+  return reported;
 }
 
 // Returns nullopt if the response contains the payment.
 template <class Call>
-std::optional<call_verdict> not_fetched(const Call& c, const http_response& r) {
-  if (auto verdict = unsettled(r)) return verdict;
+std::optional<call_result> not_fetched(const Call& c, const http_response& r) {
+  if (auto result = unsettled(r)) return result;
   if (r.status == 200) return std::nullopt;
-  return r.status == 404 ? failed_with(c, refusal(r), session_state::missing) : call_verdict::retry(refusal(r));
+  return r.status == 404 ? failed_with(c, rejection_reason(r), session_state::missing) : call_result::retry(rejection_reason(r));
 }
 
 http_request make_create(const session_request& c, const call_context& x) {
@@ -147,16 +149,17 @@ http_request make_create(const session_request& c, const call_context& x) {
               x.key);
 }
 
-call_verdict read_create(const create_session& c, const http_response& r, const call_context& x) {
-  if (auto verdict = unsettled(r)) return unsettled_creation(c, *verdict, r.status <= 500 && !error_code(r).empty(), x);
-  if (r.status != 200) return not_payable(c, failure_of(r, payment_failure::unavailable), refusal(r));
+call_result read_create(const create_session& c, const http_response& r, const call_context& x) {
+  if (auto result = unsettled(r)) return unsettled_creation(c, *result, r.status <= 500 && !error_code(r).empty(), x);
+  if (r.status != 200) return not_payable(c, failure_of(r, payment_failure::unavailable), rejection_reason(r));
   const auto payment = parse_json(r.body);
-  auto told = of_payment(payment);
-  if (told.state == session_state::open) told.page_url = required_url(member(payment, "checkout"), "url");
-  return succeeded_with(c, std::move(told));
+  auto reported = of_payment(payment);
+  if (reported.state == session_state::open) reported.page_url = required_url(member(payment, "checkout"), "url");
+  return succeeded_with(c, std::move(reported));
 }
 
-// A window cannot be closed; it expires by itself. A response does not state the mode.
+// Reads the session that `payments check` has created. At Toss, the session cannot be closed, and expires by itself. The response does not
+// say whether the mode is test or live.
 checked_session read_checked(const json& payment) {
   required_url(member(payment, "checkout"), "url");
   return {required_text(payment, "paymentKey"), std::nullopt, false};
@@ -164,57 +167,60 @@ checked_session read_checked(const json& payment) {
 
 bool is_rejection(const http_response& r) { return r.status != 200 && !unsettled(r); }
 
-call_verdict read_fetch(const fetch_session& c, const http_response& r, const call_context&) {
+call_result read_fetch(const fetch_session& c, const http_response& r, const call_context&) {
   if (c.payment_id.empty() && is_rejection(r)) return succeeded_with(c, blank_statement(c));  // not approved yet
-  if (auto verdict = not_fetched(c, r)) return *verdict;
+  if (auto result = not_fetched(c, r)) return *result;
   return succeeded_with(c, of_response(r, c.session_id));
 }
 
-// A window cannot be closed. But one that has not been confirmed never will be, so it takes no money.
-call_verdict read_close(const close_session& c, const http_response& r, const call_context&) {
-  if (!c.is_confirmed && is_rejection(r)) return failed_with(c, refusal(r), session_state::expired);
-  if (auto verdict = not_fetched(c, r)) return *verdict;
-  auto told = of_response(r, c.session_id);
-  if (!c.is_confirmed && (told.state == session_state::open || told.state == session_state::authorized))
-    told.state = session_state::expired;
-  return succeeded_with(c, std::move(told));
+// Toss has no request that closes a payment window. But the checkout never confirms a session after closing it, so an unconfirmed session
+// charges nothing and counts as expired.
+call_result read_close(const close_session& c, const http_response& r, const call_context&) {
+  if (!c.is_confirmed && is_rejection(r)) return failed_with(c, rejection_reason(r), session_state::expired);
+  if (auto result = not_fetched(c, r)) return *result;
+  auto reported = of_response(r, c.session_id);
+  if (!c.is_confirmed && (reported.state == session_state::open || reported.state == session_state::authorized))
+    reported.state = session_state::expired;
+  return succeeded_with(c, std::move(reported));
 }
 
 http_request make_confirm(const confirm_session& c, const call_context& x) {
   return post("/v1/payments/confirm", {{"paymentKey", c.session_id}, {"orderId", c.reference}, {"amount", c.price.amount}}, x.key);
 }
 
-call_verdict find_confirmed(const confirm_session& c, const http_response& r, const call_context& x) {
-  if (is_rejection(r) && x.now.ms - x.recorded_at.ms < approves_within_ms) return call_verdict::retry("the payment is not approved yet");
-  if (auto verdict = not_fetched(c, r)) return *verdict;
-  auto told = of_response(r, c.session_id);
-  if (told.state == session_state::open || told.state == session_state::authorized)
-    return call_verdict::retry("the payment is not confirmed yet");
-  if (told.state == session_state::declined || told.state == session_state::expired) return failed_with(c, told.reason, told.state);
-  return succeeded_with(c, std::move(told));
+call_result find_confirmed(const confirm_session& c, const http_response& r, const call_context& x) {
+  if (is_rejection(r) && x.now.ms - x.recorded_at.ms < approves_within_ms) return call_result::retry("the payment is not approved yet");
+  if (auto result = not_fetched(c, r)) return *result;
+  auto reported = of_response(r, c.session_id);
+  if (reported.state == session_state::open || reported.state == session_state::authorized)
+    return call_result::retry("the payment is not confirmed yet");
+  if (reported.state == session_state::declined || reported.state == session_state::expired)
+    return failed_with(c, reported.reason, reported.state);
+  return succeeded_with(c, std::move(reported));
 }
 
-call_verdict read_confirm(const confirm_session& c, const http_response& r, const call_context& x) {
-  if (auto verdict = unsettled(r)) {
+call_result read_confirm(const confirm_session& c, const http_response& r, const call_context& x) {
+  if (auto result = unsettled(r)) {
     const auto code = error_code(r);
-    const bool is_stored = verdict->is == call_verdict::kind::look_up && r.status <= 500 && !code.empty() && !code.starts_with("ALREADY_");
-    if (!is_stored) return *verdict;
-    auto told = blank_statement(c);  // the checkout confirms again, under a new key
-    told.state = session_state::authorized;
-    told.reason = verdict->reason;
-    return call_verdict::unknown(compose<note_statement>(statement{std::move(told)}), verdict->reason);
+    const bool is_stored = result->is == call_result::kind::look_up && r.status <= 500 && !code.empty() && !code.starts_with("ALREADY_");
+    if (!is_stored) return *result;
+    auto reported = blank_statement(c);  // the checkout then sends the confirmation again, with a new idempotency key
+    reported.state = session_state::authorized;
+    reported.reason = result->reason;
+    return call_result::unknown(compose<note_statement>(statement{std::move(reported)}), result->reason);
   }
-  // The customer has not agreed yet, or the ten minutes are over. Polling finds a payment that an earlier confirm has approved.
-  if (r.status == 404) return failed_with(c, refusal(r), session_state::open);
-  return r.status == 200 ? find_confirmed(c, r, x) : not_payable(c, failure_of(r, payment_failure::declined), refusal(r));
+  // A 404 means that the customer has not agreed yet, or that Toss's ten minutes for the confirmation are over. If an earlier confirmation
+  // has succeeded, the checkout's polling finds the payment.
+  if (r.status == 404) return failed_with(c, rejection_reason(r), session_state::open);
+  return r.status == 200 ? find_confirmed(c, r, x) : not_payable(c, failure_of(r, payment_failure::declined), rejection_reason(r));
 }
 
 void declare_refunds(service_builder& service) {
   const auto find_refund = [](const create_refund& c, const http_response& r, const call_context& x) {
-    if (r.status != 200) return unsettled(r).value_or(call_verdict::retry(refusal(r)));
-    auto told = of_response(r, c.payment_id);
-    if (std::ranges::count(told.refunds, c.refund.key, &refund_entry::key) > 0) return succeeded_with(c, std::move(told));
-    return x.is_repeatable ? call_verdict::retry("Toss Payments has no such cancel yet")
+    if (r.status != 200) return unsettled(r).value_or(call_result::retry(rejection_reason(r)));
+    auto reported = of_response(r, c.payment_id);
+    if (std::ranges::count(reported.refunds, c.refund.key, &refund_entry::key) > 0) return succeeded_with(c, std::move(reported));
+    return x.is_repeatable ? call_result::retry("Toss Payments has no such cancel yet")
                            : failed_with(c, "Toss Payments has made no cancel.");
   };
   declare_call<create_refund>(
@@ -226,12 +232,12 @@ void declare_refunds(service_builder& service) {
         return post(paid_path(c) + "/cancel", body, c.refund.key);
       },
       [find_refund](const create_refund& c, const http_response& r, const call_context& x) {
-        if (auto verdict = unsettled(r)) return unsettled_refund(c, *verdict, x);
-        return r.status == 200 ? find_refund(c, r, x) : failed_with(c, refusal(r));
+        if (auto result = unsettled(r)) return unsettled_refund(c, *result, x);
+        return r.status == 200 ? find_refund(c, r, x) : failed_with(c, rejection_reason(r));
       })
       .looked_up_by(make_fetch_paid, find_refund);
   declare_call<fetch_refunds>(service, make_fetch_paid, [](const fetch_refunds& c, const http_response& r, const call_context&) {
-    if (auto verdict = not_fetched(c, r)) return *verdict;
+    if (auto result = not_fetched(c, r)) return *result;
     return succeeded_with(c, of_response(r, c.payment_id));
   }).only_reads();
 }
@@ -259,21 +265,22 @@ http_request make_list(const list_movements& c, const call_context&) {
   return {"GET", "/v1/transactions?" + form_encoded(query)};
 }
 
-// A cancel's transaction does not say who has requested it, so a checkout that does not know it fetches its refunds.
+// Converts an entry of Toss's list of transactions. The entry of a cancel (a refund) does not say whether Crema requested it, so a checkout
+// that does not know the cancel fetches the payment's refunds.
 std::optional<provider_statement> of_transaction(const json& item) {
   const auto status = required_text(item, "status");
   const auto state = state_of(status);
   if (state != session_state::paid) return std::nullopt;  // no money has moved
   const auto key = required_text(item, "paymentKey");
-  provider_statement told{statement_source::list, toss_name, required_text(item, "orderId"), key, key};
+  provider_statement reported{statement_source::list, toss_name, required_text(item, "orderId"), key, key};
   if (has_cancels(status)) {
-    told.coverage = refund_coverage::unlisted;
-    told.refund_id = required_text(item, "transactionKey");
+    reported.coverage = refund_coverage::unlisted;
+    reported.refund_id = required_text(item, "transactionKey");
   } else {
-    told.state = state;
-    told.price = {required_amount(item, "amount"), required_text(item, "currency")};
+    reported.state = state;
+    reported.price = {required_amount(item, "amount"), required_text(item, "currency")};
   }
-  return told;
+  return reported;
 }
 
 note_page of_transactions(const list_movements& c, const json& list) {
@@ -281,7 +288,7 @@ note_page of_transactions(const list_movements& c, const json& list) {
   auto page = compose<note_page>(c, entries{}, next);
   for (const auto& item : list) {
     try {
-      if (auto told = of_transaction(item)) page.entries.push_back(std::move(*told));
+      if (auto reported = of_transaction(item)) page.entries.push_back(std::move(*reported));
     } catch (const std::exception& e) {
       page.others.push_back(unreadable_movement(required_text(item, "transactionKey"), text_or_empty(item, "status"), c.began_at, e));
     }
@@ -289,7 +296,7 @@ note_page of_transactions(const list_movements& c, const json& list) {
   return page;
 }
 
-// Toss has no object for a payout. The settlements that are paid on one day stand for it, so each day that is over may have one.
+// Toss has no payout objects. The settlements that are paid on one day count as one payout, so each completed day is a possible payout.
 std::vector<movement> possible_payouts(const period& p) {
   std::vector<movement> days;
   const auto today_ms = (p.began_at.ms + korea_offset_ms) / day_ms * day_ms - korea_offset_ms;
@@ -298,10 +305,10 @@ std::vector<movement> possible_payouts(const period& p) {
   return days;
 }
 
-call_verdict read_list(const list_movements& c, const json& list) {
+call_result read_list(const list_movements& c, const json& list) {
   auto page = of_transactions(c, list);
   if (page.cursor.empty()) std::ranges::move(possible_payouts(c), std::back_inserter(page.others));
-  return call_verdict::succeeded(std::move(page));
+  return call_result::succeeded(std::move(page));
 }
 
 std::int64_t page_number(const list_payout& c) { return c.cursor.empty() ? 1 : std::stoll(c.cursor); }
@@ -314,7 +321,7 @@ http_request make_payout_list(const list_payout& c, const call_context&) {
                                                     {"size", std::to_string(page_size)}})};
 }
 
-// Toss's guide shows only `fees`; real responses also have their sum.
+// Returns a settlement's total fee. Toss's guide shows only the list `fees`, but real responses also have the total.
 std::int64_t fee_of(const json& settlement) {
   if (!member(settlement, "fee").is_null()) return signed_amount(settlement, "fee");
   std::int64_t sum = 0;
@@ -322,9 +329,9 @@ std::int64_t fee_of(const json& settlement) {
   return sum;
 }
 
-call_verdict read_payout_list(const list_payout& c, const json& list) {
+call_result read_payout_list(const list_payout& c, const json& list) {
   auto page = compose<note_payout_page>(c, cursor{required_list(list).size() < page_size ? "" : std::to_string(page_number(c) + 1)});
-  if (list.empty()) return call_verdict::succeeded(std::move(page));
+  if (list.empty()) return call_result::succeeded(std::move(page));
   auto& sums = page.breakdown.emplace(c.breakdown.value_or(payout_breakdown{}));
   for (const auto& item : list) {
     const auto amount = signed_amount(item, "amount");
@@ -332,21 +339,21 @@ call_verdict read_payout_list(const list_payout& c, const json& list) {
     sums.fees += fee_of(item);
     page.amount.amount += signed_amount(item, "payOutAmount");
   }
-  return call_verdict::succeeded(std::move(page));
+  return call_result::succeeded(std::move(page));
 }
 
-webhook_verdict read_webhook(const webhook_context& x) {
+webhook_result read_webhook(const webhook_context& x) {
   const auto body = parse_json(x.request.body);
   const auto& data = member(body, "data");
   const auto named = text_or_empty(data, "orderId");
-  const auto number = number_in(named);
-  if (!number) return webhook_verdict::ignored("it is not about a checkout");
+  const auto checkout_id = checkout_id_in(named);
+  if (!checkout_id) return webhook_result::ignored("it is not about a checkout");
   const bool mentions_cancel =
       has_cancels(text_or_empty(data, "status")) || data.contains("cancelStatus") || !member(data, "cancels").empty();
-  return webhook_verdict::hint(*number, compose<follow_hint>(reference{named}, is_about_refund{mentions_cancel}));
+  return webhook_result::hint(*checkout_id, compose<follow_hint>(reference{named}, is_about_refund{mentions_cancel}));
 }
 
-// 0 unless the parameter is a number.
+// Returns the query parameter as an integer, or 0 if it is missing or is not an integer.
 std::int64_t number_in_query(const http_request& r, std::string_view name) {
   const auto text = r.query(name).value_or("");
   std::int64_t number = 0;
@@ -354,20 +361,21 @@ std::int64_t number_in_query(const http_request& r, std::string_view name) {
 }
 
 // Toss adds paymentKey and amount to the successUrl, and code to the failUrl.
-webhook_verdict read_window_result(const webhook_context& x) {
-  auto verdict = read_return(x);
-  const auto* const hint = verdict.command ? verdict.command.as<follow_hint>() : nullptr;
-  if (hint == nullptr) return verdict;
+webhook_result read_window_result(const webhook_context& x) {
+  auto result = read_return(x);
+  const auto* const hint = result.command ? result.command.as<follow_hint>() : nullptr;
+  if (hint == nullptr) return result;
   const auto code = code_or_empty(x.request.query("code").value_or(""));
   if (const auto key = x.request.query("paymentKey"))
-    verdict.command = value::of(compose<note_authorized>(*hint, session_id{*key}, price{{number_in_query(x.request, "amount"), "KRW"}}));
+    result.command = value::of(compose<note_authorized>(*hint, session_id{*key}, price{{number_in_query(x.request, "amount"), "KRW"}}));
   else if (!code.empty() && code != "PAY_PROCESS_CANCELED")
-    verdict.command = value::of(compose<note_declined>(*hint, attempt{number_in_query(x.request, "attempt")}, reason{code}));
-  return verdict;
+    result.command = value::of(compose<note_declined>(*hint, attempt{number_in_query(x.request, "attempt")}, reason{code}));
+  return result;
 }
 
 std::string check_key(const secrets_context& x) {
-  return mistake_in_key(x.secrets.at("secretKey").starts_with("live_") ? payment_mode::live : payment_mode::test, "toss.secretKeyFile", x);
+  return key_configuration_error(x.secrets.at("secretKey").starts_with("live_") ? payment_mode::live : payment_mode::test,
+                                 "toss.secretKeyFile", x);
 }
 
 }  // namespace
@@ -383,13 +391,14 @@ void declare_toss(service_builder service) {
       .return_url("/webhooks/toss/return", toss::read_window_result);
 
   declare_call<create_session>(service, toss::make_create, toss::read_create).fails_fast();
-  declare_check<create_check_session>(service, toss::make_create, toss::read_checked, toss::refusal);
+  declare_check<create_check_session>(service, toss::make_create, toss::read_checked, toss::rejection_reason);
   declare_call<fetch_session>(service, toss::make_fetch, toss::read_fetch).only_reads();
   declare_call<close_session>(service, toss::make_fetch, toss::read_close).only_reads();
   declare_call<confirm_session>(service, toss::make_confirm, toss::read_confirm).looked_up_by(toss::make_fetch, toss::find_confirmed);
   toss::declare_refunds(service);
-  declare_list<list_movements, note_list_failed>(service, toss::make_list, toss::read_list, toss::unsettled, toss::refusal);
-  declare_list<list_payout, note_payout_unlisted>(service, toss::make_payout_list, toss::read_payout_list, toss::unsettled, toss::refusal);
+  declare_list<list_movements, note_list_failed>(service, toss::make_list, toss::read_list, toss::unsettled, toss::rejection_reason);
+  declare_list<list_payout, note_payout_unlisted>(service, toss::make_payout_list, toss::read_payout_list, toss::unsettled,
+                                                  toss::rejection_reason);
 }
 
 }  // namespace crema::payments

@@ -28,7 +28,8 @@ class numbering_plan {
     // libphonenumber would skip leading words and convert other letters to keypad digits.
     const bool has_letters = std::any_of(text.begin(), text.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
     const auto number = has_letters ? std::nullopt : parse(text);
-    // Each parse strips one trunk prefix, so a number with two would change again after it is stored.
+    // Rejects a number that would change if it were parsed again. Each parse strips one trunk prefix (such as a leading 0), so this happens
+    // to a number with two such prefixes.
     if (number && is_read_as(e164(*number), *number)) return spelled(*number);
     return rejection::invalid({},
                               "be a phone number of " + country_ + " such as \"" + example_ + "\", or begin with + and its country code");

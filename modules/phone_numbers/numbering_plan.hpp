@@ -9,7 +9,7 @@
 
 namespace crema::phone_numbers {
 
-/// `country`: an ISO 3166 code, such as "KR". The first call loads the plans of all countries.
+/// Whether libphonenumber knows `country`, an ISO 3166 code such as "KR". The first call loads the numbering plans of all countries.
 bool has_numbering_plan(std::string_view country);
 /// The parser for a country that has a numbering plan. Thread-safe.
 text_formats::parser parser_for(const std::string& country);

@@ -43,10 +43,11 @@ std::string first_line(const char* message) {
   return text.substr(0, text.find('\n'));
 }
 
-constexpr int look_for_stop_every_ms = 100;
+constexpr int stop_poll_interval_ms = 100;
 
 connection_ptr begin_to_connect(const std::string& url, const std::string& password) {
-  // Parameters after the URL override it. These also detect a server that has silently disappeared.
+  // The connection parameters. Those after "dbname" (the URL) override the URL's values. The keepalive and the timeout detect a server that
+  // has silently disappeared.
   const char* const names[] = {"dbname", "password", "application_name", "client_encoding", "keepalives_idle", "tcp_user_timeout", nullptr};
   const char* const values[] = {url.c_str(), password.empty() ? nullptr : password.c_str(), "crema", "UTF8", "10", "20000", nullptr};
   constexpr int url_is_dbname = 1;
@@ -54,19 +55,19 @@ connection_ptr begin_to_connect(const std::string& url, const std::string& passw
 }
 
 // The DNS lookup may take long and cannot be cancelled, so it runs on a thread that can be abandoned.
-connection_ptr begin_beside(const std::string& url, const std::string& password, const std::stop_token& stop) {
+connection_ptr connect_in_background(const std::string& url, const std::string& password, const std::stop_token& stop) {
   std::packaged_task<connection_ptr()> beginning([url, password] { return begin_to_connect(url, password); });
   auto begun = beginning.get_future();
   std::thread(std::move(beginning)).detach();
-  while (begun.wait_for(std::chrono::milliseconds(look_for_stop_every_ms)) != std::future_status::ready)
-    if (stop.stop_requested()) throw copy_failed("the server's host name is not resolved yet");
+  while (begun.wait_for(std::chrono::milliseconds(stop_poll_interval_ms)) != std::future_status::ready)
+    if (stop.stop_requested()) throw copy_failed("stopped while resolving the host name of the PostgreSQL server");
   return begun.get();
 }
 
 // A libpq connection for one thread. Calls block until they finish or a stop is requested. Every failure throws copy_failed.
 class connection {
  public:
-  using value = std::optional<std::string>;  // nothing: NULL
+  using value = std::optional<std::string>;  // nullopt is SQL's NULL
   using rows = std::vector<std::vector<value>>;
 
   connection() = default;
@@ -77,13 +78,13 @@ class connection {
   // `url`: postgresql://user@host:port/database?sslmode=verify-full
   void open(const std::string& url, const std::string& password, const std::stop_token& stop) {
     close();
-    server_ = begin_beside(url, password, stop).release();
+    server_ = connect_in_background(url, password, stop).release();
     await_server(stop);
     {
       const lock_guard lock(mutex_);
       socket_ = ::PQsocket(server_);
     }
-    on_stop_.emplace(stop, [this] {  // at once, where it was told so meanwhile
+    on_stop_.emplace(stop, [this] {  // runs at once if a stop was already requested
       const lock_guard lock(mutex_);
       if (socket_ >= 0) ::shutdown(socket_, SHUT_RDWR);
     });
@@ -100,7 +101,8 @@ class connection {
     prepared_.clear();
   }
 
-  // Values of the parameters $1, $2 … as texts. A statement with parameters is prepared once; without them there may be several at once.
+  // Runs `sql`, with `parameters` as the text values of $1, $2 and so on. A statement with parameters is prepared on its first use. Without
+  // parameters, `sql` may contain several statements.
   rows query(const std::string& sql, const std::vector<value>& parameters = {}) {
     std::vector<const char*> texts;
     texts.reserve(parameters.size());
@@ -121,7 +123,7 @@ class connection {
     return all;
   }
 
-  // Lines as COPY … FROM STDIN wants them.
+  // Inserts rows into the table `into`. `lines` is in the text format of COPY … FROM STDIN.
   void copy(const std::string& into, const std::string& lines) {
     if (lines.empty()) return;
     if (::PQresultStatus(result_ptr(::PQexec(server_, ("COPY " + into + " FROM STDIN").c_str())).get()) != PGRES_COPY_IN) fail();
@@ -142,13 +144,16 @@ class connection {
     const auto end = steady_clock::now() + limit;
     for (auto wanted = PGRES_POLLING_WRITING; wanted != PGRES_POLLING_OK;) {
       if (::PQstatus(server_) == CONNECTION_BAD || wanted == PGRES_POLLING_FAILED) fail();
-      if (stop.stop_requested() || steady_clock::now() > end) throw copy_failed("the server does not answer");
+      if (stop.stop_requested() || steady_clock::now() > end)
+        throw copy_failed("the PostgreSQL server did not respond to the connection attempt");
       pollfd socket{::PQsocket(server_), static_cast<short>(wanted == PGRES_POLLING_READING ? POLLIN : POLLOUT), 0};
-      if (::poll(&socket, 1, look_for_stop_every_ms) != 0) wanted = ::PQconnectPoll(server_);
+      if (::poll(&socket, 1, stop_poll_interval_ms) != 0) wanted = ::PQconnectPoll(server_);
     }
   }
 
-  [[noreturn]] void fail() const { throw copy_failed(server_ == nullptr ? "not connected" : first_line(::PQerrorMessage(server_))); }
+  [[noreturn]] void fail() const {
+    throw copy_failed(server_ == nullptr ? "not connected to the PostgreSQL server" : first_line(::PQerrorMessage(server_)));
+  }
 
   const std::string& prepare(const std::string& sql) {
     const auto [at, fresh] = prepared_.try_emplace(sql, "s" + std::to_string(prepared_.size()));
@@ -158,8 +163,8 @@ class connection {
   }
 
   PGconn* server_ = nullptr;
-  std::unordered_map<std::string, std::string> prepared_;  // their names by their texts
-  mutex mutex_;                                            // another thread may shut the socket
+  std::unordered_map<std::string, std::string> prepared_;  // the names of the prepared statements, by their SQL text
+  mutex mutex_;                                            // another thread may shut down the socket to stop a query
   int socket_ GUARDED_BY(mutex_) = -1;
   std::optional<std::stop_callback<std::function<void()>>> on_stop_;
 };
@@ -187,7 +192,7 @@ std::optional<std::string> text_of_number(const field_spec& f, std::int64_t n) {
   switch (f.kind) {
     case field_kind::time: return to_iso_text(std::max(timestamp{n}, first_time));
     case field_kind::date: {
-      if (n == 0) return std::nullopt;  // none
+      if (n == 0) return std::nullopt;  // 0 means that the date is not set
       char text[24];
       std::snprintf(text, sizeof(text), "%08lld", static_cast<long long>(std::max(n, first_date)));
       return text;
@@ -226,7 +231,8 @@ scalar scalar_from(const field_spec& f, const std::string& text) {
 // "phoneNumber" → "\"phone_number\"": an identifier in SQL.
 std::string sql_name(std::string_view name) { return '"' + snake_case(name) + '"'; }
 
-// ",\"phone_number\",\"created\"": as SELECT wants them, so that row_from_columns reads them.
+// Returns the columns for a SELECT list, each after a comma, such as ",\"phone_number\",\"created\"". Times and dates are formatted so that
+// row_from_columns() can parse them.
 std::string column_readings(const record_type& type) {
   std::string out;
   for (const auto& f : type.fields) {
@@ -241,7 +247,7 @@ std::string column_readings(const record_type& type) {
   return out;
 }
 
-// A value as a parameter of a statement.
+// Formats a value as a parameter of a statement. Returns nullopt for NULL.
 std::optional<std::string> parameter_text(const field_spec& f, const scalar& s) {
   if (const auto* n = std::get_if<std::int64_t>(&s)) return text_of_number(f, *n);
   if (const auto* t = std::get_if<std::string_view>(&s)) return std::string(*t);
@@ -267,7 +273,7 @@ void append_copy_text(std::string& line, std::string_view text) {
   }
 }
 
-// "\t01012345678\t2": a line of COPY goes on with them.
+// Appends the row's columns to a line of COPY, each after a tab, such as "\t01012345678\t2".
 void append_columns(std::string& line, const value& row) {
   for (const auto& f : row.type().fields) {
     line += '\t';
@@ -278,7 +284,7 @@ void append_columns(std::string& line, const value& row) {
   }
 }
 
-// `texts`: its number, then its columns.
+// Builds a row from a query result. `texts` has the row's id, followed by its columns.
 value row_from_columns(const record_type& type, const std::vector<connection::value>& texts) {
   auto row = type.make();
   for (std::size_t i = 0; i < type.fields.size(); ++i) {
@@ -307,7 +313,8 @@ std::vector<std::string> keys_of(const finder_declaration& finder, const value& 
   return keys;
 }
 
-// What a jsonb column contains (@>) if the argument finds its row: [{"productName":"tea"}].
+// Returns the JSON that a jsonb column must contain (operator @>) for its row to match the finder's argument, such as
+// [{"productName":"tea"}].
 std::string containing(const field_spec& f, std::span<const std::size_t> inner, const scalar& argument) {
   if (f.kind == field_kind::list) return "[" + containing(f.parts.front(), inner, argument) + "]";
   if (f.kind != field_kind::record) return to_json_text(f, argument);
@@ -340,38 +347,39 @@ std::string table_definition(const view_declaration& view, const std::string& sc
 // connection's thread; throws copy_failed.
 class view_table final : public row_store {
  public:
-  // `schema`: quoted. `last_number`: the highest that next_id() ever gave. `remembered_max`: rows between two calls of write().
-  view_table(connection& server, const view_declaration& view, const std::string& schema, shard_position in, std::uint64_t last_number,
-             std::size_t remembered_max)
+  // `schema` is already quoted. `last_id` is the highest id that next_id() has ever returned. write() clears the cache if it has more than
+  // `cached_rows_max` rows.
+  view_table(connection& server, const view_declaration& view, const std::string& schema, shard_position in, std::uint64_t last_id,
+             std::size_t cached_rows_max)
       : server_(server),
         view_(view),
         table_(schema + "." + sql_name(view.resource.collection)),
-        remembered_max_(remembered_max),
+        cached_rows_max_(cached_rows_max),
         in_(in),
-        last_number_(last_number) {
+        last_id_(last_id) {
     highest_ = highest_stored_ = std::stoull(*server_.query("SELECT coalesce(max(id), 0) FROM " + table_).front().front());
     has_all_last_ids_ = highest_ == 0;
   }
 
   value get(std::uint64_t id) override { return find(id).row; }
   void erase(std::uint64_t id) override { put(id, {}); }
-  std::uint64_t next_id() override { return last_number_ = view_.next_row_number(last_number_, in_); }
-  std::uint64_t last_number() const noexcept { return last_number_; }
+  std::uint64_t next_id() override { return last_id_ = view_.next_row_id(last_id_, in_); }
+  std::uint64_t last_id() const noexcept { return last_id_; }
 
   void put(std::uint64_t id, value row) override {
     const bool is_new = id > highest_;
-    const bool changes_old_row = !is_new && !asked_for_.empty();
+    const bool changes_old_row = !is_new && !used_finders_.empty();
     auto& e = changes_old_row ? find(id) : rows_[id];
     const auto stays = [&](const finder_declaration* f) { return e.row && row && keys_of(*f, e.row) == keys_of(*f, row); };
-    if (changes_old_row && !std::all_of(asked_for_.begin(), asked_for_.end(), stays)) {
+    if (changes_old_row && !std::all_of(used_finders_.begin(), used_finders_.end(), stays)) {
       old_rows_changed_ = true;
       has_all_last_ids_ = false;
-      for (const auto* const f : asked_for_)
+      for (const auto* const f : used_finders_)
         for (const auto* const r : {&e.row, &row})
           if (*r)
             for (const auto& key : keys_of(*f, *r)) last_ids_.erase(key);
     } else if (is_new && row) {
-      for (const auto* const f : asked_for_)
+      for (const auto* const f : used_finders_)
         for (auto& key : keys_of(*f, row)) last_ids_[std::move(key)] = id;
     }
     e.row = std::move(row);
@@ -384,7 +392,7 @@ class view_table final : public row_store {
     const auto& finders = view_.resource.finders;
     const auto finder = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == name; });
     if (finder == finders.end()) throw std::logic_error("view '" + view_.name + "' has no finder '" + std::string(name) + "'");
-    const bool is_first = asked_for_.insert(&*finder).second;
+    const bool is_first = used_finders_.insert(&*finder).second;
     if (is_first && highest_ > 0) has_all_last_ids_ = false;
     if (is_first || old_rows_changed_) write();
     const auto key = key_of(*finder, *view_.resource.row, arguments);
@@ -394,7 +402,7 @@ class view_table final : public row_store {
     return at->second == 0 ? reference_row{} : reference_row{at->second, get(at->second)};
   }
 
-  // Writes what was changed, within the transaction that is open.
+  // Writes the changed rows to PostgreSQL, within the open transaction.
   void write() {
     std::string replaced, lines;
     for (const auto id : changed_) {
@@ -412,8 +420,8 @@ class view_table final : public row_store {
     changed_.clear();
     old_rows_changed_ = false;
     highest_stored_ = highest_;
-    if (rows_.size() > remembered_max_) rows_.clear();
-    if (last_ids_.size() > remembered_max_) {
+    if (rows_.size() > cached_rows_max_) rows_.clear();
+    if (last_ids_.size() > cached_rows_max_) {
       last_ids_.clear();
       has_all_last_ids_ = false;
     }
@@ -449,32 +457,35 @@ class view_table final : public row_store {
   connection& server_;
   const view_declaration& view_;
   const std::string table_;
-  const std::size_t remembered_max_;  // of rows, and of what last() found
+  const std::size_t cached_rows_max_;  // limits both rows_ and last_ids_
   const shard_position in_;
-  std::uint64_t last_number_;
-  // Most rows are new ones at the end, and need not be looked for.
+  std::uint64_t last_id_;
+  // The highest row id overall, and the highest row id that is stored in PostgreSQL. A row with a higher id is new, so it needs no query.
   std::uint64_t highest_ = 0, highest_stored_ = 0;
   std::unordered_map<std::uint64_t, entry> rows_;
-  std::vector<std::uint64_t> changed_;  // and not written
+  std::vector<std::uint64_t> changed_;  // the ids of the rows that have changed since the last write()
 
-  // What last() found, by finder and arguments: the number of a row, 0 for none. put() keeps it up.
+  // Caches the results of last(), by finder and arguments. The value is a row's id, or 0 if no row matches. put() keeps the cache up to
+  // date.
   std::unordered_map<std::string, std::uint64_t> last_ids_;
-  std::set<const finder_declaration*> asked_for_;  // the finders
-  bool has_all_last_ids_;                          // what is missing there is not in the table either, as that was empty at first
-  bool old_rows_changed_ = false;                  // since the last write()
+  std::set<const finder_declaration*> used_finders_;  // the finders (declared queries) that last() has been called with
+  // True while last_ids_ is complete because the table started empty. A cache miss then needs no query.
+  bool has_all_last_ids_;
+  bool old_rows_changed_ = false;  // whether a searched field of an existing row has changed since the last write()
 };
 
 constexpr auto events_columns =
     "(event_offset bigint PRIMARY KEY, context text, id bigint, type text, recorded_at timestamptz, trace_id text, data jsonb)";
 
-// The mark of a schema that may be dropped. Others may have names that are like ours.
+// The SQL comment on each schema that Crema has created. Only schemas with this comment are ever dropped, because a user's schema may have
+// a similar name.
 constexpr auto mark = "made by crema, and replaced by it";
 
-// Of names that each shard has for itself; empty where there is one.
+// Returns the shard's part of a schema's or a lock's name, such as "shard_2_". It is empty if the system has only one shard.
 // FROZEN: the schema of the only shard has no number.
-std::string of_shard(shard_position in) { return in.shards == 1 ? "" : "shard_" + std::to_string(in.shard) + "_"; }
+std::string shard_prefix(shard_position in) { return in.shards == 1 ? "" : "shard_" + std::to_string(in.shard) + "_"; }
 
-// bytea, as PostgreSQL writes and reads it.
+// Formats bytes in the hex format of PostgreSQL's type bytea.
 std::string bytea_text(std::string_view bytes) { return "\\x" + to_hex(bytes); }
 
 std::string bytea_bytes(const std::string& hex) {
@@ -504,34 +515,35 @@ class postgresql_copy final : public view_copy {
   postgresql_copy(const system_declaration& system, copy_settings settings, shard_position in)
       : system_(system), settings_(std::move(settings)), in_(in) {}
 
-  std::string open(std::string_view history, const std::stop_token& stop) override {
+  std::string open(std::string_view timeline, const std::stop_token& stop) override {
     tables_.clear();
     events_.clear();
     in_transaction_ = false;
     server_.open(settings_.url, settings_.password, stop);
     if (const auto encoding = server_.query("SHOW server_encoding").front().front(); encoding != "UTF8")
       throw copy_failed("the database is encoded in " + *encoding + ": create one with ENCODING 'UTF8'");
-    // The lock ends with the connection, and that soon after its node was lost.
+    // The advisory lock is released when the connection ends. Short keepalives make PostgreSQL notice a lost node soon, so that another
+    // node can take over.
     server_.query(
         "SET client_min_messages = warning; SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3");
-    if (server_.query("SELECT pg_try_advisory_lock(hashtext('crema'), hashtext($1))", {system_.name + of_shard(in_)}).front().front() !=
+    if (server_.query("SELECT pg_try_advisory_lock(hashtext('crema'), hashtext($1))", {system_.name + shard_prefix(in_)}).front().front() !=
         "t")
-      throw copy_failed("another node copies to this database");
+      throw copy_failed("another node already copies to this PostgreSQL database; give each installation its own database");
     server_.query("BEGIN");
-    find_or_make_schema(std::string(history));
+    find_or_make_schema(std::string(timeline));
     server_.query("COMMIT");
 
-    const auto stored = server_.query("SELECT checkpoint, numbers, published FROM " + copies_ + " WHERE schema = $1", {schema_}).front();
-    const auto numbers = json_or_throw(stored[1].value_or("{}"));
+    const auto stored = server_.query("SELECT checkpoint, ids, published FROM " + copies_ + " WHERE schema = $1", {schema_}).front();
+    const auto ids = json_or_throw(stored[1].value_or("{}"));
     is_published_ = stored[2] == "t";
     for (const auto& v : system_.views)
-      tables_.push_back(std::make_unique<view_table>(server_, v, sql_name(schema_), in_, numbers.value(v.name, std::uint64_t{0}),
-                                                     settings_.remembered_max));
+      tables_.push_back(
+          std::make_unique<view_table>(server_, v, sql_name(schema_), in_, ids.value(v.name, std::uint64_t{0}), settings_.cached_rows_max));
     return bytea_bytes(stored[0].value_or(""));
   }
 
   void close() noexcept override { server_.close(); }
-  void give_up() override { server_.query("UPDATE " + copies_ + " SET history = '' WHERE schema = $1", {schema_}); }
+  void give_up() override { server_.query("UPDATE " + copies_ + " SET timeline = '' WHERE schema = $1", {schema_}); }
 
   row_store& rows_of(const view_declaration& view) override {
     begin();  // a table may have to write before the commit
@@ -549,18 +561,18 @@ class postgresql_copy final : public view_copy {
 
   void commit(const progress& p) override {
     begin();
-    auto numbers = nlohmann::json::object();
+    auto ids = nlohmann::json::object();
     for (const auto& v : system_.views) {
       auto& table = *tables_[v.index];
       table.write();
-      if (table.last_number() > 0) numbers[v.name] = table.last_number();
+      if (table.last_id() > 0) ids[v.name] = table.last_id();
     }
     server_.copy(sql_name(schema_) + ".events", events_);
     events_.clear();
     const auto up_to = p.up_to.ms == 0 ? std::nullopt : connection::value(to_iso_text(p.up_to));
     server_.query("UPDATE " + copies_ + " SET position = $2, up_to = coalesce($3::timestamptz, up_to), checkpoint = $4::bytea," +
-                      " numbers = $5::jsonb, incomplete = $6::jsonb WHERE schema = $1",
-                  {schema_, std::to_string(p.position * in_.shards + in_.shard), up_to, bytea_text(p.checkpoint), dump_json(numbers),
+                      " ids = $5::jsonb, incomplete = $6::jsonb WHERE schema = $1",
+                  {schema_, std::to_string(p.position * in_.shards + in_.shard), up_to, bytea_text(p.checkpoint), dump_json(ids),
                    dump_json(nlohmann::json(p.incomplete))});
     if (p.caught_up && !is_published_) publish();
     server_.query("COMMIT");
@@ -576,14 +588,14 @@ class postgresql_copy final : public view_copy {
     return sql + "CREATE INDEX ON " + schema + ".events (context, id);\n";
   }
 
-  void find_or_make_schema(const std::string& history) {
-    // One shard after the other: of two that say IF NOT EXISTS at the same time, one fails.
+  void find_or_make_schema(const std::string& timeline) {
+    // The lock lets one shard at a time create objects. If two sessions run CREATE … IF NOT EXISTS concurrently, one of them can fail.
     server_.query("SELECT pg_advisory_xact_lock(hashtext('crema'), hashtext($1))", {system_.name + " is made"});
     server_.query("CREATE SCHEMA IF NOT EXISTS " + sql_name(system_.name));
     server_.query(
         "CREATE TABLE IF NOT EXISTS " + copies_ +
-        " (schema text PRIMARY KEY, published boolean NOT NULL, position bigint NOT NULL, up_to timestamptz, history text NOT NULL,"
-        " made_by text NOT NULL, checkpoint bytea, numbers jsonb, incomplete jsonb)");
+        " (schema text PRIMARY KEY, published boolean NOT NULL, position bigint NOT NULL, up_to timestamptz, timeline text NOT NULL,"
+        " made_by text NOT NULL, checkpoint bytea, ids jsonb, incomplete jsonb)");
     server_.query("CREATE OR REPLACE FUNCTION " + require_complete_ +
                   "(view_name text, is_incomplete boolean) RETURNS boolean STABLE PARALLEL SAFE LANGUAGE plpgsql AS $$ BEGIN"
                   " IF is_incomplete THEN RAISE 'the view % is incomplete; the log of the node says why', view_name; END IF;"
@@ -593,26 +605,27 @@ class postgresql_copy final : public view_copy {
     auto made_by = definition("");
     for (const auto& v : system_.views) {
       made_by += definition_of(v) + '\n';
-      for_each_field(v.resource.row->fields, [&](const field_spec& f) {  // a copy has the present names, not the stored ones
+      // The PostgreSQL tables use the current names of fields and enum values, so renaming one of them must rebuild the tables.
+      for_each_field(v.resource.row->fields, [&](const field_spec& f) {
         made_by.append(f.name);
         for (const auto text : f.literals) made_by.append(" ").append(text);
       });
     }
     const auto found = server_.query(
-        "SELECT schema FROM " + copies_ + " WHERE history = $1 AND made_by = $2 ORDER BY published DESC LIMIT 1", {history, made_by});
+        "SELECT schema FROM " + copies_ + " WHERE timeline = $1 AND made_by = $2 ORDER BY published DESC LIMIT 1", {timeline, made_by});
     if (!found.empty()) {
       schema_ = *found.front().front();
       return;
     }
-    const auto prefix = system_.name + "_copy_" + of_shard(in_);
+    const auto prefix = system_.name + "_copy_" + shard_prefix(in_);
     int number = 1;
     while (!server_.query("SELECT 1 FROM pg_namespace WHERE nspname = $1", {prefix + std::to_string(number)}).empty()) ++number;
     schema_ = prefix + std::to_string(number);
     server_.query("CREATE SCHEMA " + sql_name(schema_) + "; COMMENT ON SCHEMA " + sql_name(schema_) + " IS '" + mark + "'");
     server_.query(definition(sql_name(schema_)));
     server_.query(
-        "INSERT INTO " + copies_ + " (schema, published, position, history, made_by, shard, shards) VALUES ($1, false, 0, $2, $3, $4, $5)",
-        {schema_, history, made_by, std::to_string(in_.shard), std::to_string(in_.shards)});
+        "INSERT INTO " + copies_ + " (schema, published, position, timeline, made_by, shard, shards) VALUES ($1, false, 0, $2, $3, $4, $5)",
+        {schema_, timeline, made_by, std::to_string(in_.shard), std::to_string(in_.shards)});
   }
 
   void begin() {
@@ -620,7 +633,8 @@ class postgresql_copy final : public view_copy {
     in_transaction_ = true;
   }
 
-  // Those of several shards are shown once each has caught up.
+  // Points the SQL views at this copy's tables, and drops the replaced schemas. With several shards, the views switch only when the copies
+  // of all shards have caught up.
   void publish() {
     const auto shard = std::to_string(in_.shard), shards = std::to_string(in_.shards);
     server_.query("SELECT pg_advisory_xact_lock(hashtext('crema'), hashtext($1))", {system_.name + " is published"});
@@ -656,8 +670,9 @@ class postgresql_copy final : public view_copy {
     return "SELECT " + columns + from + " GROUP BY " + groups;
   }
 
-  // A new version only appends columns, which preserves dependent objects and grants. Other column changes, as before a release, recreate
-  // the SQL view unless a user's object depends on it.
+  // Creates or replaces one SQL view. A new version of a system normally only appends columns, which preserves dependent objects and
+  // grants. After any other change of the columns, the view is dropped and created again. That fails if a user's object depends on the
+  // view.
   void publish(const std::string& name, const std::string& query) {
     const auto view = sql_name(system_.name) + "." + sql_name(name);
     const auto definition = " VIEW " + view + " AS " + query;
@@ -670,16 +685,16 @@ class postgresql_copy final : public view_copy {
   const system_declaration& system_;
   const copy_settings settings_;
   const shard_position in_;
-  const std::string copies_ = sql_name(system_.name) + ".copies";  // the table that lists them
+  const std::string copies_ = sql_name(system_.name) + ".copies";  // the table that lists the copies and their progress
   const std::string require_complete_ = sql_name(system_.name) + ".require_complete";
   connection server_;
 
-  // Of the present connection.
-  std::string schema_;         // the tables' own
-  bool is_published_ = false;  // the views show them
+  // The following members describe the current connection, and are set again by open().
+  std::string schema_;         // the schema that has this copy's tables
+  bool is_published_ = false;  // whether this copy has caught up and was published
   bool in_transaction_ = false;
   std::vector<std::unique_ptr<view_table>> tables_;  // by the view's index
-  std::string events_;                               // lines to copy
+  std::string events_;                               // the events since the last commit, as lines for COPY
 };
 
 }  // namespace

@@ -1,8 +1,8 @@
 // Copies a system's views and events to PostgreSQL tables. See docs/postgresql.md.
 //
-// Users read SQL views in a schema named after the system. The tables are in a separate schema, "cafeteria_copy_1". If the history or the
-// columns change, a new copy is built in "cafeteria_copy_2", and the SQL views switch once it has caught up. Each shard has its own copy,
-// and the SQL views combine them.
+// Users read SQL views in a schema named after the system, such as "cafeteria". The tables are in a separate schema, "cafeteria_copy_1".
+// After a restore or a change of the columns, new tables are built in "cafeteria_copy_2", and the SQL views switch to them once they have
+// caught up. Each shard has its own tables, and the SQL views combine them.
 #pragma once
 
 #include <cstddef>
@@ -14,12 +14,12 @@
 namespace crema::postgresql {
 
 struct copy_settings {
-  std::string url;  ///< empty: nothing is copied
+  std::string url;  ///< the database's URL; if empty, nothing is copied
   std::string password;
-  std::size_t remembered_max = 500'000;  ///< rows of each view
+  std::size_t cached_rows_max = 500'000;  ///< the maximum number of rows of each view that stay cached in memory
 };
 
-/// Null where the settings name no database. `system` outlives it.
+/// Returns the copy for the shard `in`, or null if the settings name no database. `system` must outlive the copy.
 std::shared_ptr<view_copy> make_postgresql_copy(const system_declaration& system, const copy_settings& settings, shard_position in);
 
 }  // namespace crema::postgresql

@@ -13,7 +13,8 @@ namespace fs = std::filesystem;
 
 constexpr std::chrono::milliseconds restore_poll_interval{20};
 
-// Also if its data file is lost, which the node then reports.
+// Whether a node has ever stored data in the directory. A directory that has lost only its data file counts as used, so the node reports
+// that loss instead of restoring a backup.
 bool has_been_used(const fs::path& directory) {
   for (std::size_t shard = 0; shard < storage::shards_in(directory); ++shard)
     if (has_been_used(directory / storage::name_of_shard(shard))) return true;
@@ -34,7 +35,8 @@ void automatic_restore::restore(const std::stop_token& stop) try {
                                                  "\nTo begin without the backup's data, set backup.autoRestore=false.")));
 }
 
-// Once the data are complete they get another name, so that the next start finishes moving them.
+// The folder with the restored data is renamed once it is complete. If the process dies while it moves the files into the data directory,
+// the next start finds that folder and finishes the move.
 void automatic_restore::fill_empty_directory(const std::function<bool()>& is_cancelled) {
   const auto complete = work_ / "complete";
   if (has_been_used(parts_.directory) && !fs::exists(work_)) return;
@@ -66,7 +68,8 @@ void automatic_restore::watch(std::function<bool()> are_bootstrapped) {
       if (stop.stop_requested()) return;
       if (is_wanted_ && !has_ended(has_restored_)) restore(stop);
     }
-    std::error_code ignored;  // then the next start does it
+    // If the removal fails, the next start tries again.
+    std::error_code ignored;
     fs::remove_all(work_, ignored);
   });
 }

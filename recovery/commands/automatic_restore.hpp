@@ -1,4 +1,5 @@
-// Restores the continuous backup into an empty node when it starts, on a thread of its own.
+// Restores the continuous backup when a node starts with an empty data directory (backup.autoRestore). The starting node calls this class,
+// and the restore runs on a separate thread.
 #pragma once
 
 #include <atomic>
@@ -20,20 +21,23 @@ class automatic_restore {
     const system_catalog& systems;
     const config::values& settings;
     std::string system;
-    std::string folder;               ///< in the backup: empty, or "hotel/"
-    std::filesystem::path directory;  ///< of the system's data
+    std::string folder;               ///< the system's folder in the backup: empty, or "hotel/"
+    std::filesystem::path directory;  ///< the system's data directory
   };
 
   explicit automatic_restore(parts p) : parts_(std::move(p)) {}
 
-  /// For a standalone node, before it opens its data. Does nothing if there are any. Throws std::runtime_error, also after a signal.
+  /// Restores the backup for a standalone node, before the node opens its data. Does nothing if the directory already has data. Throws
+  /// std::runtime_error if the restore fails or is cancelled, for example by a signal.
   void fill_empty_directory(const std::function<bool()>& is_cancelled);
 
-  /// For a node of a cluster, as cluster::host_settings::first_state. The first call begins the restore. Thread-safe.
+  /// For a node of a cluster: implements cluster::host_settings::first_state. The first call begins the restore. Returns nullopt while the
+  /// restore runs, an empty path if there is no backup, and otherwise the directory of the restored shard. Thread-safe.
   std::optional<std::filesystem::path> first_state(shard_id shard);
-  /// Call once the node has started. When all shards `are_bootstrapped`, what is left of the restore is removed.
+  /// Starts the thread that runs the restore when first_state() asks for it. Call this once the node has started. When `are_bootstrapped`
+  /// returns true for the shards, the thread removes the restore's remaining files.
   void watch(std::function<bool()> are_bootstrapped);
-  /// Before `are_bootstrapped` becomes invalid.
+  /// Stops and joins the thread. Call this before the callback `are_bootstrapped` becomes invalid.
   void stop() { thread_ = {}; }
 
  private:
@@ -43,7 +47,8 @@ class automatic_restore {
   const std::filesystem::path work_ = parts_.directory / ".restore", restored_ = work_ / "data";
   std::atomic<bool> is_wanted_ = false;
   std::promise<bool> promise_;
-  const std::shared_future<bool> has_restored_ = promise_.get_future();  // false: there is no backup
+  // The result of the restore. It is false if there is no backup.
+  const std::shared_future<bool> has_restored_ = promise_.get_future();
   std::jthread thread_;
 };
 

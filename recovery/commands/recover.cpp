@@ -15,8 +15,8 @@
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "recovery/commands/shard_sources.hpp"
-#include "recovery/tables/history.hpp"
-#include "recovery/tables/lineage.hpp"
+#include "recovery/tables/epoch_history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/backup/scratch_directory.hpp"
 #include "storage/erasure/erasure.hpp"
@@ -33,12 +33,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The new files of all shards are made in a work directory, in a folder whose name says how far they are. Each step can be repeated.
-// FROZEN: docs/formats/README.md.
+// The new files of all shards are built in a work directory. They are in a folder that is renamed after each stage, so its name shows how
+// far the recovery has come. Each stage can be repeated after a crash. FROZEN: docs/formats/README.md.
 constexpr auto recovery_work_name = ".recover", stage_making = "making", stage_ready = "ready", stage_placing = "placing";
 constexpr storage::marker_file drops_log_marker{"drops-log"};
 
-// What describes one data file, and so goes with it.
+// The files that belong to one data file, and are therefore replaced together with that file.
 constexpr const char* files_of_replica[] = {storage::data_file_name,
                                             "lock.mdb",
                                             storage::log_directory_name,
@@ -108,7 +108,7 @@ class recovery_plan {
     settings_.store.log.log.ahead = false;
   }
 
-  /// Prints what would be done, and throws if it must not be.
+  /// Prints what the recovery would do. Throws if the recovery is not possible or not safe.
   void plan() {
     const auto found = static_cast<shard_id>(storage::shards_in(directory_));
     for (shard_id s = 0; s < found; ++s) own_[s] = read_own_shard(directory_ / storage::name_of_shard(s), settings_.store);
@@ -117,19 +117,20 @@ class recovery_plan {
     for (const auto shard : wanted_shards()) choose_source(shard);
     for (const auto shard : cut_between_transactions(chosen_, system_.catalog(), settings_.store))
       std::cout << describe_single_shard(system_, {shard, count_}) << "\n  keeps only: " << describe_end(*chosen_[shard], shard)
-                << ". The backup of another shard lacks a step of its next transaction\n";
+                << ". Later commits are left out, because the next transaction has a step that is missing from another shard's backup\n";
     report_erasures();
-    if (options_.earlier_history && !undoes_recovery_)
+    if (options_.earlier_timeline && !undoes_recovery_)
       throw config::config_error(
-          "--earlier-history: neither the directory nor the backup has events that an earlier recovery has given up");
+          "--earlier-timeline: neither the directory nor the backup has events that an earlier recovery discarded; omit this option");
     for (const auto& [shard, source] : chosen_)
       if (source != nullptr) require_no_running_voter(shard, *source);
     for (shard_id shard = 0; shard < count_; ++shard)
-      if (!chosen_.contains(shard)) judge_other(shard);
+      if (!chosen_.contains(shard)) plan_other_shard(shard);
     advise_on_other_replicas();
   }
 
-  /// Makes the new files. From its end on, replace_files() completes the recovery.
+  /// Builds the new files in the work directory. Once this function has returned, replace_files() can complete the recovery, even after a
+  /// crash.
   void prepare() {
     assert_that(options_.yes && (!chosen_.empty() || begins_empty_), "files are made only for a plan that the operator has confirmed");
     const auto making = work_ / stage_making;
@@ -139,7 +140,8 @@ class recovery_plan {
     const auto now = env_.now();
     for (const auto& [shard, source] : chosen_)
       if (source != nullptr) make_shard(*source, source != &own_[shard], folder_of(shard), now);
-    for (const auto& [shard, own] : own_) {  // a replica that still waits for its first state cannot be verified without its log
+    // A new replica that has not received any data yet has only a log, which is needed to verify it.
+    for (const auto& [shard, own] : own_) {
       const bool is_waiting = !own.is_used() && fs::exists(own.directory / storage::data_file_name);
       if (is_waiting && !is_log_needed_ && !storage::lacks_replica(own.directory)) storage::make_private_directories(folder_of(shard));
     }
@@ -148,7 +150,7 @@ class recovery_plan {
       storage::make_private_directories(folder_of(shard));
       if (cluster != 0) storage::no_replica_marker.write(folder_of(shard), cluster);
     }
-    // A node takes a missing directory beside others for a lost shard.
+    // Create a directory for every shard. If one were missing while others exist, the node would report that shard as lost.
     for (shard_id s = 0; is_new_directory_ && s < count_; ++s) storage::make_private_directories(directory_ / storage::name_of_shard(s));
     if (!is_log_needed_) drops_log_marker.write(making);
     begins_empty_ ? storage::begin_empty_marker.write(directory_) : storage::begin_empty_marker.remove(directory_);
@@ -156,7 +158,7 @@ class recovery_plan {
   }
 
  private:
-  // What the operator has set goes before what the directory remembers.
+  // Settings that the operator has given take precedence over the backup location that is stored in the data directory.
   void locate_backup() {
     auto& backup = settings_.backup;
     const auto is_set = [&](std::string_view name) { return options_.settings.origin(name) != "default"; };
@@ -166,29 +168,30 @@ class recovery_plan {
     if (options_.from.empty() && !is_set("backup.url")) backup.url = remembered->url;
     std::cout << "This node has a continuous backup at " << remembered->url;
     if (!(offsite::absolute_location(backup).url + "/").starts_with(remembered->url + "/")) {
-      std::cout << ". It may have more, and is not compared; to do so, give it with --from.\n";
+      std::cout << ". It may have more changes than the chosen source, but was not compared. To compare it, give it with --from.\n";
       return;
     }
-    std::cout << ". Only if it is lost for good, add --set backup.url= to go on without it." << std::endl;
+    std::cout << ". If that backup is permanently lost, add --set backup.url= to continue without it." << std::endl;
     for (const auto& [name, member] : offsite::location_settings)
       if ((backup.*member).empty() && !is_set(name)) backup.*member = (*remembered).*member;
   }
 
-  // A backup that is only not mounted may be the better source, so its absence is an error.
+  // A missing backup is an error, because the backup may merely not be mounted, and may be a better source than the directory.
   void open_backup() {
     locate_backup();
     const auto& url = settings_.backup.url;
     if (url.empty()) return;
     if (url.find("://") != std::string::npos || storage::has_backup(url)) backup_.emplace(settings_.backup, settings_.store, work_, env_);
-    if (backup_ && backup_->history()) return;
+    if (backup_ && backup_->timeline()) return;
     throw config::config_error("there is no backup at " + url + ", or it has no base backup yet; mount it, give another one with --from, " +
-                               "or go on without a backup: --set backup.url=");
+                               "or continue without a backup: --set backup.url=");
   }
 
-  // Only its own shards may know of an added microservice. They are the last ones that have a declaration.
+  // Returns the source with the newest assignment of contexts to microservices: either `sample`, or a shard of the backup. A microservice
+  // that was added later may be known only to its own shards, which are the highest-numbered shards in use.
   const shard_source* with_latest_split(const shard_source* sample) {
     if (!backup_ || storage::contexts_new_to_split(*sample->data->read(), system_).empty()) return sample;
-    for (auto s = static_cast<shard_id>(backup_->history()->shards().size()); s-- > 0;) {
+    for (auto s = static_cast<shard_id>(backup_->timeline()->shards().size()); s-- > 0;) {
       const auto& stored = backup_->of(s);
       if (!stored.data || storage::stored_digest(*stored.data->read()) == 0) continue;
       const storage::store* const both[] = {stored.data.get(), sample->data.get()};
@@ -197,15 +200,16 @@ class recovery_plan {
     return sample;
   }
 
-  // Any shard names the system, its number of shards, and the microservices that it knows of.
+  // Reads the system's name, its number of shards and its microservices, which every shard stores. Returns false if no shard is readable.
   bool read_layout() {
     const shard_source* sample = nullptr;
     for (const auto& [shard, own] : own_)
       if (own.data && (sample == nullptr || storage::stored_digest(*own.data->read()) != 0)) sample = &own;
     is_new_directory_ = std::ranges::none_of(own_, [](const auto& own) { return own.second.is_used(); });
     if (sample == nullptr && backup_) {
-      shard_id first = 0;  // in a split system, the smallest
-      for (shard_id s = 0; s < backup_->history()->shards().size(); ++s)
+      // The shard to download. In a system with microservices, shard 0 is the smallest.
+      shard_id first = 0;
+      for (shard_id s = 0; s < backup_->timeline()->shards().size(); ++s)
         if (std::ranges::count(options_.shards, std::to_string(s)) > 0) first = s;
       sample = &backup_->of(first);
     }
@@ -216,7 +220,7 @@ class recovery_plan {
     is_cluster_ = is_cluster_source(*sample);
     for (const auto& [shard, own] : own_)
       if (own.data) require_layout(own, shard);
-    if (backup_) require_same_history();
+    if (backup_) require_same_timeline();
     return true;
   }
 
@@ -224,42 +228,41 @@ class recovery_plan {
     const auto now = s.data->read();
     const bool is_backup = s.directory != directory_ / storage::name_of_shard(shard);
     const auto name = is_backup ? "the backup" : s.directory.string();
-    // A cluster may have grown from one node since its backup, or shrunk to one.
-    const bool has_fitting_members = is_cluster_ ? cluster::has_joined_cluster(*now) : is_backup || !has_peers(*now);
+    // Since the backup was taken, a single node may have grown into a cluster, or a cluster may have shrunk to one node.
+    const bool has_matching_members = is_cluster_ ? cluster::has_joined_cluster(*now) : is_backup || !has_peers(*now);
     storage::require_shard_position(*now, {shard, count_}, name);
-    if (now->get(storage::table::meta, "system") != system_.name || !has_fitting_members ||
+    if (now->get(storage::table::meta, "system") != system_.name || !has_matching_members ||
         (storage::stored_digest(*now) != 0 && storage::has_split_changed(*now, system_)))
-      storage::throw_format_error(name + " is of another system, cluster or split into microservices than " + directory_.string());
+      storage::throw_format_error(name + " belongs to a different system, cluster or split into microservices than " + directory_.string());
   }
 
-  // Any shard of the directory tells, since a restore replaces all. A backup is stored under the history of the first shard, which
-  // usually saves the download.
-  void require_same_history() {
+  // Checks that the backup and the directory share their history. One shard is enough for this check, because a restore replaces all
+  // shards. A backup is stored under the timeline of shard 0, so comparing that folder's name usually avoids a download.
+  void require_same_timeline() {
     const auto first = std::ranges::find_if(own_, [](const auto& own) { return own.second.data != nullptr; });
     if (first == own_.end()) return;
     const auto& [shard, own] = *first;
-    if (shard == 0 && backup_->history()->folder().ends_with(storage::folder_of_history(own.lineage().back()))) return;
+    if (shard == 0 && backup_->timeline()->folder().ends_with(storage::folder_of_timeline(own.ancestry().back()))) return;
     const auto& stored = backup_->of(shard);
     require_related(stored, own);
     is_backup_before_restore_ = !own.is_same_shard(stored) && !stored.descends_from(own);
   }
 
   void require_related(const shard_source& stored, const shard_source& own) const {
-    if (!stored.is_same_shard(own) && !stored.descends_from(own) && !own.descends_from(stored)) refuse_other_history();
+    if (!stored.is_same_shard(own) && !stored.descends_from(own) && !own.descends_from(stored)) reject_other_timeline();
   }
 
-  [[noreturn]] void refuse_other_history() const {
-    storage::throw_format_error("the backup in " + settings_.backup.url + " is of another history than the data in " + directory_.string() +
-                                "; give their own backup with --from");
+  [[noreturn]] void reject_other_timeline() const {
+    storage::throw_format_error("the backup in " + settings_.backup.url + " is of another timeline than the data in " +
+                                directory_.string() + "; give the backup of these data with --from");
   }
 
-  [[noreturn]] static void refuse_damaged(const shard_source& own) {
-    throw storage::storage_error(
-        storage::storage_errc::corrupt,
-        "The data in " + own.directory.string() + " cannot be used (" + own.damage +
-            "). Give a backup with --from. If another node has a " +
-            with_program_name("replica, move this directory away, and start the node. Otherwise 'crema restore --replay' keeps what is "
-                              "readable of the journals of all shards."));
+  [[noreturn]] static void reject_damaged(const shard_source& own) {
+    throw storage::storage_error(storage::storage_errc::corrupt,
+                                 "The data in " + own.directory.string() + " cannot be used (" + own.damage +
+                                     "). Give a backup with --from. If another node has a " +
+                                     with_program_name("replica, move this directory away, and start the node. Otherwise, 'crema restore "
+                                                       "--replay' restores the readable part of the journals of all shards."));
   }
 
   std::vector<std::string> own_contexts() const {
@@ -270,7 +273,7 @@ class recovery_plan {
 
   void plan_without_data() {
     for (const auto& [shard, own] : own_)
-      if (own.is_used()) refuse_damaged(own);
+      if (own.is_used()) reject_damaged(own);
     const auto names = options_.shards.empty() ? own_contexts() : options_.shards;
     const auto has_context = [&](const system_declaration& system) {
       return !names.empty() && std::ranges::count(system.contexts, names.front(), &context_declaration::name) > 0;
@@ -283,7 +286,8 @@ class recovery_plan {
   }
 
   void plan_empty_start() {
-    std::cout << "  keeps: nothing, as there are no data and no backup (--from)\n  loses: everything. It begins empty\n";
+    std::cout << "  keeps: nothing, because this directory has no data and no backup was given (--from)\n  loses: everything. The "
+                 "microservice will start empty\n";
     begins_empty_ = true;
   }
 
@@ -313,10 +317,11 @@ class recovery_plan {
     }
     for (const auto& name : options_.shards.empty() && wanted.empty() ? own_contexts() : options_.shards)
       for (auto s = shards_named(name).first; s < shards_named(name).end(); ++s) wanted.insert(s);
-    // The spare shards have the same replicas as the coordination shard, and so are lost with it.
+    // Shards that are reserved for future microservices have the same replicas as the coordination shard, so they are lost together with
+    // it.
     for (shard_id s = 0; s < count_ && std::ranges::count(options_.shards, "coordination") > 0; ++s)
       if (is_shared(s) && (own_[s].data || backup_)) wanted.insert(s);
-    if (wanted.empty()) throw config::config_error("--shard is needed: name what is lost, among " + choices());
+    if (wanted.empty()) throw config::config_error("--shard is needed: name the lost shard or microservice. The choices are " + choices());
     return wanted;
   }
 
@@ -335,16 +340,19 @@ class recovery_plan {
     return text + (s.damage.empty() ? "" : ". " + s.damage);
   }
 
-  // Of two histories, the later one is ahead. If neither descends from the other, the later recovery has the higher index. Within one
-  // history, a backup has only what was acknowledged. A directory may be longer and still lack that: with the entries of a deposed
-  // leader, or after it was reverted.
+  // Whether the backup (`stored`) has more recent data than the node's directory (`own`).
+  //
+  // If they are on different timelines, the later timeline wins. If neither timeline descends from the other, the higher log index wins.
+  //
+  // Within one timeline, length alone does not decide. A backup contains only acknowledged commits. The directory's log may be longer and
+  // still lack some of them, because it ends with entries of a deposed leader or was reverted.
   bool is_ahead(const shard_source& stored, const shard_source& own) const {
     require_related(stored, own);
     if (stored.descends_from(own) != own.descends_from(stored)) return stored.descends_from(own);
     if (!stored.descends_from(own)) return stored.index > own.index;
-    // Terms are compared only in a cluster, since a node without peers may begin them anew.
+    // Terms are compared only in a cluster, because a node without peers may restart the numbering of terms.
     return (is_cluster_ && stored.term > own.term) || stored.index > own.index ||
-           !storage::read_lineage(*own.data->read()).contains(storage::read_lineage(*stored.data->read()).last());
+           !storage::read_epoch_history(*own.data->read()).contains(storage::read_epoch_history(*stored.data->read()).last());
   }
 
   void choose_source(shard_id shard) {
@@ -352,13 +360,13 @@ class recovery_plan {
     auto* const stored = backup_ ? &backup_->of(shard) : nullptr;
     if (stored != nullptr) require_layout(*stored, shard);
     auto* const latest = stored != nullptr && (!own.data || is_ahead(*stored, own)) ? stored : own.data ? &own : nullptr;
-    if (latest == nullptr && own.is_used()) refuse_damaged(own);
+    if (latest == nullptr && own.is_used()) reject_damaged(own);
     if (latest == nullptr && !microservice_of(system_, {shard, count_}))
       throw config::config_error(directory_.string() + " has no data of shard " + std::to_string(shard) +
                                  "; give a backup with --from, or run this on a node that has a replica of it");
     if (latest == stored && is_backup_before_restore_)
       storage::throw_format_error(
-          "the backup in " + settings_.backup.url + " is of another history: the data in " + directory_.string() +
+          "the backup in " + settings_.backup.url + " is of another timeline: the data in " + directory_.string() +
           " have been restored since, and the other shards would not accept it. Give a later backup with --from, or "
           "restore all shards");
     chosen_[shard] = latest;
@@ -366,19 +374,20 @@ class recovery_plan {
     if (latest == nullptr) return plan_empty_start();
     if (stored != nullptr) std::cout << "  the backup: " << describe_end(*stored, shard) << '\n';
     auto* const best = chosen_[shard] = &reconsider_recoveries(shard, *latest);
-    const bool is_later = stored != nullptr && own.data && own.lineage() != stored->lineage();
+    const bool is_later = stored != nullptr && own.data && own.ancestry() != stored->ancestry();
     std::cout << "  keeps: what " << (best == &own ? "this directory" : "the backup") << " has"
               << (best != latest ? " from before that recovery"
-                  : is_later     ? ", whose history is the later one"
+                  : is_later     ? ", whose timeline is the later one"
                                  : "")
-              << "\n  loses: " << (best->loss.empty() ? "whatever was acknowledged after that, if anything" : best->loss) << '\n';
+              << "\n  loses: " << (best->loss.empty() ? "any changes that were acknowledged after that point" : best->loss) << '\n';
     for (const auto* const other : {&own, stored})
       if (other != nullptr && other->data && other->is_same_shard(*best))
-        std::ranges::copy(other->lineage(), std::back_inserter(best->replaces));
+        std::ranges::copy(other->ancestry(), std::back_inserter(best->replaces));
   }
 
-  // An earlier recovery may have taken a worse source than there is now. Two histories cannot be merged, so going back loses the events
-  // since that recovery. If there are any, only the operator can decide. What a restore has left out was left out on purpose.
+  // Returns the source to recover from, which is usually `latest`. The exception is a source with events that an earlier recovery
+  // discarded. Choosing that source loses all events since that recovery, so the operator must decide if there are any. Events that a
+  // restore left out on purpose are not considered.
   shard_source& reconsider_recoveries(shard_id shard, shard_source& latest) {
     std::vector<std::string> errors;
     auto sources = backup_ ? backup_->before_recoveries(shard, latest, errors) : std::vector<shard_source*>();
@@ -387,23 +396,23 @@ class recovery_plan {
     if (backup_) sources.push_back(&backup_->of(shard));
     const auto types = system_.catalog();
     auto* earlier = &latest;
-    std::uint64_t given_up = 0;
+    std::uint64_t abandoned = 0;
     for (auto* const s : sources) {
-      if (!s->data || !s->is_same_shard(latest) || s->lineage().back() == latest.lineage().back()) continue;
-      if (const auto events = s->events_beyond(latest, types); events > given_up) std::tie(earlier, given_up) = std::pair(s, events);
+      if (!s->data || !s->is_same_shard(latest) || s->ancestry().back() == latest.ancestry().back()) continue;
+      if (const auto events = s->events_beyond(latest, types); events > abandoned) std::tie(earlier, abandoned) = std::pair(s, events);
     }
-    if (given_up == 0) return latest;
+    if (abandoned == 0) return latest;
     const auto since = latest.events_beyond(*earlier, types);
     std::cout << "  " << (earlier == &own_[shard] ? "this directory" : "the backup")
-              << " has events that an earlier recovery has given up: " << given_up << ", " << describe_end(*earlier, shard)
+              << " has events that an earlier recovery discarded: " << abandoned << ", " << describe_end(*earlier, shard)
               << "\n  events since that recovery: " << since;
-    const bool goes_back = since == 0 || options_.earlier_history;
-    std::cout << (since == 0  ? ""
-                  : goes_back ? ", which are lost"
-                              : ". To lose these and take the earlier ones instead, add --earlier-history")
+    const bool takes_earlier = since == 0 || options_.earlier_timeline;
+    std::cout << (since == 0      ? ""
+                  : takes_earlier ? ", which are lost"
+                                  : ". To discard these events and recover the earlier events instead, add --earlier-timeline")
               << '\n';
-    undoes_recovery_ = undoes_recovery_ || goes_back;
-    return goes_back ? *earlier : latest;
+    undoes_recovery_ = undoes_recovery_ || takes_earlier;
+    return takes_earlier ? *earlier : latest;
   }
 
   void report_erasures() {
@@ -429,11 +438,12 @@ class recovery_plan {
       std::cout << "The erasure " << id << " of " << to_iso_text(known.at(id).requested_at) << " is lost; request it again.\n";
   }
 
-  // By node name. If the members have changed since the data file was written, each node that may have a replica counts.
+  // Returns the nodes that vote in the shard, by node name. If the membership has changed since the data file was written, the result
+  // includes every node that may have a replica.
   cluster::node_rows voters_of(shard_id shard, const shard_source& s) const {
     if (!is_cluster_source(s)) return {};
     const auto now = s.data->read();
-    const auto voters = cluster::read_replica_row(*now).value().who.voters;
+    const auto voters = cluster::read_replica_row(*now).value().configuration.voters;
     auto nodes = cluster::read_nodes(*now);
     std::erase_if(nodes, [&](const auto& node) {
       return s.has_older_members ? !cluster::placement_of(system_, {shard, count_}, 0).admits(node.second)
@@ -442,7 +452,8 @@ class recovery_plan {
     return nodes;
   }
 
-  // Two majorities of one shard would each accept changes.
+  // Throws if another voter of the shard is running. The recovered replica and the old voters could form two majorities, which would both
+  // accept changes.
   void require_no_running_voter(shard_id shard, const shard_source& source) {
     const auto voters = voters_of(shard, source);
     if (voters.size() == 1 && &source == &own_[shard]) return;
@@ -451,12 +462,13 @@ class recovery_plan {
         throw storage::storage_error(
             storage::storage_errc::unsupported,
             "The node " + name + " votes in " + describe_single_shard(system_, {shard, count_}) + ", and runs at " + node.address +
-                ". If a majority of that shard runs with its data, leave it out with --shard; if that holds for all its shards, this "
-                "node needs only an empty directory. Otherwise stop " +
-                name + " first, and recover the node whose data go furthest.");
+                ". If a majority of that shard's replicas is running with its data, the shard needs no recovery: use --shard to name only "
+                "the lost shards. If that is true of all shards on this node, this node needs only an empty directory. Otherwise stop " +
+                name + " first, and recover the node that has the most recent data.");
   }
 
-  // The other nodes may have the only copies of other shards, so they must keep their directories.
+  // Prints what to do with the other replicas. Their nodes must keep their data directories, which may hold the only copies of other
+  // shards.
   void advise_on_other_replicas() const {
     std::string folders;
     bool has_shared = false;
@@ -467,11 +479,12 @@ class recovery_plan {
     }
     if (!folders.empty())
       std::cout << "Before you start another node that had a replica, move all files out of " << folders
-                << " in its data directory, and keep the rest. Former replicas could elect a second leader.\n";
+                << " in that node's data directory, and keep the other folders. With their old files, the former replicas could elect a "
+                   "second leader.\n";
     if (has_shared) std::cout << "Start this node first. The other microservices and the gateways keep their data directories.\n";
   }
 
-  // As the node would open it.
+  // Whether the shard can be opened in the way in which the node opens it, including its log.
   bool can_open(const shard_source& own) const try {
     auto options = settings_.store;
     options.state.read_only = true;
@@ -481,19 +494,21 @@ class recovery_plan {
     return false;
   }
 
-  // A replica of a shared shard may have gone back with the rest of the directory, and would then forget its votes and entries. It
-  // could form a majority with a voter that lags. So it stays only if every majority needs all voters.
-  void judge_other(shard_id shard) {
+  // Decides whether a shard that is not being recovered keeps its files, or is set aside and copied again from other nodes.
+  //
+  // A replica that shares its shard with other nodes may have been reverted with the rest of the directory, and so may have forgotten its
+  // Raft votes and log entries. It could then form a majority with a lagging voter. So it is kept only if every majority needs all voters.
+  void plan_other_shard(shard_id shard) {
     const auto& own = own_[shard];
     if (is_cluster_ && !own.is_used()) return;
     const auto voters = voters_of(shard, own);
-    const auto can_be_spared = [&] {
+    const auto has_running_majority = [&] {
       return 2 * std::ranges::count_if(voters, [this](const auto& node) { return env_.accepts_connections(node.second.address); }) >
              std::ssize(voters);
     };
     const bool is_intact = can_open(own);
-    if (is_intact && (!is_shared(shard) || (voters.size() < 3 && !can_be_spared()))) {
-      // Among peers, even a closed replica needs the ballot in its log.
+    if (is_intact && (!is_shared(shard) || (voters.size() < 3 && !has_running_majority()))) {
+      // In a cluster, even a replica that was closed cleanly needs its log, because the log stores the replica's vote.
       is_log_needed_ = is_log_needed_ || is_cluster_ || !storage::read_state_position(*own.data->read()).value().closed;
       return;
     }
@@ -501,11 +516,13 @@ class recovery_plan {
     if (is_cluster_ && !own.data && !is_shared(shard))
       throw config::config_error(name + " cannot be read either. If other nodes have it, move " + own.directory.string() +
                                  " away; otherwise add --shard " + std::to_string(shard));
-    if (!is_cluster_ || (own.data && !is_intact && !can_be_spared()))
-      throw config::config_error(name + " is damaged or missing too, and no majority of its replicas runs; start them, or add --shard " +
+    if (!is_cluster_ || (own.data && !is_intact && !has_running_majority()))
+      throw config::config_error(name +
+                                 " is also damaged or missing, and no majority of its replicas is running; start those replicas, or "
+                                 "recover this shard too with --shard " +
                                  std::to_string(shard));
     set_aside_[shard] = own.data ? cluster::read_replica_row(*own.data->read()).value().cluster : 0;
-    std::cout << name << "\n  is set aside; the node copies it from the others\n";
+    std::cout << name << "\n  is set aside; the node will copy it from the other replicas\n";
   }
 
   void make_shard(shard_source& source, bool is_download, const fs::path& to, timestamp now) const {
@@ -520,14 +537,16 @@ class recovery_plan {
       const auto tx = state->write();
       storage::add_ancestors(*tx, source.replaces);
       storage::begin_recovery(*tx, env_.random(), now);
-      // The continuous backup may have later commits, and would refuse others with their indexes. No log has one for each microsecond.
+      // The log index of a standalone node jumps to the current time in microseconds. The continuous backup may contain later commits, and
+      // would reject different commits with the same indexes. No log makes one commit per microsecond, so the new indexes are unused.
       const auto index = storage::read_state_position(*tx).value().index;
       const auto ahead = std::max(index, static_cast<std::uint64_t>(now.ms) * 1000);
       storage::put_state_position(*tx, {.index = is_cluster_ ? index : ahead, .closed = true});
       tx->commit();
     }
     if (!is_cluster_) return;
-    storage::make_private_directories(storage::log_directory_of(to));  // the node moves its entries to its own log
+    // At its start, the node moves the entries of this log into its shared log.
+    storage::make_private_directories(storage::log_directory_of(to));
     auto parts = cluster::replica_dependencies_of(to, settings_.store);
     parts.consensus.id = parts.storage.new_log_id = env_.random() | 1U;
     parts.started_at = now;
@@ -546,10 +565,12 @@ class recovery_plan {
   shard_id count_ = 0;
   bool is_cluster_ = false;  // the node has peers
   bool is_new_directory_ = false;
-  bool is_backup_before_restore_ = false;  // the directory descends from it by a restore
+  bool is_backup_before_restore_ = false;  // the directory's data were restored after the backup was written
 
-  std::map<shard_id, shard_source*> chosen_;     // null: it begins empty
-  std::map<shard_id, std::uint64_t> set_aside_;  // their cluster ids; 0: not known
+  // The source of each shard to recover. A null source means that the shard starts empty.
+  std::map<shard_id, shard_source*> chosen_;
+  // The replicas to set aside, each with its cluster id, or 0 if that id is unknown.
+  std::map<shard_id, std::uint64_t> set_aside_;
   bool begins_empty_ = false, is_log_needed_ = false, undoes_recovery_ = false;
 };
 
@@ -558,7 +579,7 @@ class recovery_plan {
 int recover(const system_catalog& systems, const offline_environment& env, const cli::recover_options& options) {
   const fs::path directory = options.settings.get_text("data.directory");
   storage::require_one_system(directory);
-  storage::refuse_shard_directory(directory);
+  storage::reject_shard_directory(directory);
   if (storage::has_backup(directory, 1))
     throw config::config_error("--data " + directory.string() + " is a backup; give it with --from, and the node's directory with --data");
   if (options.yes) storage::make_private_directories(directory);
@@ -578,7 +599,8 @@ int recover(const system_catalog& systems, const offline_environment& env, const
       if (options.yes) recovery.prepare();
     } catch (const std::exception&) {
       std::error_code ignored;
-      if (!is_replacing_files(directory)) fs::remove_all(work, ignored);  // no erasure would reach it
+      // An erasure would not remove personal data from these copies.
+      if (!is_replacing_files(directory)) fs::remove_all(work, ignored);
       throw;
     }
   }
@@ -589,7 +611,7 @@ int recover(const system_catalog& systems, const offline_environment& env, const
   replace_files(directory);
   std::cout << with_program_name(
                    "Recovered. Start the node with its usual settings.\n"
-                   "If other shards hold records that depend on lost ones, 'crema losses list' then shows them.")
+                   "Then run 'crema losses list', which shows any records in other shards that depend on lost records.")
             << std::endl;
   return cli::ok;
 }

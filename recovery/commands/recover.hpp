@@ -1,6 +1,8 @@
-// `crema recover`: brings back shards in the directory of a stopped node, from its own data or from a backup (docs/operate/recover.md).
+// `crema recover`: recovers lost or damaged shards in the directory of a stopped node, from the node's own data or from a backup
+// (docs/operate/recover.md).
 //
-// It needs no other shard. Whatever does, the node completes after its start.
+// The command works offline, without the other shards. The steps that need the other shards are done by the node after its next start
+// (recovery/protocol/shard_recovery.hpp).
 #pragma once
 
 #include <filesystem>
@@ -11,12 +13,13 @@
 
 namespace crema::commands {
 
-/// Returns the exit code. Throws config::config_error, std::runtime_error.
+/// Runs the command, and returns its exit code. Throws config::config_error or std::runtime_error.
 int recover(const system_catalog& systems, const offline_environment& env, const cli::recover_options& options);
 
 /// Throws storage_error (format) if recover() was interrupted while it replaced the files of this data directory.
 void require_finished_recovery(const std::filesystem::path& directory);
-/// Removes the copies of a recovery that was interrupted earlier: no erasure would reach them. The caller has locked the directory.
+/// Deletes the temporary copies that an interrupted recovery has left, because an erasure would not remove personal data from them. The
+/// caller must have locked the directory.
 void discard_recovery_files(const std::filesystem::path& directory);
 
 }  // namespace crema::commands

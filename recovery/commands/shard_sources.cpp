@@ -8,8 +8,8 @@
 #include "cluster/replica.hpp"
 #include "core/encoding/json.hpp"
 #include "recovery/restore/restore_cut.hpp"
-#include "recovery/tables/history.hpp"
-#include "recovery/tables/lineage.hpp"
+#include "recovery/tables/epoch_history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/backup/end_marker.hpp"
 #include "storage/journal/journal_follower.hpp"
@@ -33,7 +33,8 @@ std::uint64_t term_of_state(const storage::store& state) {
 }
 
 void open_download(shard_source& stored, const storage::node_store_options& options) {
-  stored.data.reset();  // LMDB allows a process one handle for a file
+  // LMDB allows a process to open a file only once.
+  stored.data.reset();
   auto state = open_state_to_read(stored.directory, options);
   const auto place = storage::read_state_position(*state->read()).value();
   stored.first_held_back = storage::next_sequence(*state->read());
@@ -45,7 +46,9 @@ void open_download(shard_source& stored, const storage::node_store_options& opti
   stored.term = term_of_state(*stored.data);
 }
 
-// `ends`: by shard, the first sequence that is not kept. A record has a higher sequence than those on which it depends.
+// Returns the sequence of the first record in `data` whose transaction lacks a step in another shard. `ends` has, for each shard, the first
+// sequence that is not kept. The search starts at the lowest end, because a record has a higher sequence than the records on which it
+// depends.
 std::optional<std::uint64_t> first_incomplete_step(const storage::snapshot& data, shard_id own,
                                                    const std::map<shard_id, std::uint64_t>& ends, const type_catalog& types) {
   const auto is_lost = [&](const storage::record_ref& r) {
@@ -70,19 +73,19 @@ shard_source unusable_source(const std::filesystem::path& shard, const std::stri
 std::string describe_log_loss(const storage::intact_log& log, shard_position in) {
   if (log.damage.empty()) return {};
   if (log.entries_lost == 0) return "any later commits that cannot be read from the log";
-  return "the damaged commit, and " + std::to_string(log.entries_lost) + " later ones that depend on it" +
+  return "the damaged commit, and " + std::to_string(log.entries_lost) + " later commits that depend on it" +
          (log.last_lost == 0 ? "" : " (up to offset " + std::to_string(log.last_lost * in.shards + in.shard) + ")");
 }
 
 }  // namespace
 
-std::vector<std::uint64_t> shard_source::lineage() const {
+std::vector<std::uint64_t> shard_source::ancestry() const {
   auto all = storage::read_ancestors(*data->read());
-  all.push_back(std::stoull(storage::history_of(*data), nullptr, 16));
+  all.push_back(std::stoull(storage::timeline_of(*data), nullptr, 16));
   return all;
 }
 
-bool shard_source::descends_from(const shard_source& other) const { return std::ranges::count(lineage(), other.lineage().back()) > 0; }
+bool shard_source::descends_from(const shard_source& other) const { return std::ranges::count(ancestry(), other.ancestry().back()) > 0; }
 
 bool shard_source::is_same_shard(const shard_source& other) const {
   const auto own = cluster::read_replica_row(*data->read()), others = cluster::read_replica_row(*other.data->read());
@@ -91,14 +94,14 @@ bool shard_source::is_same_shard(const shard_source& other) const {
 
 std::uint64_t shard_source::events_beyond(const shard_source& other, const type_catalog& types) const {
   const auto own = data->read(), others = other.data->read();
-  // Two journals part at the first recovery that only one has had, or earlier if a reverted directory has run.
-  auto parts_at = storage::read_lineage(*own).common_end(storage::read_lineage(*others)).value_or(1);
+  // Two journals diverge at the first recovery that only one of them has had. They diverge earlier if a node ran on a reverted directory.
+  auto diverges_at = storage::read_epoch_history(*own).common_end(storage::read_epoch_history(*others)).value_or(1);
   const auto own_jumps = storage::read_offset_jumps(*own), other_jumps = storage::read_offset_jumps(*others);
   const auto [a, b] = std::ranges::mismatch(own_jumps, other_jumps, {}, &feed::offset_jump::offset, &feed::offset_jump::offset);
-  if (a != own_jumps.end()) parts_at = std::min(parts_at, a->sequence);
-  if (b != other_jumps.end()) parts_at = std::min(parts_at, b->sequence);
+  if (a != own_jumps.end()) diverges_at = std::min(diverges_at, a->sequence);
+  if (b != other_jumps.end()) diverges_at = std::min(diverges_at, b->sequence);
   std::uint64_t events = 0;
-  storage::journal_follower(types, parts_at).scan(*own, [&](const storage::raw_record& r) {
+  storage::journal_follower(types, diverges_at).scan(*own, [&](const storage::raw_record& r) {
     events += storage::decode_head(r.sequence, r.body, types).events;
     return true;
   });
@@ -108,7 +111,8 @@ std::uint64_t shard_source::events_beyond(const shard_source& other, const type_
 bool has_peers(const storage::snapshot& shard) {
   const auto row = cluster::read_replica_row(shard);
   if (!row) return false;
-  const bool is_alone = !row->who.voters.empty() && cluster::is_only_member(row->who, row->who.voters.front());
+  const bool is_alone =
+      !row->configuration.voters.empty() && cluster::is_only_member(row->configuration, row->configuration.voters.front());
   return !is_alone || cluster::read_nodes(shard).size() > 1 || shard.get(storage::table::meta, "microservices");
 }
 
@@ -133,7 +137,7 @@ shard_source read_own_shard(const std::filesystem::path& shard, const storage::n
     behind.push_back(e.view());
   }
   own.data = storage::make_store_to_read(std::move(state), *place, behind, storage::log_options_of(options));
-  if (!storage::find_history(*own.data)) return unusable_source(shard, log.entries_lost > 0 ? log.damage : "");
+  if (!storage::find_timeline(*own.data)) return unusable_source(shard, log.entries_lost > 0 ? log.damage : "");
   own.loss = describe_log_loss(log, storage::read_shard_position(*own.data->read()));
   return own;
 } catch (const storage::storage_error& e) {
@@ -146,7 +150,8 @@ std::set<shard_id> cut_between_transactions(const std::map<shard_id, shard_sourc
   std::map<shard_id, std::uint64_t> ends;
   for (const auto& [shard, source] : sources)
     if (source != nullptr) ends[shard] = storage::next_sequence(*source->data->read());
-  std::map<shard_id, std::size_t> kept;  // of the commits that are held back
+  // For each shard: how many of its last commits, which are not yet in its data file (`held_back`), are kept.
+  std::map<shard_id, std::size_t> kept;
   for (bool has_shortened = true; std::exchange(has_shortened, false);)
     for (auto& [shard, end] : ends) {
       const auto& source = *sources.at(shard);
@@ -173,16 +178,16 @@ backup_shards::backup_shards(const offsite::backup_settings& from, storage::node
       options_(std::move(options)),
       work_(std::move(work)),
       place_(offsite::open_object_store(from, 0, {})),
-      objects_(*place_, patiently({})),
+      objects_(*place_, backup_retry_policy({})),
       keys_(storage::list_to_end(objects_, {})),
-      history_(storage::current_history(keys_)) {}
+      timeline_(storage::current_timeline(keys_)) {}
 
 shard_source& backup_shards::of(shard_id shard) {
-  if (shard >= history_.value().shards().size()) storage::throw_format_error("the backup has no " + storage::name_of_shard(shard));
-  return download(*history_, shard);
+  if (shard >= timeline_.value().shards().size()) storage::throw_format_error("the backup has no " + storage::name_of_shard(shard));
+  return download(*timeline_, shard);
 }
 
-shard_source& backup_shards::download(const storage::stored_history& from, shard_id shard) {
+shard_source& backup_shards::download(const storage::stored_timeline& from, shard_id shard) {
   const auto tips = from.shards()[shard].tips();
   const std::pair key(shard, tips.empty() ? 0 : tips.front().id);
   if (const auto known = downloaded_.find(key); known != downloaded_.end()) return known->second;
@@ -202,10 +207,10 @@ shard_source& backup_shards::download(const storage::stored_history& from, shard
   return stored;
 }
 
-// After a recovery of the first shard, the earlier objects are in the folder of another history.
-std::optional<storage::stored_history> backup_shards::last_history_before(shard_id shard, std::uint64_t index) const {
-  std::optional<storage::stored_history> last;
-  for (const auto& whole : storage::histories_in(keys_)) {
+// Searches all timelines, because a recovery of shard 0 starts a new folder, and the earlier objects stay in the old timeline's folder.
+std::optional<storage::stored_timeline> backup_shards::last_timeline_before(shard_id shard, std::uint64_t index) const {
+  std::optional<storage::stored_timeline> last;
+  for (const auto& whole : storage::timelines_in(keys_)) {
     auto earlier = whole.before(index);
     if (shard >= earlier.shards().size() || !earlier.shards()[shard].best_chain()) continue;
     if (!last || earlier.shards()[shard].last_written_ms() > last->shards()[shard].last_written_ms()) last = std::move(earlier);
@@ -213,15 +218,15 @@ std::optional<storage::stored_history> backup_shards::last_history_before(shard_
   return last;
 }
 
-// A recovery makes the offsets and the log index jump to its time in microseconds. So each jump tells which objects are older. The data
-// that are found there may know of a recovery that `latest` has undone.
+// Each recovery makes the offsets and the log index jump to the current time in microseconds. So backup objects with an index below a jump
+// are from before that recovery. Their data may reveal further jumps, from recoveries that are no longer in the history of `latest`.
 std::vector<shard_source*> backup_shards::before_recoveries(shard_id shard, const shard_source& latest, std::vector<std::string>& errors) {
   std::vector<shard_source*> found;
   std::set<std::uint64_t> followed;
   for (auto jumps = storage::read_offset_jumps(*latest.data->read()); !jumps.empty();) try {
       const auto index = jumps.back().offset;
       jumps.pop_back();
-      const auto earlier = followed.insert(index).second ? last_history_before(shard, index) : std::nullopt;
+      const auto earlier = followed.insert(index).second ? last_timeline_before(shard, index) : std::nullopt;
       if (!earlier) continue;
       found.push_back(&download(*earlier, shard));
       std::ranges::copy(storage::read_offset_jumps(*found.back()->data->read()), std::back_inserter(jumps));

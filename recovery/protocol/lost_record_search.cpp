@@ -20,17 +20,21 @@ class piece_builder {
  public:
   piece_builder(const lost_record_search& search, const storage::snapshot& data) : search_(search), data_(data) {}
 
-  // A record follows those that it depends on. A relay's record, which has no messages, follows the arrival of those that it consumes.
+  // Adds to the response whatever in this record is affected by the other shard's loss. The search can start at the first lost sequence,
+  // because a record always has a higher sequence than the records on which it depends. That includes a record that marks messages as
+  // delivered: it comes after their arrival.
   void add(const storage::journal_record& r) {
-    if (r.intent) return;  // it is no fact. If its chain has committed, its step is in the journal, too
+    // An intent is only provisional. If its transaction committed, the journal has the committed step as well.
+    if (r.intent) return;
     auto loss = storage::find_loss(r, [this](const storage::record_ref& other) { return is_lost(other); });
-    if (r.verdict && search_.inquiry.pending.contains(*r.verdict)) add_verdict_for_pending_steps(r, loss);
-    if (loss && loss->part == storage::lost_part::root) add_verdict_of_lost_root(r);
+    if (r.commit_decision && search_.inquiry.pending.contains(*r.commit_decision)) add_commit_decision_for_intents(r, loss);
+    if (loss && loss->part == storage::lost_part::coordinator) add_commit_decision_of_lost_coordinator(r);
 
-    // Only the first record that a shard has of a transaction names its participants. The others follow it directly.
-    const auto root = r.root.value_or(storage::record_ref{search_.here.shard, r.sequence});
-    if (loss && loss->part >= storage::lost_part::step) broken_ = {root, *loss};
-    if (broken_ && broken_->first == root) loss = broken_->second;
+    // Only a shard's first record of a transaction lists the participants. The transaction's other records follow directly, so they are
+    // treated as depending on the same lost records as the first.
+    const auto coordinator = r.coordinator.value_or(storage::record_ref{search_.here.shard, r.sequence});
+    if (loss && loss->part >= storage::lost_part::step) broken_ = {coordinator, *loss};
+    if (broken_ && broken_->first == coordinator) loss = broken_->second;
     if (loss) add_entries(r, *loss);
     if (r.messages.empty()) add_delivered_messages(r);
   }
@@ -56,22 +60,27 @@ class piece_builder {
            std::ranges::any_of(ranges->second, [&](const storage::sequence_range& lost) { return lost.contains(r.sequence); });
   }
 
-  // Recording only some steps would create what never existed, such as a credit without its debit.
-  void add_verdict_for_pending_steps(const storage::journal_record& root, std::optional<storage::loss>& loss) {
-    const auto lost = std::ranges::find_if(root.partners, [this](const auto& p) { return is_lost(p) || is_lost_elsewhere(p); });
-    const bool is_whole = lost == root.partners.end();
+  // The intents are committed only if no step of their transaction is lost. Committing only some steps would create a state that never
+  // existed, such as a credit without its debit.
+  void add_commit_decision_for_intents(const storage::journal_record& coordinator, std::optional<storage::loss>& loss) {
+    const auto lost =
+        std::ranges::find_if(coordinator.participant_steps, [this](const auto& p) { return is_lost(p) || is_lost_elsewhere(p); });
+    const bool is_whole = lost == coordinator.participant_steps.end();
     if (!is_whole) loss = {lost->shard, storage::lost_part::step};
-    piece.verdicts.push_back({*root.verdict, is_whole ? root.sequence : 0, root.participants});
+    piece.commit_decisions.push_back({*coordinator.commit_decision, is_whole ? coordinator.sequence : 0, coordinator.participants});
   }
 
-  // The step proves that its chain has committed. It has consumed its intent, which names that chain.
-  void add_verdict_of_lost_root(const storage::journal_record& step) {
+  // A committed step proves that its transaction committed, even though the coordinator's record is lost. The transaction's id is in the
+  // intent that the step consumed.
+  void add_commit_decision_of_lost_coordinator(const storage::journal_record& step) {
     if (step.participants.empty()) return;
     const auto pending = read_existing_record(data_, step.consumed.at(0).id.sequence, search_.types);
-    if (pending.intent && pending.intent->chain) piece.verdicts.push_back({*pending.intent->chain, step.root->sequence, step.participants});
+    if (pending.intent && pending.intent->transaction)
+      piece.commit_decisions.push_back({*pending.intent->transaction, step.coordinator->sequence, step.participants});
   }
 
-  // An arrival may also have messages whose senders have survived.
+  // Adds entries that report the record to the operator as depending on lost data (open items). If the record stores messages that arrived
+  // from another shard, only the messages whose sender's record is lost get an entry.
   void add_entries(storage::journal_record r, storage::loss loss) {
     if (r.arrived_from) std::erase_if(r.messages, [&](const auto& m) { return !is_lost({*r.arrived_from, m.first_id.sequence}); });
     std::ranges::move(storage::open_item_entries(r, search_.here, loss, search_.system), std::back_inserter(piece.new_entries));
@@ -89,7 +98,8 @@ class piece_builder {
 
   const lost_record_search& search_;
   const storage::snapshot& data_;
-  std::optional<std::pair<storage::record_ref, storage::loss>> broken_;  // the root of the last incomplete transaction
+  // The coordinator of the last incomplete transaction, and what that transaction has lost.
+  std::optional<std::pair<storage::record_ref, storage::loss>> broken_;
 };
 
 }  // namespace
@@ -100,7 +110,7 @@ recovery_piece lost_record_search::next_piece(const storage::snapshot& data) con
   auto left = records_per_recovery_piece;
   builder.piece.has_more = !log.scan(data, [&](const storage::raw_record& raw) {
     const auto r = storage::decode_body(raw.sequence, raw.partition, raw.body, types);
-    const bool continues_transaction = r.root && r.participants.empty();
+    const bool continues_transaction = r.coordinator && r.participants.empty();
     if (left == 0 && !continues_transaction) return false;
     left -= std::min(left, 1 + r.consumed.size() + (r.arrived_from ? r.messages.size() : 0));
     builder.add(r);

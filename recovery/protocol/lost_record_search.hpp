@@ -1,5 +1,5 @@
-// How a shard answers the inquiry of a recovering partner: it searches a piece of its journal for all that the partner's loss concerns.
-// Pure.
+// Builds a shard's response to the inquiry of a recovering partner shard. It searches one piece of the journal for the messages, commit
+// decisions and records that are affected by the partner's loss. The shard_recovery actor calls it. It only reads a snapshot.
 #pragma once
 
 #include <chrono>
@@ -11,12 +11,14 @@
 
 namespace crema::actors {
 
-/// A lost notification is not sent again after this time: its receiver has probably got it, and it is stale otherwise.
+/// A notification (a message to a person) whose delivery record was lost is sent again only if it is younger than this. An older one has
+/// probably been received, or is out of date.
 inline constexpr std::chrono::minutes repeated_notification_age_max{10};
-/// Limits the size of a message, and the time for which the actor is busy.
+/// How many journal records are searched for one response to a recovering shard. This limits the size of the response, and the time for
+/// which the actor is busy.
 inline constexpr std::size_t records_per_recovery_piece = 2000;
 
-/// All references outlive it.
+/// The inputs of one search. The referenced objects must outlive this struct.
 struct lost_record_search {
   const system_declaration& system;
   const type_catalog& types;
@@ -25,11 +27,11 @@ struct lost_record_search {
   const recovery_inquiry& inquiry;
   timestamp now;
 
-  /// Throws storage_error, decode_error.
+  /// Searches the next part of the journal, from `inquiry.position` on, and returns the response. Throws storage_error or decode_error.
   recovery_piece next_piece(const storage::snapshot& data) const;
 };
 
-/// Reads a message from the record that has sent it. Throws storage_error, decode_error.
+/// Reads a message from the journal record that sent it. Throws storage_error or decode_error.
 storage::stored_message read_sent_message(const storage::snapshot& data, const storage::outbox_ref& ref, const type_catalog& types);
 
 }  // namespace crema::actors

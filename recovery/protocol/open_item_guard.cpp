@@ -7,8 +7,8 @@ namespace crema::actors {
 
 namespace {
 
-// It searches from the front, so erasing many entries of one hot aggregate is fast only in the order of their addition. Settlements and
-// repeated messages come in about that order.
+// This searches from the front, so erasing many entries of one busy aggregate is fast only in the order in which they were added.
+// Settlements and repeated messages arrive in about that order.
 template <class Index, class Key, class Entry>
 void erase_from_index(Index& index, const Key& key, Entry which) {
   const auto [first, end] = index.equal_range(key);
@@ -29,7 +29,7 @@ void open_item_guard::add(const storage::meta_entry& stored) {
       stored.first, entry{item.id, item.lost, item.conversation, {item.fenced.begin(), item.fenced.end()}, item.message});
   if (!is_new) return;
   for (const auto& aggregate : item.fenced) by_fenced_.emplace(aggregate, at);
-  if (item.lost == storage::lost_part::root) by_lost_root_.emplace(item.conversation, at);
+  if (item.lost == storage::lost_part::coordinator) by_lost_coordinator_.emplace(item.conversation, at);
   if (item.message) by_route_.emplace(item.message->route, at);
   has_any_ = true;
 }
@@ -37,7 +37,7 @@ void open_item_guard::add(const storage::meta_entry& stored) {
 void open_item_guard::erase(entry_map::const_iterator which) {
   const auto& e = which->second;
   for (const auto& aggregate : e.fenced) erase_from_index(by_fenced_, aggregate, which);
-  if (e.lost == storage::lost_part::root) erase_from_index(by_lost_root_, e.conversation, which);
+  if (e.lost == storage::lost_part::coordinator) erase_from_index(by_lost_coordinator_, e.conversation, which);
   if (e.message) erase_from_index(by_route_, e.message->route, which);
   entries_.erase(which);
   has_any_ = !entries_.empty();
@@ -58,22 +58,23 @@ open_item_guard::ruling open_item_guard::find_ruling(const delivery& d, std::uin
   const storage::aggregate_id receiver{system_.contexts[d.to.context].id, id};
   const storage::aggregate_id conversation{system_.contexts[d.correlation.context].id, d.correlation.id};
   const lock_guard lock(mutex_);
-  if (const auto at = by_lost_root_.find(conversation); d.is_durable() && at != by_lost_root_.end())
-    return {ruling::action::dead_letter, "This message may have had its effect before a loss of data. It belongs to the open item " +
-                                             at->second->second.item + ". Settle that item, and then replay or discard the message."};
+  if (const auto at = by_lost_coordinator_.find(conversation); d.is_durable() && at != by_lost_coordinator_.end())
+    return {ruling::action::dead_letter,
+            "This message may already have taken effect before a loss of data, so it was not handled again. It belongs to the open item " +
+                at->second->second.item + ". Settle that item, and then replay or discard the message."};
   for (auto [at, end] = by_fenced_.equal_range(receiver); at != end; ++at) {
     const auto& e = at->second->second;
     const bool may_repeat_step = d.is_durable() || (d.is<delivery::ask>() && e.conversation == conversation);
     if (e.lost == storage::lost_part::sender && may_repeat_step) continue;
     return {d.is_durable() ? ruling::action::wait : ruling::action::reject,
             "The aggregate " + storage::name_of_aggregate(receiver, system_) +
-                " is fenced after a loss of data. It takes no command until an " + "operator has settled the open item " + e.item + "."};
+                " is fenced after a loss of data. It accepts no commands until an " + "operator has settled the open item " + e.item + "."};
   }
   return {};
 }
 
-// A step that runs again may see another time, and a client that repeats its request may begin another trace. So either the content or the
-// trace proves a repetition.
+// A message counts as a repetition of an already delivered message if either its content or its trace id matches. Requiring both would miss
+// repetitions: a step that runs again may see a different time, and a client that repeats its request may start a different trace.
 bool open_item_guard::append_without_repeats(std::span<append_request* const> steps, named_timers& journal) {
   const lock_guard lock(mutex_);
   std::vector<entry_map::const_iterator> closed;
@@ -92,7 +93,8 @@ bool open_item_guard::append_without_repeats(std::span<append_request* const> st
       step->derived.meta.emplace_back(closed.emplace_back(same)->first, "");
       return true;
     });
-  if (!journal.append_all(steps)) return false;  // the step may run again, and must then find its entries
+  // Keep the entries after a failed append, because the step may run again and must then find them.
+  if (!journal.append_all(steps)) return false;
   for (const auto which : closed) erase(which);
   return true;
 }

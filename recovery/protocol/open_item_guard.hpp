@@ -1,13 +1,15 @@
-// Keeps a loss of records from doing more harm, until an operator has settled its open items (docs/adr/0165). One per shard; thread-safe.
+// Prevents a loss of records from doing further harm, until an operator has settled the open items (docs/adr/0165). Each shard has one
+// guard, which its actors consult for each delivery. Thread-safe.
 //
-// It has the shard's entries (recovery/tables/open_items.hpp) in memory, and enforces three rules:
-// - The aggregates of an incomplete transaction take no command. Their durable messages wait.
-// - An aggregate that has lost a step, whose message has arrived, takes no new work. It still takes durable messages, because one of them
-//   may repeat that step. The step's message is then not sent again, and its entry is closed: the conversation is whole.
-// - If the root of a transaction is lost, the message that had begun it may come again. So the messages of that conversation become dead
-//   letters, and the operator decides.
+// The guard keeps the shard's open-item entries (recovery/tables/open_items.hpp) in memory, and enforces three rules:
+// - The aggregates of an incomplete transaction are fenced: they reject commands, and their durable messages wait.
+// - An aggregate may have lost a step whose message has already arrived elsewhere. That aggregate rejects new work, but still accepts
+//   durable messages, because one of them may repeat the lost step. The repeated step's message is then not sent again, and the entry is
+//   closed, because the conversation is complete again.
+// - If the record of a transaction's coordinator is lost, the message that began the transaction may be delivered again. So the durable
+//   messages of that conversation become dead letters, and the operator decides whether to replay them.
 //
-// Without open items, each method costs one atomic load.
+// While there are no open items, rule_on() and append_steps() cost only one atomic load.
 #pragma once
 
 #include <atomic>
@@ -29,19 +31,21 @@ class open_item_guard {
  public:
   struct ruling {
     enum class action : std::uint8_t { deliver, reject, wait, dead_letter } is = action::deliver;
-    std::string why = {};  ///< names the item
+    std::string why = {};  ///< the explanation for a client or an operator, which names the unsettled loss (the open item)
   };
 
-  /// Throws storage_error, decode_error.
+  /// Loads the shard's entries from `stored`. Throws storage_error or decode_error.
   open_item_guard(const system_declaration& system, const storage::snapshot& stored);
 
-  /// Adds or erases entries, and adds these changes to `request`. They take effect at once, so the caller must append the request. Other
-  /// keys of the table `meta` only pass through. Throws decode_error.
+  /// Adds or erases open-item entries (which describe unsettled losses of data) in memory, and adds the same changes to `request`. The
+  /// changes take effect at once, so the caller must append the request. An element of `entries` that is no open-item entry is only added
+  /// to the request. Throws decode_error.
   void change(std::vector<storage::meta_entry> entries, append_request& request);
 
-  /// What to do with a delivery to the aggregate with this number.
+  /// Decides what to do with a delivery to the aggregate with this id.
   ruling rule_on(const delivery& d, std::uint64_t id) const { return has_any_ ? find_ruling(d, id) : ruling{}; }
-  /// As named_timers::append_all, but the steps lose the messages that have arrived before. Their entries are closed in the same commit.
+  /// Appends the steps like named_timers::append_all. If a step repeats one whose record was lost, its messages may already have been
+  /// delivered. Those messages are removed from the step, and their open-item entries are closed in the same commit.
   bool append_steps(std::span<append_request* const> steps, named_timers& journal) {
     return has_any_ ? append_without_repeats(steps, journal) : journal.append_all(steps);
   }
@@ -54,7 +58,7 @@ class open_item_guard {
     std::vector<storage::aggregate_id> fenced;
     std::optional<storage::message_digest> message;
   };
-  using entry_map = std::map<std::string, entry>;  // by key
+  using entry_map = std::map<std::string, entry>;  // by the entry's key in the table `meta`
   template <class Key>
   using entry_index = std::multimap<Key, entry_map::const_iterator>;
 
@@ -67,7 +71,9 @@ class open_item_guard {
   std::atomic<bool> has_any_{false};
   mutable mutex mutex_;
   entry_map entries_ GUARDED_BY(mutex_);
-  entry_index<storage::aggregate_id> by_fenced_ GUARDED_BY(mutex_), by_lost_root_ GUARDED_BY(mutex_);  // the latter: by conversation
+  // Two indexes of the entries: by the aggregate that an entry blocks, and by the aggregate that began the work of a transaction whose
+  // coordinator record is lost.
+  entry_index<storage::aggregate_id> by_fenced_ GUARDED_BY(mutex_), by_lost_coordinator_ GUARDED_BY(mutex_);
   entry_index<std::uint64_t> by_route_ GUARDED_BY(mutex_);
 };
 

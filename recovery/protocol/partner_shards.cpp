@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/network/silent_shards.hpp"
+#include "actors/network/unresponsive_shards.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/declaration/microservices.hpp"
@@ -16,11 +16,12 @@ namespace crema::actors {
 
 namespace {
 
-bool is_of_recovery(message_kind kind) { return kind == message_kind::greet || kind == message_kind::read_lost_records; }
+bool is_recovery_message(message_kind kind) { return kind == message_kind::greet || kind == message_kind::read_lost_records; }
 
-// Which of two histories is the system's own cannot be told from their order: an operator may have brought back an old backup of one shard,
-// or put in place only one shard of a restore. But she has just replaced the data of a recovering shard. Otherwise the first shard decides.
-int claim_of(shard_id shard, bool is_recovering) { return (is_recovering ? 0 : 2) + (shard == 0 ? 1 : 0); }
+// Two shards with different generation ids have data from different systems or restores, and the shard with the lower priority stops. A
+// recovering shard has the lowest priority, because the operator has just replaced its data. Otherwise shard 0 wins. The age of the data is
+// not used, because either the older or the newer data may be the mistake.
+int generation_priority_of(shard_id shard, bool is_recovering) { return (is_recovering ? 0 : 2) + (shard == 0 ? 1 : 0); }
 
 }  // namespace
 
@@ -28,52 +29,53 @@ partner_shards::partner_shards(const shard_dependencies& shared, const std::vect
     : shared_(shared),
       contexts_(contexts),
       ports_(std::move(p)),
-      numbering_(storage::numbering_contexts(shared.system)),
+      allocating_(storage::allocating_contexts(shared.system)),
       first_sequence_(shared.journal.durable()),
-      run_(storage::checksum(shared.settings.random_token(), 0) | 1U),
-      history_(std::stoull(storage::history_of(shared.store), nullptr, 16)),
+      epoch_id_(storage::checksum(shared.settings.random_token(), 0) | 1U),
+      timeline_(std::stoull(storage::timeline_of(shared.store), nullptr, 16)),
       started_at_ms_(shared.time.steady_ms()),
-      heard_(std::uint64_t{1} << shared.settings.place.shard),
+      stamps_received_(std::uint64_t{1} << shared.settings.place.shard),
       is_confirmed_(!ports_.on_confirmed),
       network_(ports_.requests, shared.settings.place.shard,
                {std::bind_front(&partner_shards::stamp_for, this), std::bind_front(&partner_shards::admit, this)}) {
   const auto now = shared.store.read();
-  storage::refuse_if_gone_back(*now);
+  storage::reject_if_gone_back(*now);
   if (storage::pending_recovery::read(*now)) phase_ = phase::recovering;
-  origin_ = storage::read_origin(*now);
-  own_ = storage::read_lineage(*now);
+  generation_ = storage::read_generation(*now);
+  own_ = storage::read_epoch_history(*now);
   while (partners_.size() < shared.settings.place.shards)
-    partners_.push_back({storage::read_partner_lineage(*now, static_cast<shard_id>(partners_.size()))});
+    partners_.push_back({storage::read_partner_epoch_history(*now, static_cast<shard_id>(partners_.size()))});
 }
 
-// A run counts from its first durable record, whose commit has its id.
-void partner_shards::catch_up() {
+// Extends this shard's epoch history to the durable end of the journal. The current epoch is added only when its first record is durable,
+// because the commit of that record stores the epoch's id.
+void partner_shards::update_own_epoch() {
   const auto durable = shared_.journal.durable();
   if (durable == first_sequence_) return;
-  if (own_.last().id != run_) own_.runs.push_back({run_});
-  own_.runs.back().end = durable;
+  if (own_.last().id != epoch_id_) own_.epochs.push_back({epoch_id_});
+  own_.epochs.back().end = durable;
 }
 
-std::uint64_t partner_shards::highest_number() const {
+std::uint64_t partner_shards::highest_id() const {
   std::uint64_t highest = 0;
-  for (const auto context : numbering_) highest = std::max(highest, contexts_[context].last_id.load());
+  for (const auto context : allocating_) highest = std::max(highest, contexts_[context].last_id.load());
   return highest;
 }
 
 std::optional<std::string> partner_shards::stamp_for(shard_id to, message_kind kind) {
-  if (!serves() && !is_of_recovery(kind)) return std::nullopt;
-  storage::lineage shown{{}, highest_number()};
+  if (!serves() && !is_recovery_message(kind)) return std::nullopt;
+  storage::epoch_history shown{{}, highest_id()};
   unique_lock lock(mutex_);
-  catch_up();
+  update_own_epoch();
   const auto& p = partners_.at(to);
-  assert_that(p.knows_run < own_.runs.size(), "a stamp names at least the latest run");
-  shown.runs.assign(own_.runs.begin() + static_cast<std::ptrdiff_t>(p.knows_run), own_.runs.end());
+  assert_that(p.knows_epoch < own_.epochs.size(), "a stamp names at least the latest epoch");
+  shown.epochs.assign(own_.epochs.begin() + static_cast<std::ptrdiff_t>(p.knows_epoch), own_.epochs.end());
   shown.resumed_at = own_.resumed_at;
   const auto known = p.known.last();
-  const auto origin = origin_;
+  const auto generation = generation_;
   lock.unlock();
   std::string stamp;
-  wire::put_fixed64(stamp, origin);
+  wire::put_fixed64(stamp, generation);
   wire::put_varint(stamp, serves() ? 0 : 1);
   wire::put_fixed64(stamp, known.id);
   wire::put_varint(stamp, known.end);
@@ -81,108 +83,121 @@ std::optional<std::string> partner_shards::stamp_for(shard_id to, message_kind k
   return stamp;
 }
 
-// A partner may know what this shard has lost until it hears that it has resumed.
-partner_shards::verdict partner_shards::read_stamp(shard_id from, std::string_view stamp) try {
+// Checks the stamp of a message from another shard: the header that says how far the sender knows both journals. This shard has lost
+// records if the stamp names a point that its journal lacks. Points up to `resumed_at` are ignored, because the sender may not have learned
+// of this shard's last recovery yet.
+partner_shards::stamp_status partner_shards::read_stamp(shard_id from, std::string_view stamp) try {
   wire::reader in(stamp);
-  const auto origin_there = in.fixed64();
+  const auto generation_there = in.fixed64();
   const bool is_recovering_there = in.varint() != 0;
-  const storage::lineage::run known_there{in.fixed64(), in.varint()};
-  const auto presented = storage::lineage::decode(in);
+  const storage::epoch_history::shard_epoch known_there{in.fixed64(), in.varint()};
+  const auto presented = storage::epoch_history::decode(in);
   unique_lock lock(mutex_);
-  if (from >= partners_.size() || presented.runs.empty()) throw decode_error("it names no shard, or no run");
+  if (from >= partners_.size() || presented.epochs.empty())
+    throw decode_error("a message from another shard is malformed: its header names an unknown shard, or has no epoch");
   const auto bit = std::uint64_t{1} << from;
   const auto own = shared_.settings.place.shard;
-  if (origin_ != 0 && origin_there != 0 && origin_ != origin_there) {
+  if (generation_ != 0 && generation_there != 0 && generation_ != generation_there) {
     foreign_ |= bit;
     lock.unlock();
-    if (claim_of(own, is_recovering()) < claim_of(from, is_recovering_there))
-      stop_for(name_of(own) + " is of another history than " + name_of(from) + ". It is from another system or restore, or precedes one",
-               false);
-    return verdict::foreign;
+    if (generation_priority_of(own, is_recovering()) < generation_priority_of(from, is_recovering_there))
+      stop_as_not_current(name_of(own) + " is of another timeline than " + name_of(from) +
+                              ". Its data are from another system, from another restore, or from before a restore",
+                          false);
+    return stamp_status::foreign;
   }
   foreign_ &= ~bit;
-  catch_up();
+  update_own_epoch();
   if (!is_recovering() && known_there.end > own_.resumed_at && !own_.contains(known_there)) {
     lock.unlock();
-    stop_for(name_of(own) + " has gone back in time, and lacks records that " + name_of(from) + " knows", true);
-    return verdict::dropped;
+    stop_as_not_current(name_of(own) + " has gone back in time, and lacks records that " + name_of(from) + " has seen", true);
+    return stamp_status::dropped;
   }
   auto& p = partners_[from];
-  const auto named = std::find_if(own_.runs.rbegin(), own_.runs.rend() - 1, [&](const auto& r) { return r.id == known_there.id; });
-  p.knows_run = static_cast<std::size_t>(own_.runs.rend() - named) - 1;
-  heard_ |= bit;
-  const auto found = learn(p, presented) ? verdict::accepted : verdict::refused;
-  const bool lacks_origin = origin_ == 0;
+  const auto named = std::find_if(own_.epochs.rbegin(), own_.epochs.rend() - 1, [&](const auto& r) { return r.id == known_there.id; });
+  p.knows_epoch = static_cast<std::size_t>(own_.epochs.rend() - named) - 1;
+  stamps_received_ |= bit;
+  const auto found = merge_epoch_history(p, presented) ? stamp_status::accepted : stamp_status::rejected;
+  const bool lacks_generation = generation_ == 0;
   lock.unlock();
-  if (lacks_origin) learn_origin(from, origin_there, is_recovering_there);
+  if (lacks_generation) adopt_generation(from, generation_there, is_recovering_there);
   return found;
 } catch (const decode_error& e) {
-  telemetry::log(telemetry::level::error, "cannot read the stamp of another shard", {{"shard", std::to_string(from)}, {"why", e.what()}});
-  return verdict::dropped;
+  telemetry::log(telemetry::level::error,
+                 "dropped a message from another shard, because its stamp (the sender's epoch history) cannot be decoded",
+                 {{"shard", std::to_string(from)}, {"why", e.what()}});
+  return stamp_status::dropped;
 }
 
-// The messages of a recovery also pass from a partner that is refused, and while this shard is recovering.
+// Whether to accept a message from another shard. Recovery messages are accepted even if the sender has lost records, or if this shard is
+// recovering.
 bool partner_shards::admit(shard_id from, message_kind kind, std::string_view stamp) {
   const auto found = read_stamp(from, stamp);
-  if (found == verdict::dropped || phase_ == phase::not_current) return false;
-  if (found == verdict::foreign) return kind == message_kind::greet;  // the stamp of the reply may stop that shard
-  if (is_of_recovery(kind)) return true;
-  if (found == verdict::refused) ports_.greet(from, {});
-  return found == verdict::accepted && serves();
+  if (found == stamp_status::dropped || phase_ == phase::not_current) return false;
+  // Answer only the greetings of a shard with a different generation id. The reply reveals the mismatch, which may make that shard stop.
+  if (found == stamp_status::foreign) return kind == message_kind::greet;
+  if (is_recovery_message(kind)) return true;
+  if (found == stamp_status::rejected) ports_.greet(from, {});
+  return found == stamp_status::accepted && serves();
 }
 
-// Returns false if the partner lacks what is known of it, or has left out runs that are not known.
-bool partner_shards::learn(partner& p, const storage::lineage& presented) {
+// Merges the epoch history that another shard has sent into what is known about that shard. Returns false if that shard lacks records that
+// it is known to have had, or if the history omits epochs that this shard does not know.
+bool partner_shards::merge_epoch_history(partner& p, const storage::epoch_history& presented) {
   auto& known = p.known;
   const auto before = known.last(), now = presented.last();
-  if (presented.highest_number > known.highest_number) p.is_stored = false;
-  known.highest_number = std::max(known.highest_number, presented.highest_number);
-  if (!known.runs.empty() && now.id == before.id && now.end <= before.end) return true;  // it was overtaken, or nothing is new
+  if (presented.highest_id > known.highest_id) p.is_stored = false;
+  known.highest_id = std::max(known.highest_id, presented.highest_id);
+  // Ignore an epoch history that has nothing new, for example because its message was overtaken.
+  if (!known.epochs.empty() && now.id == before.id && now.end <= before.end) return true;
   const auto shared =
-      std::find_if(known.runs.rbegin(), known.runs.rend(), [&](const auto& r) { return r.id == presented.runs.front().id; });
-  if (shared == known.runs.rend() && presented.runs.front().id != 0) return false;
+      std::find_if(known.epochs.rbegin(), known.epochs.rend(), [&](const auto& r) { return r.id == presented.epochs.front().id; });
+  if (shared == known.epochs.rend() && presented.epochs.front().id != 0) return false;
   if (!presented.contains(before) && presented.resumed_at < before.end) return false;
-  known.runs.erase(shared == known.runs.rend() ? known.runs.begin() : std::next(shared).base(), known.runs.end());
-  known.runs.insert(known.runs.end(), presented.runs.begin(), presented.runs.end());
+  known.epochs.erase(shared == known.epochs.rend() ? known.epochs.begin() : std::next(shared).base(), known.epochs.end());
+  known.epochs.insert(known.epochs.end(), presented.epochs.begin(), presented.epochs.end());
   known.resumed_at = presented.resumed_at;
   assert_that(known.contains(before) || known.resumed_at >= before.end, "a partner's records are forgotten only after its recovery");
   p.is_stored = false;
-  p.has_new_runs = p.has_new_runs || now.id != before.id;
+  p.has_new_epochs = p.has_new_epochs || now.id != before.id;
   return true;
 }
 
-// The first shard gives a new system its origin, once every other shard has said that it has none. It takes its history id, which is
-// durable already, so it chooses the same origin again after a crash.
-void partner_shards::learn_origin(shard_id from, std::uint64_t presented, bool is_recovering_there) {
+// Gives this shard its generation id, which all shards of a system share. Usually it adopts the id of the shard `from`. In a new system,
+// shard 0 chooses the id once all other shards have reported that they have none. It uses its timeline id, which is already durable, so
+// that it makes the same choice after a crash.
+void partner_shards::adopt_generation(shard_id from, std::uint64_t presented, bool is_recovering_there) {
   unique_lock lock(mutex_);
-  partners_[from].lacks_origin = presented == 0;
+  partners_[from].lacks_generation = presented == 0;
   const bool is_new_system = shared_.settings.place.shard == 0 &&
-                             std::all_of(partners_.begin() + 1, partners_.end(), [](const partner& p) { return p.lacks_origin; });
-  if (origin_ != 0 || !(is_new_system || (presented != 0 && !is_recovering_there))) return;
-  const auto origin = origin_ = is_new_system ? history_ | 1U : presented;
+                             std::all_of(partners_.begin() + 1, partners_.end(), [](const partner& p) { return p.lacks_generation; });
+  if (generation_ != 0 || !(is_new_system || (presented != 0 && !is_recovering_there))) return;
+  const auto generation = generation_ = is_new_system ? timeline_ | 1U : presented;
   lock.unlock();
   append_request note{.deferrable = true};
-  note.derived.meta.emplace_back(storage::origin_key, storage::number_key(origin));
+  note.derived.meta.emplace_back(storage::generation_key, storage::number_key(generation));
   shared_.journal.append(std::move(note));
   for (shard_id partner = 1; is_new_system && partner < shared_.settings.place.shards; ++partner) ports_.greet(partner, {});
 }
 
-storage::lineage partner_shards::known_of(shard_id partner) {
+storage::epoch_history partner_shards::known_of(shard_id partner) {
   const lock_guard lock(mutex_);
   return partners_.at(partner).known;
 }
 
-storage::lineage partner_shards::own() {
+storage::epoch_history partner_shards::own() {
   const lock_guard lock(mutex_);
-  catch_up();
+  update_own_epoch();
   return own_;
 }
 
-// A shard on the same node would be reverted together with this one, so it is no witness.
+// Tells a shard on another node how far this shard's journal has come, so that a later loss can be detected. A shard on the same node would
+// be useless as a witness, because its disk would be reverted together with this shard's.
 void partner_shards::inform_witness() {
   const auto now_ms = shared_.time.steady_ms();
   if (now_ms < next_witness_at_ms_ || !serves()) return;
-  next_witness_at_ms_ = now_ms + witness_delay.count() / 2;  // so each commit has time to become durable before a greeting
+  // Half the delay, so that each commit has time to become durable before a greeting is sent.
+  next_witness_at_ms_ = now_ms + witness_delay.count() / 2;
   const auto place = shared_.settings.place;
   for (shard_id left = place.shards; left > 0; --left) {
     const auto& route = ports_.requests.route(last_witness_ = (last_witness_ + 1) % place.shards);
@@ -192,20 +207,23 @@ void partner_shards::inform_witness() {
   }
 }
 
-void partner_shards::add_to(storage::transaction& commit) {
+void partner_shards::add_to(storage::write_transaction& commit) {
   inform_witness();
   const lock_guard lock(mutex_);
-  if (!std::exchange(is_run_stored_, true)) storage::put_run(commit, first_sequence_, run_);
+  if (!std::exchange(is_epoch_stored_, true)) storage::put_epoch(commit, first_sequence_, epoch_id_);
   for (shard_id shard = 0; shard < partners_.size(); ++shard)
     if (auto& p = partners_[shard]; !std::exchange(p.is_stored, true))
-      storage::put_partner_lineage(commit, shard, p.known, std::exchange(p.has_new_runs, false));
+      storage::put_partner_epoch_history(commit, shard, p.known, std::exchange(p.has_new_epochs, false));
 }
 
 std::string partner_shards::name_of(shard_id shard) const { return describe_shard(shared_.system, {shard, shared_.settings.place.shards}); }
 
-// A leader that was replaced also lacks the runs of its successor. Its commit fails, so its node goes on.
-// Lost records stay lost, so each later start is refused too. Another history is not remembered: the other shard may be the wrong one.
-void partner_shards::stop_for(const std::string& cause, bool is_remembered) {
+// Stops this shard, because its data are outdated. The node is notified only after a further commit has succeeded. A deposed leader also
+// looks outdated, but its commit fails, so its node keeps running.
+//
+// If the cause is lost records, it is stored (`is_remembered`), so that every later start fails. A mismatch of timelines is not stored,
+// because the other shard may be the wrong one.
+void partner_shards::stop_as_not_current(const std::string& cause, bool is_remembered) {
   if (phase_.exchange(phase::not_current) == phase::not_current) return;
   append_request mark{.on_durable = {std::bind_front(ports_.on_not_current, std::string(storage::not_current(cause).what()))}};
   if (is_remembered) mark.derived.meta.emplace_back(storage::gone_back_key, cause);
@@ -219,7 +237,7 @@ bool partner_shards::is_confirmed() const noexcept {
   for (shard_id shard = 0; shard < shared_.settings.place.shards; ++shard) {
     const auto& route = ports_.requests.route(shard);
     const bool runs = !route.is_down() && !route.leader().node.empty();
-    if (!has_heard(shard) && waited < (runs ? answer_wait_max : leader_wait_max)) return false;
+    if (!has_received_stamp(shard) && waited < (runs ? answer_wait_max : leader_wait_max)) return false;
   }
   if (!is_confirmed_.exchange(true)) ports_.on_confirmed();
   return true;
@@ -229,13 +247,14 @@ void partner_shards::end_recovery(std::uint64_t resumed_at) {
   const lock_guard lock(mutex_);
   own_.resumed_at = resumed_at;
   auto before = phase::recovering;
-  phase_.compare_exchange_strong(before, phase::serving);  // a shard that has been refused meanwhile stays so
+  // Resume serving, unless the shard has meanwhile been stopped because it lacks records.
+  phase_.compare_exchange_strong(before, phase::serving);
   assert_that(before != phase::serving, "only a recovery lets a shard serve again, and it ends once");
 }
 
 std::vector<std::string> partner_shards::awaited_names() const {
   std::vector<std::string> names;
-  for (const auto& [shard, waited] : silent_shards(network_, recovery_purpose, {})) names.push_back(name_of(shard));
+  for (const auto& [shard, waited] : unresponsive_shards(network_, recovery_purpose, {})) names.push_back(name_of(shard));
   names.erase(std::unique(names.begin(), names.end()), names.end());  // a microservice may have several shards
   return names;
 }

@@ -27,13 +27,13 @@ void put_meta_entry(wire::writer& out, const storage::meta_entry& entry) {
 }
 storage::meta_entry read_meta_entry(wire::reader& in) { return {std::string(in.bytes()), std::string(in.bytes())}; }
 
-void put_recovered_verdict(wire::writer& out, const recovered_verdict& v) {
-  storage::put_chain_id(out, v.chain);
-  out.varint(v.root);
+void put_recovered_commit_decision(wire::writer& out, const recovered_commit_decision& v) {
+  storage::put_transaction_id(out, v.transaction);
+  out.varint(v.coordinator);
   storage::put_participants(out, v.participants);
 }
-recovered_verdict read_recovered_verdict(wire::reader& in) {
-  return {storage::read_chain_id(in), in.varint(), storage::read_participants(in)};
+recovered_commit_decision read_recovered_commit_decision(wire::reader& in) {
+  return {storage::read_transaction_id(in), in.varint(), storage::read_participants(in)};
 }
 
 }  // namespace
@@ -49,7 +49,7 @@ std::string greeting_reply::encode() const {
 
 greeting_reply greeting_reply::decode(std::string_view bytes) {
   wire::reader in(bytes);
-  greeting_reply m{storage::lineage::decode(in), in.varint()};
+  greeting_reply m{storage::epoch_history::decode(in), in.varint()};
   read_list(in, m.lost, read_sequence_range);
   return m;
 }
@@ -60,9 +60,9 @@ std::string recovery_inquiry::encode() const {
   out.varint(fork);
   out.varint(position);
   out.bytes(entries_after);
-  put_list(out, pending, storage::put_chain_id);
+  put_list(out, pending, storage::put_transaction_id);
   put_list(out, entries, put_meta_entry);
-  put_list(out, verdicts, put_recovered_verdict);
+  put_list(out, commit_decisions, put_recovered_commit_decision);
   for (const auto& [shard, ranges] : lost_elsewhere) {
     out.varint(shard);
     put_list(out, ranges, put_sequence_range);
@@ -73,9 +73,9 @@ std::string recovery_inquiry::encode() const {
 recovery_inquiry recovery_inquiry::decode(std::string_view bytes) {
   wire::reader in(bytes);
   recovery_inquiry m{in.byte() != 0, in.varint(), in.varint(), std::string(in.bytes())};
-  read_list(in, m.pending, storage::read_chain_id);
+  read_list(in, m.pending, storage::read_transaction_id);
   read_list(in, m.entries, read_meta_entry);
-  read_list(in, m.verdicts, read_recovered_verdict);
+  read_list(in, m.commit_decisions, read_recovered_commit_decision);
   while (!in.done()) read_list(in, m.lost_elsewhere[static_cast<shard_id>(in.varint())], read_sequence_range);
   return m;
 }
@@ -85,7 +85,7 @@ std::string recovery_piece::encode() const {
   out.varint(position);
   out.bytes(entries_after);
   out.byte(has_more);
-  put_list(out, verdicts, put_recovered_verdict);
+  put_list(out, commit_decisions, put_recovered_commit_decision);
   put_list(out, new_entries, put_meta_entry);
   put_list(out, stored_entries, put_meta_entry);
   for (const auto& m : messages) {
@@ -99,7 +99,7 @@ std::string recovery_piece::encode() const {
 recovery_piece recovery_piece::decode(std::string_view bytes) {
   wire::reader in(bytes);
   recovery_piece m{in.varint(), std::string(in.bytes()), in.byte() != 0};
-  read_list(in, m.verdicts, read_recovered_verdict);
+  read_list(in, m.commit_decisions, read_recovered_commit_decision);
   read_list(in, m.new_entries, read_meta_entry);
   read_list(in, m.stored_entries, read_meta_entry);
   while (!in.done()) m.messages.push_back({static_cast<stored_id>(in.varint()), in.varint(), std::string(in.bytes())});

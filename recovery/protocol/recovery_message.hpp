@@ -1,4 +1,4 @@
-// What the shard_recovery actors of two shards tell each other. Format: docs/formats/peer-protocol.md. FROZEN.
+// The messages between the shard_recovery actors of two shards. The format is FROZEN: docs/formats/peer-protocol.md.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "actors/network/requests/message_kind.hpp"
-#include "recovery/tables/lineage.hpp"
+#include "recovery/tables/epoch_history.hpp"
 #include "recovery/tables/lost_records.hpp"
 #include "recovery/tables/open_items.hpp"
 #include "storage/layout/record.hpp"
@@ -18,7 +18,7 @@
 namespace crema::actors {
 
 struct greeting_reply {
-  storage::lineage known{};                     ///< what the responder knows of the shard that has greeted it
+  storage::epoch_history known{};               ///< what the responder knows about the shard that sent the greeting
   std::uint64_t next_sequence = 0;              ///< the end of the responder's journal
   std::vector<storage::sequence_range> lost{};  ///< the records that the responder has lost itself
 
@@ -27,7 +27,8 @@ struct greeting_reply {
   static greeting_reply decode(std::string_view bytes);
 };
 
-/// It has no content: its stamp, and the stamp of its reply, show each shard what the other one knows of it.
+/// A request without content. Like every message between shards, the request and its reply have a header (partner_shards.hpp) that shows
+/// the receiver how much of its journal the sender knows.
 struct shard_greeting {
   static constexpr auto kind = message_kind::greet;
   using response = greeting_reply;
@@ -36,50 +37,58 @@ struct shard_greeting {
   static shard_greeting decode(std::string_view /*bytes*/) { return {}; }
 };
 
-/// How a transaction across shards has ended.
-struct recovered_verdict {
-  storage::chain_id chain;
-  std::uint64_t root = 0;  ///< the sequence of its root's record; 0: a step is lost, so the pending steps must be dropped
+/// The outcome of a transaction that spans shards.
+struct recovered_commit_decision {
+  storage::transaction_id transaction;
+  /// The sequence of the coordinator's record. It is 0 if a step is lost, and the intents must then be dropped.
+  std::uint64_t coordinator = 0;
   std::vector<storage::participant> participants{};
 };
 
-/// A message that a partner had delivered after the fork.
+/// A message that a partner had delivered to the recovering shard after the fork, the point at which the lost records begin.
 struct lost_message {
-  stored_id context{};         ///< of its receiver
-  std::uint64_t sequence = 0;  ///< of the record that has sent it
-  std::string encoded{};       ///< by encode_message()
+  stored_id context{};         ///< the context of the message's receiver
+  std::uint64_t sequence = 0;  ///< the sequence of the record that sent the message
+  std::string encoded{};       ///< the message, as encode_message() writes it
 };
 
-/// What a part of a partner's journal says about the records that a shard has lost.
+/// Another shard's response to a recovering shard: what one part of its journal contains about the records that the recovering shard has
+/// lost.
 struct recovery_piece {
-  std::uint64_t position = 0;                         ///< where the following piece begins
-  std::string entries_after{};                        ///< the last key that was read of the partner's stored entries
-  bool has_more = false;                              ///< in either
-  std::vector<recovered_verdict> verdicts{};          ///< of the inquiry's `pending` chains, and of committed chains whose roots are lost
-  std::vector<lost_message> messages{};               ///< in the order of their sequences
-  std::vector<storage::meta_entry> new_entries{};     ///< of open items
-  std::vector<storage::meta_entry> stored_entries{};  ///< from earlier losses, which fence aggregates of the recovering shard
+  std::uint64_t position = 0;   ///< the sequence at which the next piece begins
+  std::string entries_after{};  ///< the key of the last open-item entry (a stored inconsistency) that was read
+  bool has_more = false;        ///< whether more journal records or stored entries follow
+  /// The outcomes of the inquiry's `pending` transactions, and of committed transactions whose coordinator records are lost.
+  std::vector<recovered_commit_decision> commit_decisions{};
+  std::vector<lost_message> messages{};            ///< the messages to deliver again, ordered by sequence
+  std::vector<storage::meta_entry> new_entries{};  ///< the open-item entries that this loss causes
+  /// Stored inconsistencies (open-item entries) from earlier losses, which block aggregates of the recovering shard.
+  std::vector<storage::meta_entry> stored_entries{};
 
   std::string encode() const;
   /// Throws decode_error.
   static recovery_piece decode(std::string_view bytes);
 };
 
-/// From a recovering shard to a partner.
+/// A recovering shard's request for the next piece of a partner's journal.
 struct recovery_inquiry {
   static constexpr auto kind = message_kind::read_lost_records;
   using response = recovery_piece;
 
   bool is_first = true;
-  std::uint64_t fork = 0;                 ///< the partner depends on lost records from this sequence on
-  std::uint64_t position = 0;             ///< where the piece begins in the partner's journal
-  std::string entries_after{};            ///< and among its stored entries
-  std::set<storage::chain_id> pending{};  ///< these chains have their roots in the partner, and pending steps in the recovering shard
-  std::map<shard_id, std::vector<storage::sequence_range>> lost_elsewhere{};  ///< what further shards have lost
+  /// The first sequence of the recovering shard's lost records, as far as this partner is concerned.
+  std::uint64_t fork = 0;
+  std::uint64_t position = 0;   ///< where the piece begins in the partner's journal
+  std::string entries_after{};  ///< the piece has the partner's stored entries after this key
+  /// The transactions that have their coordinator in the partner, and intents in the recovering shard.
+  std::set<storage::transaction_id> pending{};
+  /// The records that other shards have lost, by shard.
+  std::map<shard_id, std::vector<storage::sequence_range>> lost_elsewhere{};
 
-  // The partner takes these before it reads its journal.
-  std::vector<storage::meta_entry> entries{};  ///< of open items that may fence its aggregates
-  std::vector<recovered_verdict> verdicts{};   ///< of committed chains whose roots are lost
+  // The partner applies the following members before it reads its journal.
+  std::vector<storage::meta_entry> entries{};  ///< stored inconsistencies (open-item entries) that may block the receiver's aggregates
+  /// The decisions of committed transactions whose coordinator records are lost.
+  std::vector<recovered_commit_decision> commit_decisions{};
 
   std::string encode() const;
   /// Throws decode_error.

@@ -22,8 +22,8 @@ namespace crema::actors {
 
 namespace {
 
-// Margins for what clients have seen, and no partner.
-constexpr std::uint64_t sequences_skipped = 10'000'000, numbers_skipped = 1000;
+// How many further sequences and ids a recovery skips. This margin covers values that clients have seen but no partner knows of.
+constexpr std::uint64_t sequences_skipped = 10'000'000, ids_skipped = 1000;
 
 struct recovery_is_on_disk {};
 struct inquiry_is_answerable {
@@ -40,13 +40,15 @@ struct redelivery_is_overdue {
   std::uint64_t number = 0;
 };
 
-// The second step, with one partner. It has one open inquiry at a time.
+// The progress of searching one other shard's journal for the effects of this shard's loss. At most one request to that shard is open at a
+// time.
 struct partner_exchange {
   recovery_inquiry inquiry;
   bool has_begun = false, is_open = false, has_more = true;
-  std::deque<lost_message> messages;        // received from the partner, and not yet passed to the arrivals
-  std::deque<storage::meta_entry> entries;  // for later inquiries, like the verdicts
-  std::deque<recovered_verdict> verdicts;
+  std::deque<lost_message> messages;  // received from the partner, and not yet passed to the arrivals actor
+  // The entries and the commit decisions that later inquiries will forward to the partner.
+  std::deque<storage::meta_entry> entries;
+  std::deque<recovered_commit_decision> commit_decisions;
 };
 
 template <class T>
@@ -69,16 +71,16 @@ class shard_recovery : public base_actor {
               {shared_.partners.known_of(m.from), shared_.journal.next_sequence(), storage::read_lost_records(*shared_.store.read())});
         },
         [this](response_to<shard_greeting>& reply) {
-          if (greetings_.accept(reply)) take_reply(reply.from, std::move(reply.what));
+          if (greetings_.accept(reply)) handle_reply(reply.from, std::move(reply.what));
         },
         [this](greet_partner m) {
           if (m.delay.count() > 0) return send_after(caf::actor_cast<caf::actor>(this), m.delay, greet_partner{m.which});
           if (!pending_ || !greetings_.is_open(m.which)) greetings_.send(m.which, {});
         },
-        [this](recovery_is_on_disk) { continue_recovery(); }, [this](const incoming<recovery_inquiry>& m) { take_inquiry(m); },
+        [this](recovery_is_on_disk) { continue_recovery(); }, [this](const incoming<recovery_inquiry>& m) { handle_inquiry(m); },
         [this](const inquiry_is_answerable& m) { send_piece(m.inquiry); },
         [this](response_to<recovery_inquiry>& piece) {
-          if (inquiries_.accept(piece)) take_piece(piece.from, std::move(piece.what));
+          if (inquiries_.accept(piece)) handle_piece(piece.from, std::move(piece.what));
         },
         [this](const piece_is_recorded& m) { advance(m); },
         [this](redelivery_is_recorded m) {
@@ -94,7 +96,8 @@ class shard_recovery : public base_actor {
   void on_exit() override {
     greetings_.cancel_all();
     inquiries_.cancel_all();
-    redelivery_.reset();  // it holds this actor
+    // Its callback holds a reference to this actor, which would be a cycle.
+    redelivery_.reset();
   }
 
   const char* name() const override { return "crema.shard_recovery"; }
@@ -105,7 +108,7 @@ class shard_recovery : public base_actor {
       if (to != place_.shard) greetings_.send(to, {}, purpose);
   }
 
-  // As the recovering shard
+  // The following functions run in the recovering shard.
 
   void continue_recovery() {
     const auto now = shared_.store.read();
@@ -114,23 +117,25 @@ class shard_recovery : public base_actor {
     replies_.size() + 1 == place_.shards ? begin_exchanges(*now) : greet_all(partner_shards::recovery_purpose);
   }
 
-  void take_reply(shard_id from, greeting_reply reply) {
+  void handle_reply(shard_id from, greeting_reply reply) {
     if (!pending_ || !shared_.partners.is_recovering()) return;
     if (shared_.partners.is_foreign(from)) return greetings_.poll(from, {}, partner_shards::recovery_purpose);
     if (!replies_.try_emplace(from, std::move(reply)).second || replies_.size() + 1 < place_.shards) return;
     pending_->forks.empty() ? resume_journal() : begin_exchanges(*shared_.store.read());
   }
 
-  // A reverted shard may have written records before it was noticed. Then a partner knows other ones under the same sequences.
+  // The first step of a recovery. For each other shard, finds the fork: the sequence from which that shard knows different records than
+  // this journal has. Then makes the sequences and ids skip ahead. A fork may lie before the journal's end, if a reverted shard wrote new
+  // records before the revert was noticed.
   void resume_journal() {
     assert_that(shared_.partners.is_recovering() && pending_->forks.empty(), "a journal resumes once, and before its shard serves");
     const auto own = shared_.partners.own();
     auto& forks = pending_->forks = std::vector(place_.shards, pending_->first_lost);
-    std::uint64_t end = shared_.journal.next_sequence(), highest = shared_.partners.highest_number();
+    std::uint64_t end = shared_.journal.next_sequence(), highest = shared_.partners.highest_id();
     for (const auto& [partner, reply] : replies_) {
       if (!own.contains(reply.known.last())) forks[partner] = std::min(forks[partner], own.common_end(reply.known).value_or(end));
       end = std::max({end, reply.next_sequence, reply.known.last().end});
-      highest = std::max(highest, reply.known.highest_number);
+      highest = std::max(highest, reply.known.highest_id);
     }
     const auto resumes_at = end + sequences_skipped;
 
@@ -138,17 +143,17 @@ class shard_recovery : public base_actor {
     all.push_back({.record = shared_.records.new_record({}), .not_before = resumes_at});
     for (const auto& c : shared_.system.contexts) {
       const auto is_here = [&](const context_declaration& of) { return of.microservice.shards(place_.shards).contains(place_.shard); };
-      if (std::ranges::count(shared_.partners.numbering_contexts(), c.index) > 0 &&
+      if (std::ranges::count(shared_.partners.allocating_contexts(), c.index) > 0 &&
           (is_here(c) || (c.parent && is_here(shared_.system.contexts[c.parent->context])))) {
-        const auto last = highest + numbers_skipped * shards_per_microservice(shared_.system, place_.shards);
+        const auto last = highest + ids_skipped * shards_per_microservice(shared_.system, place_.shards);
         all.push_back({.record = shared_.records.new_record({})});
         all.back().record->correlation = {c.index, shared_.contexts[c.index].note_allocated(last), {}};
       }
       for (const auto& [partner, reply] : replies_)
-        if (auto again = renumbered(storage::lane_to_shard(c.index, partner), forks[partner])) all.push_back({.record = std::move(again)});
+        if (auto again = renumbered(storage::queue_to_shard(c.index, partner), forks[partner])) all.push_back({.record = std::move(again)});
     }
     all.back().derived.meta.emplace_back(storage::pending_recovery::key, pending_->encode());
-    all.back().derived.before_commit = [first = std::ranges::min(forks), resumes_at](storage::transaction& tx) {
+    all.back().derived.before_commit = [first = std::ranges::min(forks), resumes_at](storage::write_transaction& tx) {
       storage::put_lost_records(tx, first, resumes_at);
     };
     std::vector<append_request*> together;
@@ -160,12 +165,13 @@ class shard_recovery : public base_actor {
     shared_.journal.after_durable(this, recovery_is_on_disk{});
   }
 
-  // The partner would take messages with these ids for duplicates of lost ones. Null: there are none.
-  std::shared_ptr<storage::journal_record> renumbered(storage::lane where, std::uint64_t fork) const {
+  // Returns a record that gives new ids to the queue's messages from `fork` on, or null if there are no such messages. With their old ids,
+  // the partner would discard these messages as duplicates of lost messages.
+  std::shared_ptr<storage::journal_record> renumbered(storage::outbox_queue where, std::uint64_t fork) const {
     const auto r = shared_.records.new_record({where.context, 0, {}});
-    const auto prefix = storage::lane_prefix(where, shared_.types);
+    const auto prefix = storage::queue_prefix(where, shared_.types);
     const auto now = shared_.store.read();
-    const auto at = storage::open_lane(*now, prefix);
+    const auto at = storage::open_queue(*now, prefix);
     for (bool there = at->seek(storage::outbox_key({where, {fork, 0}}, shared_.types)); there && at->key().starts_with(prefix);
          there = at->next()) {
       const auto& ref = r->consumed.emplace_back(storage::parse_outbox_key(at->key(), shared_.types));
@@ -181,9 +187,10 @@ class shard_recovery : public base_actor {
       auto& inquiry = exchanges_[partner].inquiry;
       inquiry.position = inquiry.fork = pending_->forks.at(partner);
       for (const auto& r : open) {
-        if (!r->intent || !r->intent->chain || r->intent->chain->shard != partner) continue;
-        inquiry.pending.insert(*r->intent->chain);
-        inquiry.position = std::min(inquiry.position, r->sequence);  // a root follows the intents of its chain
+        if (!r->intent || !r->intent->transaction || r->intent->transaction->shard != partner) continue;
+        inquiry.pending.insert(*r->intent->transaction);
+        // A coordinator's record comes after the intents of its transaction.
+        inquiry.position = std::min(inquiry.position, r->sequence);
       }
       for (const auto& [other, its_reply] : replies_)
         if (other != partner && !its_reply.lost.empty()) inquiry.lost_elsewhere[other] = its_reply.lost;
@@ -197,8 +204,9 @@ class shard_recovery : public base_actor {
     if (!redelivery_ && std::ranges::none_of(exchanges_, [](const auto& e) { return e.second.is_open; })) finish();
   }
 
-  // One partner may have sent a message only because this shard had handled another partner's. A cause has a lower sequence than its
-  // effects, so the messages of all partners are merged by their sequences, as far as the next one of each partner is known.
+  // Delivers the lost messages again, in causal order. One partner may have sent a message only because this shard had handled a message
+  // from another partner. A cause has a lower sequence than its effects, so the messages of all partners are merged by sequence. The merge
+  // pauses when the next message of some partner is not yet known.
   void redeliver() {
     lost_batches merged;
     const auto rank = [](const auto& e) {
@@ -222,27 +230,30 @@ class shard_recovery : public base_actor {
     send_redelivery();
   }
 
-  // The arrivals actor drops the batches while it starts, so they are sent again until they are recorded.
+  // Sends the lost messages to the actor that records arriving messages. That actor drops them while it is starting, so they are sent
+  // repeatedly until they are recorded.
   void send_redelivery() {
     constexpr std::chrono::seconds repeat_after{1};
     send_to(shared_.directory.arrivals.get(), *redelivery_);
     send_after(this, repeat_after, redelivery_is_overdue{redeliveries_});
   }
 
-  // A partner that has recorded steps for a verdict has new entries, so even one whose journal had ended is asked again.
+  // Sends the next request to each other shard that has more of its journal to search, or to which this shard has something to forward. A
+  // forwarded commit decision makes that shard write new records, which must be searched as well.
   void inquire() {
     for (auto& [partner, e] : exchanges_) {
-      if (e.is_open || ((!e.has_more || !e.messages.empty()) && e.entries.empty() && e.verdicts.empty())) continue;
+      if (e.is_open || ((!e.has_more || !e.messages.empty()) && e.entries.empty() && e.commit_decisions.empty())) continue;
       e.is_open = true;
       e.inquiry.is_first = !std::exchange(e.has_begun, true);
       e.inquiry.entries = take_for_inquiry(e.entries);
-      // The fences come first: a client that could retry its request must not see the aggregates unlocked.
-      e.inquiry.verdicts = e.entries.empty() ? take_for_inquiry(e.verdicts) : std::vector<recovered_verdict>();
+      // Send all entries that block aggregates before any commit decision. A decision releases locks, so in the other order a client's
+      // retry could reach an aggregate that is neither locked nor blocked.
+      e.inquiry.commit_decisions = e.entries.empty() ? take_for_inquiry(e.commit_decisions) : std::vector<recovered_commit_decision>();
       inquiries_.send(partner, e.inquiry, partner_shards::recovery_purpose);
     }
   }
 
-  void take_piece(shard_id from, recovery_piece received) {
+  void handle_piece(shard_id from, recovery_piece received) {
     const auto piece = std::make_shared<recovery_piece>(std::move(received));
     append_request items{.on_durable = {[self = caf::actor_cast<caf::actor>(this), from, piece] {
                            send_to(self, piece_is_recorded{from, piece});
@@ -258,43 +269,47 @@ class shard_recovery : public base_actor {
     exchange.has_more = m.piece->has_more;
     exchange.inquiry.position = m.piece->position;
     exchange.inquiry.entries_after = m.piece->entries_after;
-    for (const auto& entry : m.piece->new_entries) pass_on(entry);
-    for (const auto& verdict : m.piece->verdicts)
-      verdict.chain.shard == place_.shard ? pass_on(verdict, m.from) : verdicts_.push_back(verdict);
+    for (const auto& entry : m.piece->new_entries) forward_to_partners(entry);
+    for (const auto& commit_decision : m.piece->commit_decisions)
+      commit_decision.transaction.shard == place_.shard ? forward_to_partners(commit_decision, m.from)
+                                                        : commit_decisions_.push_back(commit_decision);
     std::ranges::move(m.piece->messages, std::back_inserter(exchange.messages));
     proceed();
   }
 
-  void pass_on(const storage::meta_entry& entry) {
+  void forward_to_partners(const storage::meta_entry& entry) {
     const auto item = storage::loss_item::decode(entry.second);
     for (auto& [partner, exchange] : exchanges_)
       if (item.breaks_transaction() && item.fences_in({partner, place_.shards}, shared_.system)) exchange.entries.push_back(entry);
   }
 
-  // Otherwise this shard would later answer that it does not know the chain, and the partners that still wait would drop their steps.
-  void pass_on(const recovered_verdict& verdict, shard_id recorded_by) {
-    if (!passed_on_.insert(verdict.chain).second) return;
+  // Forwards the commit decision of a transaction whose coordinator record this shard has lost. Otherwise this shard would later answer
+  // that it does not know the transaction, and the partners that still wait for the decision would drop their steps.
+  void forward_to_partners(const recovered_commit_decision& commit_decision, shard_id recorded_by) {
+    if (!forwarded_.insert(commit_decision.transaction).second) return;
     for (auto& [partner, exchange] : exchanges_) {
       const auto is_there = [shard = partner](const storage::participant& p) { return p.intent.shard == shard; };
-      if (partner != recorded_by && std::ranges::any_of(verdict.participants, is_there)) exchange.verdicts.push_back(verdict);
+      if (partner != recorded_by && std::ranges::any_of(commit_decision.participants, is_there))
+        exchange.commit_decisions.push_back(commit_decision);
     }
   }
 
-  // Returns false if the journal refuses.
-  bool carry_out(const recovered_verdict& v) const {
-    const auto root = v.root != 0 ? std::optional(storage::record_ref{v.chain.shard, v.root}) : std::nullopt;
-    return shared_.transactions.carry_out(v.chain, root, v.participants).has_value();
+  // Returns false if the journal rejects the record.
+  bool apply_decision(const recovered_commit_decision& v) const {
+    const auto coordinator = v.coordinator != 0 ? std::optional(storage::record_ref{v.transaction.shard, v.coordinator}) : std::nullopt;
+    return shared_.transactions.apply_commit_decision(v.transaction, coordinator, v.participants).has_value();
   }
 
-  // The pending steps end only now, when it is known which of their messages have arrived before.
+  // The last step of a recovery: commits or drops this shard's intents. Only now is it known which of their messages had already been
+  // delivered before the loss.
   void finish() {
     assert_that(pending_ && !pending_->forks.empty(), "a recovery ends only after its journal has resumed");
-    std::ranges::sort(verdicts_, {}, &recovered_verdict::root);
-    if (!std::ranges::all_of(verdicts_, std::bind_front(&shard_recovery::carry_out, this))) return quit();
+    std::ranges::sort(commit_decisions_, {}, &recovered_commit_decision::coordinator);
+    if (!std::ranges::all_of(commit_decisions_, std::bind_front(&shard_recovery::apply_decision, this))) return quit();
     pending_.reset();
     exchanges_.clear();
-    verdicts_.clear();
-    passed_on_.clear();
+    commit_decisions_.clear();
+    forwarded_.clear();
     append_request done{.on_durable = {[shared = shared_, resumed_at = storage::end_of_lost_records(*shared_.store.read())] {
                           shared.transactions.begin_epoch();
                           shared.partners.end_recovery(resumed_at);
@@ -306,18 +321,20 @@ class shard_recovery : public base_actor {
     shared_.journal.append(std::move(done));
   }
 
-  // As its partner. Without an answer, the recovering shard asks again, and reports that it waits for this one.
+  // The following functions run in a partner of the recovering shard. If they send no response, the recovering shard asks again, and
+  // reports that it is waiting for this shard.
 
-  void take_inquiry(const incoming<recovery_inquiry>& m) {
-    // If this shard is recovering, too, it can record no step before its journal has resumed.
-    const auto own = m.what.verdicts.empty() ? std::nullopt : storage::pending_recovery::read(*shared_.store.read());
+  void handle_inquiry(const incoming<recovery_inquiry>& m) {
+    // If this shard is also recovering, it cannot apply a commit decision before its own journal has resumed.
+    const auto own = m.what.commit_decisions.empty() ? std::nullopt : storage::pending_recovery::read(*shared_.store.read());
     if (own && own->forks.empty()) return;
-    // A chain that committed after the search could have a lost step, and nobody would notice.
-    if (m.what.is_first) shared_.transactions.repeat_chains_across_shards();
+    // Restart the running transactions that span shards. Otherwise one of them could commit after this shard's journal has been searched,
+    // although the recovering shard has lost one of its steps.
+    if (m.what.is_first) shared_.transactions.repeat_transactions_across_shards();
     append_request fences;
     shared_.open_items.change(m.what.entries, fences);
     shared_.journal.append(std::move(fences));
-    if (std::ranges::all_of(m.what.verdicts, std::bind_front(&shard_recovery::carry_out, this)))
+    if (std::ranges::all_of(m.what.commit_decisions, std::bind_front(&shard_recovery::apply_decision, this)))
       shared_.journal.after_durable(this, inquiry_is_answerable{m});
   }
 
@@ -325,7 +342,9 @@ class shard_recovery : public base_actor {
     const lost_record_search search{shared_.system, shared_.types, place_, inquiry.from, inquiry.what, shared_.time.wall()};
     inquiry.respond(search.next_piece(*shared_.store.read()));
   } catch (const std::exception& e) {
-    telemetry::log(telemetry::level::error, "cannot read the journal for a recovering shard", {{"error", e.what()}});
+    telemetry::log(telemetry::level::error,
+                   "cannot read the journal to answer a recovering shard; that shard cannot finish its recovery until this read succeeds",
+                   {{"error", e.what()}});
   }
 
   const shard_recovery_dependencies shared_;
@@ -335,10 +354,12 @@ class shard_recovery : public base_actor {
   std::optional<storage::pending_recovery> pending_;
   std::map<shard_id, greeting_reply> replies_;
   std::map<shard_id, partner_exchange> exchanges_;
-  std::optional<lost_batches> redelivery_;  // until it is recorded
+  std::optional<lost_batches> redelivery_;  // the messages that were delivered again, kept until they are recorded
   std::uint64_t redeliveries_ = 0;
-  std::set<storage::chain_id> passed_on_;    // the chains whose roots this shard has lost
-  std::vector<recovered_verdict> verdicts_;  // for its own pending steps
+  // The forwarded transactions, whose coordinator records this shard has lost.
+  std::set<storage::transaction_id> forwarded_;
+  // The decisions for this shard's own intents.
+  std::vector<recovered_commit_decision> commit_decisions_;
 };
 
 }  // namespace

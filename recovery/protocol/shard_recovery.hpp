@@ -1,13 +1,13 @@
-// Greets the other shards at each start, so that a shard that has gone back in time learns of it at once (partner_shards.hpp). It also
-// completes `crema recover`, which had only the shard's own data (docs/adr/0089):
+// The actor that greets the other shards, its partners, at each start. A shard that has lost records thereby finds out at once
+// (partner_shards.hpp). The actor also completes the work of `crema recover`, which could use only the shard's own data (docs/adr/0089):
 //
-//   1. Each partner replies with what it knows of this shard. The journal and all numbers resume beyond that.
-//   2. Each partner reads its journal from the loss on. It sends the messages and verdicts that it has already delivered, and an entry
-//      of an open item for each record that depends on a lost one. This shard passes on what other shards must know: the entries that
-//      fence their aggregates, and the transactions that have committed, although their roots are lost.
-//   3. This shard ends its pending steps. It records them if no step of their transaction is lost, and drops them otherwise.
+//   1. Each partner replies with what it knows about this shard. The journal and all ids resume beyond every value that a partner knows.
+//   2. Each partner reads its journal from the point of the loss. It sends the messages and commit decisions that it had already
+//      delivered, and an open-item entry for each record that depends on a lost record. This shard forwards what other shards must
+//      know: the entries that fence their aggregates, and the transactions that committed although their coordinator records are lost.
+//   3. This shard resolves its intents. It commits them if no step of their transaction is lost, and drops them otherwise.
 //
-// The other actors start afterwards. Each step can be repeated.
+// The shard's other actors start afterwards. Each step can be repeated after a crash.
 #pragma once
 
 #include <functional>
@@ -35,10 +35,11 @@ struct shard_recovery_dependencies : shard_dependencies {
   partner_shards& partners;
   open_item_guard& open_items;
   request_endpoint& network;
-  std::function<void()> on_recovered;  ///< called on any thread
+  /// Called on any thread when the recovery is complete.
+  std::function<void()> on_recovered;
 };
 
-/// `parent` monitors it.
+/// Spawns the actor as a child that `parent` monitors.
 caf::actor spawn_shard_recovery(base_actor& parent, const shard_recovery_dependencies& shared);
 
 }  // namespace crema::actors

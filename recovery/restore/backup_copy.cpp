@@ -13,11 +13,12 @@ namespace crema::storage {
 namespace {
 
 void remove_unfinished_copy(const std::filesystem::path& directory) {
-  std::error_code ignored;  // its name says what it is
+  // If the folder remains, its name shows that it is an unfinished copy.
+  std::error_code ignored;
   std::filesystem::remove_all(directory / unfinished_copy_name, ignored);
 }
 
-// Also while the file is being written.
+// Returns the size of the data file, even while the file is still being written under its temporary name.
 std::uint64_t data_bytes_in(const std::filesystem::path& directory) {
   std::error_code absent;
   for (const auto* const name : {unfinished_copy_name, data_file_name})
@@ -25,7 +26,7 @@ std::uint64_t data_bytes_in(const std::filesystem::path& directory) {
   return 0;
 }
 
-void detach_from_origin(store& copy) {
+void detach_from_source(store& copy) {
   begin_initialization(copy, initialization::restored);
   const auto tx = copy.write();
   const auto index = read_state_position(*tx).value().index;
@@ -56,7 +57,8 @@ backup_copy::~backup_copy() {
   stop_.request_stop();
   try {
     stage_.wait();
-  } catch (const std::exception&) {}  // the copy is given up anyway
+    // Errors are ignored, because the copy is being discarded.
+  } catch (const std::exception&) {}
   for (const auto& directory : to_) remove_unfinished_copy(directory);
 }
 
@@ -69,7 +71,7 @@ void backup_copy::start(const directories& from) {
     for (std::size_t s = 0; s < to_.size(); ++s) {
       const auto unfinished = to_[s] / unfinished_copy_name;
       open_lmdb(from[s], to_read)->copy_to(unfinished, stop_.get_token());
-      detach_from_origin(*open_state_store(unfinished, options_));
+      detach_from_source(*open_state_store(unfinished, options_));
     }
   });
 }
@@ -81,7 +83,7 @@ void backup_copy::wait(const job_options& job) {
     return left;
   };
   const auto rest = bytes_left();
-  for (progress_meter progress(job, "copying the rest", rest); !stage_.wait_for(std::chrono::milliseconds(500));)
+  for (progress_meter progress(job, "copying the remaining data", rest); !stage_.wait_for(std::chrono::milliseconds(500));)
     progress.reach(rest - std::min(rest, bytes_left()));
   stage_.wait();
 }

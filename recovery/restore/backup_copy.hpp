@@ -1,4 +1,4 @@
-// Copies a backup's data files into a new data directory, for a restore by copy. docs/adr/0130
+// Copies a backup's data files into a new data directory, on a background thread. Used by restore_by_copy(). See docs/adr/0130.
 #pragma once
 
 #include <deque>
@@ -17,23 +17,24 @@ class backup_copy {
  public:
   using directories = std::vector<std::filesystem::path>;  ///< by shard
 
-  /// Locks the targets, and marks them as being restored. Throws storage_error: format (one has data), locked, io.
+  /// Locks the target directories, and marks them as being restored. Throws storage_error: format (a target already has data), locked, io.
   backup_copy(directories to, node_store_options options, const job_options& job);
-  /// Removes what finish() has not put in its place.
+  /// Stops the copying, and deletes the copies that finish() has not moved into place.
   ~backup_copy();
 
-  /// Copies in the background. The pages of `from` must be sound (page_check.hpp); checksums are left to the caller.
-  /// This and wait() throw storage_error: corrupt, format (LMDB refuses the file), full, io.
+  /// Starts copying in the background. The pages of `from` must be intact (page_check.hpp). The caller verifies the checksums of the
+  /// values. start() and wait() throw storage_error: corrupt, format (LMDB rejects the file), full, io.
   void start(const directories& from);
   void wait(const job_options& job);
-  /// After wait(): opens the copies as a node's data. They belong to no log or cluster, and are not served before end_initialization().
+  /// Moves the copies into place, and opens them as a node's data. Call this after wait(). The copies belong to no log and no cluster, and
+  /// no node serves them before end_initialization().
   std::vector<std::unique_ptr<store>> finish();
 
  private:
   const directories to_;
   const node_store_options options_;
   std::deque<directory_lock> locks_;
-  std::uint64_t bytes_ = 0;  // of the backup
+  std::uint64_t bytes_ = 0;  // the total size of the backup's data files
   std::stop_source stop_;
   pipeline_stage stage_;
 };

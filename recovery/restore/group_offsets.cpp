@@ -14,7 +14,8 @@ namespace {
 
 std::string offsets_prefix() { return std::string(feed_notes_prefix) + group_offsets_prefix; }
 
-// Its offset; 0 if there is none.
+// Returns the offset at which the numbering of events last resumed after a recovery, at or before `sequence`. Returns 0 if the numbering
+// has never jumped.
 std::uint64_t last_jump_up_to(const std::vector<feed::offset_jump>& jumps, std::uint64_t sequence) {
   std::uint64_t offset = 0;
   for (const auto& jump : jumps)
@@ -58,7 +59,7 @@ void group_offsets::add_group(const std::string& group, const feed::offset_map& 
     }
     r.committed.resize(feed::count_partitions(r.parts, shards_.before));
     r.passed.resize(r.committed.size());
-    r.now.resize(feed::count_partitions(r.parts, shards_.then));
+    r.now.resize(feed::count_partitions(r.parts, shards_.after));
     for (const auto& [partition, at] : partitions) r.committed[partition] = at;
     readers_.push_back(std::move(r));
   }
@@ -74,7 +75,7 @@ void group_offsets::add_shard(const snapshot& old, std::uint64_t end) {
   }
 }
 
-void group_offsets::take_old(const journal_record& r, shard_id in) {
+void group_offsets::add_old_record(const journal_record& r, shard_id in) {
   const auto offset = r.sequence * shards_.before + in;
   for (auto& one : readers_) {
     if (!one.reads(r)) continue;
@@ -89,24 +90,25 @@ void group_offsets::take_old(const journal_record& r, shard_id in) {
   }
 }
 
-void group_offsets::take_new(const journal_record& r, shard_id in) {
+void group_offsets::add_new_record(const journal_record& r, shard_id in) {
   for (auto& one : readers_) {
     if (!one.reads(r) || r.events.empty()) continue;
     const auto found = one.read_in_record.extract({r.subject.context, r.subject.id, r.version});
     const auto read = found ? found.mapped() : 0;
-    auto& p = one.now[one.partition_of(r, {in, shards_.then})];
+    auto& p = one.now[one.partition_of(r, {in, shards_.after})];
     (p.has_unread ? one.read_again : p.offset) += read;
     p.has_unread = p.has_unread || read < r.events.size();
   }
 }
 
-// It describes one offset of one partition.
+// A group's metadata describe one offset in one partition, so they are kept only if that offset is unchanged.
 bool group_offsets::keeps_metadata(const reader& r, std::size_t partition) const {
   return !shards_.moves() && r.committed[partition] && r.committed[partition]->offset == r.now[partition].offset;
 }
 
-// Where events have moved, every partition gets an offset: without one, a Kafka client may begin at the end.
-void group_offsets::write(transaction& first_shard) const {
+// If events have moved, every partition gets an offset. In a partition without an offset, a Kafka client may start at the end and skip
+// events.
+void group_offsets::write(write_transaction& first_shard) const {
   std::map<std::string, feed::offset_map> by_group;
   for (const auto& r : readers_)
     for (std::uint32_t p = 0; p < r.now.size(); ++p)
@@ -119,7 +121,8 @@ std::vector<std::string> group_offsets::not_kept() const {
   auto all = unknown_topics_;
   for (const auto& r : readers_) {
     const auto whose = "group '" + r.group + "' in " + r.topic;
-    if (r.read_again > 0) all.push_back("the exact position of " + whose + ": it reads " + std::to_string(r.read_again) + " events again");
+    if (r.read_again > 0)
+      all.push_back("the exact position of " + whose + ": the group will read " + std::to_string(r.read_again) + " events again");
     bool loses_metadata = false;
     for (std::size_t p = 0; p < r.committed.size(); ++p)
       loses_metadata = loses_metadata || (r.committed[p] && !r.committed[p]->metadata.empty() && !keeps_metadata(r, p));

@@ -1,7 +1,8 @@
-// Translates the offsets of consumer groups for `restore`.
+// Translates the committed offsets of consumer groups during a restore.
 //
-// An offset counts the events of one partition. A restore leaves events out, or moves them to other partitions. In each new partition, a
-// group resumes at the first event that it has not read. So it misses none, but it rereads those that follow an unread one.
+// An offset counts the events of one partition. A restore may leave events out, or move them to other partitions, so the old offsets would
+// be wrong. In each new partition, a group resumes at the first event that it has not read. The group therefore misses no event, but it
+// reads again the events that come after an unread event.
 #pragma once
 
 #include <cstdint>
@@ -22,17 +23,18 @@ namespace crema::storage {
 
 class group_offsets {
  public:
-  /// `first_shard`: of the data that are restored.
+  /// `first_shard` is shard 0 of the data being restored, which stores the groups' offsets.
   group_offsets(const snapshot& first_shard, const system_declaration& system, shard_change shards);
 
-  /// Each shard of those data, in order, before any record. `end`: the first of its sequences that is not kept.
+  /// Call this for each shard of the old data, in order, before any record. `end` is the shard's first sequence that is not kept.
   void add_shard(const snapshot& old, std::uint64_t end);
-  /// Each record that is kept, in order: as it was stored, and then, before the next one, as it is stored now.
-  void take_old(const journal_record& r, shard_id in);
-  void take_new(const journal_record& r, shard_id in);
+  /// Call both functions for each record that is kept, in order: add_old_record() with the record as it was stored, and add_new_record()
+  /// with the record as the restored data store it.
+  void add_old_record(const journal_record& r, shard_id in);
+  void add_new_record(const journal_record& r, shard_id in);
 
-  void write(transaction& first_shard) const;
-  /// What could not be kept, as restore_report::not_kept has it.
+  void write(write_transaction& first_shard) const;
+  /// Describes what could not be kept, as phrases for restore_report::not_kept.
   std::vector<std::string> not_kept() const;
 
  private:
@@ -40,19 +42,21 @@ class group_offsets {
     std::uint64_t offset = 0;
     bool has_unread = false;
   };
-  // One group in one topic.
+  // The position of one consumer group in one topic.
   struct reader {
     std::string group, topic;
-    const context_declaration* context = nullptr;  // nullptr: all
+    const context_declaration* context = nullptr;  // the topic's context; null for the topic of all contexts
     std::uint32_t parts = feed::default_parts;
-    std::vector<std::optional<feed::committed_offset>> committed = {};  // by old partition …
-    std::vector<std::uint64_t> passed = {};                             // … and the offset of its next event
+    std::vector<std::optional<feed::committed_offset>> committed = {};  // the group's committed offset in each old partition
+    std::vector<std::uint64_t> passed = {};                             // the offset of the next event in each old partition
     std::vector<new_partition> now = {};
-    // The events read of each record that is between take_old() and take_new(), by context, number and version.
+    // How many events the group has read of each record that has passed add_old_record() but not yet add_new_record(). The key is the
+    // record's context, aggregate id and version.
     std::map<std::tuple<std::uint16_t, std::uint64_t, std::uint64_t>, std::uint64_t> read_in_record = {};
-    std::uint64_t read_again = 0;  // events
-    // Of a single partition, by offsets in /events. From the earliest end of its shards on, the data may lack events that the group has
-    // counted. Its offset then does not tell which of the remaining events it has read.
+    std::uint64_t read_again = 0;  // how many events the group will read a second time
+    // The next two members are used only for a topic with one partition, which merges the events of all shards. Beyond the point where the
+    // shortest shard ends, events that the consumer group has counted may be missing. So an offset beyond that point does not show which
+    // events the group has read.
     std::vector<feed::offset_jump> merged_jumps = {};
     std::uint64_t complete_before = std::numeric_limits<std::uint64_t>::max();
 
@@ -68,7 +72,7 @@ class group_offsets {
   const shard_change shards_;
   std::vector<std::vector<feed::offset_jump>> jumps_;  // by old shard
   std::vector<reader> readers_;
-  std::vector<std::string> unknown_topics_;  // as not_kept() says it
+  std::vector<std::string> unknown_topics_;  // phrases for not_kept(), about topics that this system does not have
 };
 
 }  // namespace crema::storage

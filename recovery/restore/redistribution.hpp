@@ -1,9 +1,11 @@
-// Reshards records for `restore`: merges all shards into one, then splits that one.
+// Reshards records during a restore: it merges all old shards into one journal, and then splits that journal into the new shards.
 //
-// Aggregates that interact stay together. If its context declares a placement, an aggregate is placed by its state. Otherwise it follows
-// the aggregates that share its number, whose steps it confirmed, or that began its conversation, so partners mostly stay with their
-// caller. Failing that, its number decides. The first node that starts forwards messages whose receiver has moved. Numbers do not change;
-// shard_map.hpp locates aggregates whose number no longer gives their shard.
+// Aggregates that interact stay in the same shard. If an aggregate's context declares a placement, the aggregate's state decides its shard.
+// Otherwise the aggregate follows the aggregates that share its id, whose steps it confirmed, or that began its conversation. So
+// participants mostly stay with their caller. If none of these rules applies, the aggregate's id decides.
+//
+// The first node that starts forwards the messages whose receiver has moved. Ids do not change. shard_map.hpp locates the aggregates whose
+// shard can no longer be computed from their id.
 #pragma once
 
 #include <functional>
@@ -15,16 +17,18 @@
 namespace crema::storage {
 
 struct shard_change {
-  shard_id before = 1, then = 1;
-  bool keys_change = false;  ///< aggregates move, though the number of shards may stay
+  shard_id before = 1, after = 1;  ///< the number of shards before and after the restore
+  /// The placement or the split into microservices has changed, so aggregates move even if the number of shards stays the same.
+  bool keys_change = false;
 
-  bool moves() const noexcept { return before != then || keys_change; }
+  bool moves() const noexcept { return before != after || keys_change; }
 };
 
 using record_consumer = std::function<void(journal_record, shard_id)>;
 
-/// `read(take, is_last)` gives `take` the records of all shards in the order of their events; it is called up to three times. During the
-/// last, `write` gets them with their new shards. Throws storage_error (unsupported) if the shard of an aggregate cannot be told.
+/// `read(consumer, is_last)` must pass the records of all shards to the consumer, in the order of their events. It is called up to three
+/// times. During the last call, `write` receives each record with its new shard. Throws storage_error (unsupported) if the shard of an
+/// aggregate cannot be determined.
 restored_placement redistribute(const system_declaration& system, shard_change shards, std::uint16_t partitions,
                                 const std::function<void(const record_consumer&, bool is_last)>& read, const record_consumer& write);
 

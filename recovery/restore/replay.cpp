@@ -21,28 +21,28 @@ replay::replay(store& to, const system_declaration& system, const job_options& j
   if (target == onto::empty)
     views_.emplace(to, writing_, system, job);
   else
-    for (auto& numbers : used_) numbers.add_all_up_to(std::numeric_limits<std::uint64_t>::max());
+    for (auto& ids : used_) ids.add_all_up_to(std::numeric_limits<std::uint64_t>::max());
 }
 
-void replay::take(batched_record r) {
+void replay::handle(batched_record r) {
   end_ = std::max(end_, r.record->sequence + r.record->width());
-  taken_.push_back(std::move(r));
-  if (taken_.size() == record_batch_size) pass_on();
+  unsubmitted_.push_back(std::move(r));
+  if (unsubmitted_.size() == record_batch_size) submit_batch();
 }
 
 std::optional<std::string> replay::finish() {
-  pass_on();
+  submit_batch();
   deriver_.post([this] { flush(); });
   deriver_.wait();
   committer_.wait();
-  assert_that(taken_.empty() && open_.items.empty(), "a replay finishes only after it has committed every record");
+  assert_that(unsubmitted_.empty() && open_.items.empty(), "a replay finishes only after it has committed every record");
   return views_ ? views_->finish() : std::nullopt;
 }
 
-void replay::pass_on() {
-  const auto records = std::make_shared<record_batch>(std::exchange(taken_, {}));
-  taken_.reserve(record_batch_size);
-  if (views_) views_->take(records);
+void replay::submit_batch() {
+  const auto records = std::make_shared<record_batch>(std::exchange(unsubmitted_, {}));
+  unsubmitted_.reserve(record_batch_size);
+  if (views_) views_->handle(records);
   deriver_.post([this, records] {
     for (auto& r : *records) add(r.record, r.body);
   });

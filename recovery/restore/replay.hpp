@@ -6,22 +6,23 @@
 #include <vector>
 
 #include "core/base/process/mutex.hpp"
-#include "storage/layout/used_numbers.hpp"
+#include "storage/layout/used_ids.hpp"
 #include "storage/maintenance/view_writer.hpp"
 
 namespace crema::storage {
 
-/// Replays records into one store, and derives the same rows as a running node. One pipeline stage derives the rows, a second one commits
-/// them, and further ones build the views. One thread calls it.
+/// Replays records into one store, and derives the same rows as a running node would. One pipeline stage derives the rows, a second stage
+/// commits them, and further stages build the views. Only one thread may call the methods.
 class replay {
  public:
-  /// The views of a copy are left unchanged: they may lag its journal, and a node continues from their checkpoints.
+  /// Whether the target store is empty, or a copy that already has data. The views of a copy are left unchanged: they may lag behind its
+  /// journal, and a node continues from their checkpoints.
   enum class onto : bool { empty, copy };
 
   replay(store& to, const system_declaration& system, const job_options& job, onto target = onto::empty);
 
-  /// Blocks while the stages are busy, and throws their exceptions.
-  void take(batched_record r);
+  /// Adds the next record. Blocks while the stages are busy, and rethrows their exceptions.
+  void handle(batched_record r);
   /// The sequence after the last record.
   std::uint64_t end() const noexcept { return end_; }
   /// Commits the remaining records. Returns the result of view_writer::finish().
@@ -36,10 +37,10 @@ class replay {
   };
   struct batch {
     std::vector<commit_item> items;
-    boost::unordered_flat_map<std::pair<std::uint16_t, std::uint64_t>, aggregate> aggregates;  // by context and number
+    boost::unordered_flat_map<std::pair<std::uint16_t, std::uint64_t>, aggregate> aggregates;  // by context and id
   };
 
-  void pass_on();
+  void submit_batch();
   void add(const std::shared_ptr<journal_record>& r, std::string_view stored_body);
   void flush();
   aggregate& find(const context_declaration& context, std::uint64_t id);
@@ -49,9 +50,11 @@ class replay {
   const system_declaration& system_;
   journal_writer journal_;
   const bool keeps_times_;
-  batch open_, committing_;         // `to_` may have neither yet
-  std::vector<used_numbers> used_;  // by context
-  record_batch taken_;              // this and end_ belong to the calling thread
+  // The batch being filled and the batch being committed. `to_` may not contain their changes yet.
+  batch open_, committing_;
+  std::vector<used_ids> used_;  // by context
+  // Only the calling thread uses this member and end_.
+  record_batch unsubmitted_;
   std::uint64_t end_ = journal_.next_sequence();
   mutex writing_;
   std::optional<view_writer> views_;

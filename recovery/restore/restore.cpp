@@ -1,5 +1,5 @@
-// `restore`: resolves the target, then replays the journal into new data. On the way, records may be redistributed.
-// `restore_by_copy`: where none of that is needed, checks and copies the backup.
+// restore() replays the journal into new data, up to a target, and may redistribute the records among shards.
+// restore_by_copy() checks and copies the backup's files, which is enough if nothing has to change.
 #include "recovery/restore/restore.hpp"
 
 #include <algorithm>
@@ -20,10 +20,10 @@
 #include "recovery/restore/group_offsets.hpp"
 #include "recovery/restore/redistribution.hpp"
 #include "recovery/restore/replay.hpp"
-#include "recovery/tables/history.hpp"
-#include "recovery/tables/lineage.hpp"
+#include "recovery/tables/epoch_history.hpp"
 #include "recovery/tables/open_items.hpp"
 #include "recovery/tables/restore_marks.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
@@ -36,7 +36,7 @@
 #include "storage/tables/format.hpp"
 #include "storage/tables/global_view.hpp"
 #include "storage/tables/reference_part.hpp"
-#include "storage/tables/stored_books.hpp"
+#include "storage/tables/stored_invariants.hpp"
 #include "storage/tables/stored_schema.hpp"
 
 namespace crema::storage {
@@ -47,7 +47,7 @@ namespace {
 constexpr std::int64_t jitter_ms = 1000;
 constexpr std::size_t candidates_shown = 10;
 
-[[noreturn]] void refuse_record(std::uint64_t offset, const std::string& what) {
+[[noreturn]] void reject_record(std::uint64_t offset, const std::string& what) {
   throw storage_error(storage_errc::corrupt, "record " + std::to_string(offset) + " " + what + "; restore up to it with --to " +
                                                  std::to_string(offset - 1) + ", or from another backup");
 }
@@ -56,15 +56,16 @@ constexpr std::size_t candidates_shown = 10;
 std::uint64_t end_by_time(const data_source& from, const system_declaration& system, timestamp time, timestamp now,
                           timestamp complete_until) {
   const auto types = system.catalog();
-  std::vector<std::pair<std::uint64_t, timestamp>> ends;  // the offset of a record's last event, and when it was recorded
+  // The candidates: the offset of a record's last event, and the record's time.
+  std::vector<std::pair<std::uint64_t, timestamp>> ends;
   auto earliest_ms = std::numeric_limits<std::int64_t>::max(), latest_ms = std::numeric_limits<std::int64_t>::min();
-  bool inside = false;      // of a run of records that are not later
-  bool is_reached = false;  // by a record of the last such run, or after it
+  bool inside = false;      // whether the scan is in a run of records that are not later than `time`
+  bool is_reached = false;  // whether a record in or after the last such run has reached `time`
   for (merged_log log(from); const auto next = log.next();) {
     const auto& raw = next->raw;
     const auto offset = log.offset_of(*next);
     if (!raw.intact())
-      refuse_record(offset, "of partition " + std::to_string(raw.partition) + " is damaged, so later records cannot be identified");
+      reject_record(offset, "of partition " + std::to_string(raw.partition) + " is damaged, so later records cannot be identified");
     const auto record = decode_head(raw.sequence, raw.body, types);
     earliest_ms = std::min(earliest_ms, record.at.ms);
     latest_ms = std::max(latest_ms, record.at.ms);
@@ -99,7 +100,8 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
 }
 
 std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
-  constexpr std::uint64_t epoch_s_from = 1'000'000'000, epoch_ms_from = 1'000'000'000'000;  // 2001; before that nobody ran this
+  // A time in 2001, in seconds and in milliseconds. A larger number may be a Unix time that was given by mistake.
+  constexpr std::uint64_t epoch_s_from = 1'000'000'000, epoch_ms_from = 1'000'000'000'000;
   const auto last = merged_log(from).end_offset() - 1;
   if (offset >= 1 && offset <= last) return offset;
   const auto asked = "--to " + std::to_string(offset);
@@ -112,8 +114,9 @@ std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
   throw_format_error(asked + " is not an event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
 }
 
-// The offsets of the steps that follow the target, and whose roots do not. A chain is restored whole. Its records follow each other, so
-// the last one of some shard before the target belongs to it.
+// Returns the offsets of the steps that come after the target, although their coordinator's record does not. They are kept too, because a
+// transaction is restored whole. A transaction's records are consecutive, so it is enough to examine each shard's last record before the
+// target.
 std::set<std::uint64_t> steps_beyond(const data_source& from, const type_catalog& types, std::uint64_t target) {
   std::set<std::uint64_t> offsets;
   for (shard_id shard = 0; shard < from.size() && shard < target; ++shard) {
@@ -123,9 +126,9 @@ std::set<std::uint64_t> steps_beyond(const data_source& from, const type_catalog
     const auto raw = log.next();
     if (!raw || raw->sequence > sequence || !raw->intact()) continue;
     auto r = std::make_shared<journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types));
-    if (r->root) r = read_record(*from[r->root->shard]->read(), r->root->sequence, types);
-    for (const auto& partner : r ? r->partners : std::vector<record_ref>())
-      if (const auto offset = partner.sequence * from.size() + partner.shard; offset > target && partner.sequence > r->sequence)
+    if (r->coordinator) r = read_record(*from[r->coordinator->shard]->read(), r->coordinator->sequence, types);
+    for (const auto& participant : r ? r->participant_steps : std::vector<record_ref>())
+      if (const auto offset = participant.sequence * from.size() + participant.shard; offset > target && participant.sequence > r->sequence)
         offsets.insert(offset);
   }
   return offsets;
@@ -150,13 +153,14 @@ void check_source(const data_source& from, const system_declaration& system) {
   }
 }
 
-// A receiver knows a repeated notification by its id, so that must not change with the history. False: the record has none to be noted.
-bool keep_notification_ids(journal_record& r, const history_list& histories) {
+// Stores the original id in each of the record's notifications (messages to people). A receiver recognizes a duplicate by its id, so a
+// restore must not change the id. Returns whether the record has changed.
+bool keep_notification_ids(journal_record& r, const timeline_list& timelines) {
   bool changed = false;
   const auto keep = [&](stored_message& m) {
-    if (!m.ref.is_call() || m.first_history != 0) return;
+    if (!m.ref.is_call() || m.first_timeline != 0) return;
     m.first_id = m.external_id();
-    m.first_history = std::stoull(histories.of(m.first_id.sequence), nullptr, 16);
+    m.first_timeline = std::stoull(timelines.of(m.first_id.sequence), nullptr, 16);
     changed = true;
   };
   for (auto& m : r.messages) keep(m);
@@ -164,27 +168,28 @@ bool keep_notification_ids(journal_record& r, const history_list& histories) {
   return changed;
 }
 
-// One pass over the records up to the target: follows their chains of checksums, and counts them.
+// One pass over the records up to the target. It verifies each shard's chain of checksums, and counts the records.
 class checked_log {
  public:
   checked_log(const data_source& from, const type_catalog& types, const restore_target& upto, const job_options& job,
-              const std::string& doing)
+              const std::string& progress_label)
       : upto_(upto),
-        owed_(upto.sequence ? steps_beyond(from, types, *upto.sequence) : std::set<std::uint64_t>()),
+        expected_steps_(upto.sequence ? steps_beyond(from, types, *upto.sequence) : std::set<std::uint64_t>()),
         partitions_(partitions_of(*from.front())),
         checksums_(from.size()),
         log_(from),
-        progress_(job, doing, upto.sequence ? *upto.sequence + 1 : log_.end_offset()) {}
+        progress_(job, progress_label, upto.sequence ? *upto.sequence + 1 : log_.end_offset()) {}
 
   std::optional<merged_log::entry> next() {
     auto next = log_.next();
-    for (; next && upto_.sequence && log_.offset_of(*next) > *upto_.sequence && owed_.erase(log_.offset_of(*next)) == 0; next = log_.next())
-      if (owed_.empty()) return std::nullopt;
+    for (; next && upto_.sequence && log_.offset_of(*next) > *upto_.sequence && expected_steps_.erase(log_.offset_of(*next)) == 0;
+         next = log_.next())
+      if (expected_steps_.empty()) return std::nullopt;
     if (!next) return std::nullopt;
     const auto& [shard, raw] = *next;
-    if (raw.partition >= partitions_) refuse_record(raw.sequence, "belongs to an unknown partition");
+    if (raw.partition >= partitions_) reject_record(raw.sequence, "belongs to an unknown partition");
     if (!raw.intact() || raw.previous_checksum != checksums_[shard])
-      refuse_record(raw.sequence, "is damaged or does not follow the one before it");
+      reject_record(raw.sequence, "is damaged or does not follow the one before it");
     checksums_[shard] = raw.checksum;
     progress_.reach(log_.offset_of(*next));
     return next;
@@ -206,22 +211,23 @@ class checked_log {
 
  private:
   const restore_target& upto_;
-  std::set<std::uint64_t> owed_;  // see steps_beyond()
+  // The offsets from steps_beyond() that have not been read yet.
+  std::set<std::uint64_t> expected_steps_;
   const std::uint16_t partitions_;
-  std::vector<std::uint64_t> checksums_;  // of the last record, by shard
+  std::vector<std::uint64_t> checksums_;  // the checksum of each shard's last record
   merged_log log_;
   progress_meter progress_;
   std::map<std::uint16_t, std::uint64_t> records_of_;
   restore_report report_;
 };
 
-// Brings all shards to the same sequence. So no later record precedes a restored one in the merged order.
-void end_equally(std::deque<replay>& shards, timestamp at) {
+// Brings all shards to the same sequence by appending empty records. No new record can then precede a restored record in the merged order.
+void pad_to_common_sequence(std::deque<replay>& shards, timestamp at) {
   journal_record last;
   last.at = at;
   for (const auto& s : shards) last.sequence = std::max(last.sequence, s.end() - 1);
   for (auto& s : shards)
-    if (s.end() <= last.sequence) s.take({std::make_shared<journal_record>(last)});
+    if (s.end() <= last.sequence) s.handle({std::make_shared<journal_record>(last)});
   for (const auto& s : shards) assert_that(s.end() == last.sequence + 1, "restored shards end at the same sequence");
 }
 
@@ -236,8 +242,8 @@ struct omitted_events {
   std::int64_t earliest_ms = std::numeric_limits<std::int64_t>::max();
 };
 
-// The events after the cut, which merged_log omits.
-omitted_events events_behind_cut(const data_source& from, const type_catalog& types) {
+// Counts the events that the restore leaves out, because they come after the point at which the shards are consistent.
+omitted_events events_after_cut(const data_source& from, const type_catalog& types) {
   const merged_log log(from);
   omitted_events events;
   for (shard_id s = 0; s < from.size(); ++s) {
@@ -259,10 +265,10 @@ data_source checked_and_cut(data_source from, const system_declaration& system) 
   return from;
 }
 
-// All of a restore but the writing of records, so that a dry run reports the same.
+// Does all the work of a restore except for writing the records, so that a dry run produces the same report as a real restore.
 class conversion {
  public:
-  /// Gets each record with its new shard.
+  /// Receives each record, with its new shard.
   using writer = std::function<void(batched_record)>;
 
   conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards, const job_options& job)
@@ -275,40 +281,41 @@ class conversion {
     change_ = {static_cast<shard_id>(from.size()), shards, std::ranges::any_of(from, is_rearranged)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
     for (const auto* const s : from) {
-      groups_->add_shard(*s->read(), from_.cut.ends.at(histories_.size()));
-      histories_.emplace_back(*s);
+      groups_->add_shard(*s->read(), from_.cut.ends.at(timelines_.size()));
+      timelines_.emplace_back(*s);
     }
   }
 
-  /// Once. `doing` is what the progress of the last pass is called.
-  restore_report run(const std::string& doing, const writer& write) {
-    const auto give = [&](batched_record one) {
+  /// Passes each record to `write`. Call this only once. `progress_label` names the last pass in progress reports.
+  restore_report run(const std::string& progress_label, const writer& write) {
+    const auto emit_record = [&](batched_record one) {
       const auto& r = *one.record;
       const auto shard = one.shard;
-      assert_that(shard < change_.then, "each restored record belongs to a shard of the new data");
-      groups_->take_new(r, shard);
+      assert_that(shard < change_.after, "each restored record belongs to a shard of the new data");
+      groups_->add_new_record(r, shard);
       dead_letters_ = dead_letters_ + (r.dead_lettered ? 1 : 0) - r.dead_letters_removed.size();
       write(std::move(one));
     };
     if (change_.moves()) {
-      const auto read_all = [&](const record_consumer& take, bool is_last) {
-        read(is_last ? doing : looking, is_last, [&](const batched_record& one) { take(std::move(*one.record), one.shard); });
+      const auto read_all = [&](const record_consumer& handle, bool is_last) {
+        read(is_last ? progress_label : reading_label, is_last,
+             [&](const batched_record& one) { handle(std::move(*one.record), one.shard); });
       };
       shard_map_ = redistribute(system_, change_, partitions_of(*from_.front()), read_all, [&](journal_record r, shard_id shard) {
-        give({std::make_shared<journal_record>(std::move(r)), {}, shard});
+        emit_record({std::make_shared<journal_record>(std::move(r)), {}, shard});
       });
     } else {
-      read(doing, true, give);
+      read(progress_label, true, emit_record);
     }
     complete_report();
-    if (highest_number(from_, forgotten_key()) > 0)
+    if (highest_number(from_, idempotency_horizon_key()) > 0)
       report_.not_kept.emplace_back("the age of idempotency keys: expired ones are valid again for runtime.idempotencyHours");
     return report_;
   }
 
-  /// In place of run(), for records that are copied as they are. It decodes only their heads.
-  restore_report check(const std::string& doing) {
-    checked_log log(from_, types_, upto_, job_, doing);
+  /// Used instead of run() if the records are copied unchanged. It verifies and counts the records, and decodes only their heads.
+  restore_report check(const std::string& progress_label) {
+    checked_log log(from_, types_, upto_, job_, progress_label);
     for (journal_record r; const auto next = log.next();) {
       const auto head = decode_head(next->raw.sequence, next->raw.body, types_);
       r.sequence = head.sequence;
@@ -317,20 +324,21 @@ class conversion {
       r.subject.id = head.id;
       r.events.resize(head.events);
       log.count(r, next->shard);
-      groups_->take_old(r, next->shard);
-      groups_->take_new(r, next->shard);
+      groups_->add_old_record(r, next->shard);
+      groups_->add_new_record(r, next->shard);
     }
     for (shard_id s = 0; s < from_.size(); ++s)
       if (log.last_checksum(s) != read_chain_end(*from_[s]->read()).checksum)
-        refuse_record(log.report(system_).last_offset + 1, "is missing at the end of the journal");
+        reject_record(log.report(system_).last_offset + 1, "is missing at the end of the journal");
     report_ = log.report(system_);
     complete_report();
     return report_;
   }
 
-  /// Call after run() or check(). Writes the data that the records do not imply: where old numbers live, that none is allocated twice,
-  /// which contexts are stopped, the offsets of consumer groups, the progress of schedules, losses, and that this is a restore.
-  void write_notes(store& to, shard_id shard, timestamp now) const {
+  /// Call this after run() or check(). It writes the data that cannot be derived from the records: the shard map, the id counters (so that
+  /// no id is allocated twice), the stopped contexts, the offsets of consumer groups, the progress of schedules, the open items, and the
+  /// restore mark.
+  void write_metadata(store& to, shard_id shard, timestamp now) const {
     const auto tx = to.write();
     if (change_.moves())
       shard_map::write(*tx, shard_map_, shard, system_);
@@ -340,7 +348,7 @@ class conversion {
       const auto key = counter_key(c.id);
       const auto own = read_number(*tx, table::meta, key).value_or(0);
       const auto old = read_number(*tx, table::meta, allocated_before_key(c.id)).value_or(0);
-      const auto named = from_.cut.last_numbers.contains(c.index) ? from_.cut.last_numbers.at(c.index) : 0;
+      const auto named = from_.cut.last_ids.contains(c.index) ? from_.cut.last_ids.at(c.index) : 0;
       if (const auto allocated = std::max({old, named, change_.moves() ? highest_number(from_, key) : 0}); allocated > own)
         tx->put(table::meta, key, number_key(allocated));
     }
@@ -353,13 +361,14 @@ class conversion {
     tx->commit();
   }
 
-  static constexpr const char* looking = "reading the journal";
+  static constexpr const char* reading_label = "reading the journal";
 
  private:
-  // The journal has the due times that were sent. This adds when a schedule began, or last had no command.
-  void keep_schedule_marks(transaction& tx, shard_id shard) const {
+  // Copies the stored progress of each schedule. The journal shows only the due times at which a schedule sent a command. It does not show
+  // when the schedule began, or when it was last due without a command.
+  void keep_schedule_marks(write_transaction& tx, shard_id shard) const {
     for (const auto& schedule : system_.schedules) {
-      if (!fires_in(system_, schedule, {shard, change_.then})) continue;
+      if (!fires_in(system_, schedule, {shard, change_.after})) continue;
       std::optional<schedule_mark> before;
       for (std::size_t s = 0; !before && s < from_.size(); ++s) before = read_schedule_mark(*from_[s]->read(), schedule.name);
       const auto sent = read_schedule_mark(tx, schedule.name);
@@ -370,15 +379,15 @@ class conversion {
     }
   }
 
-  void keep_losses(transaction& tx, shard_id shard) const {
+  void keep_losses(write_transaction& tx, shard_id shard) const {
     constexpr timestamp end_of_time{std::numeric_limits<std::int64_t>::max()};
     for (shard_id old = 0; old < from_.size(); ++old)
       for (const auto& entry : losses_until(*from_[old]->read(), upto_.sequence ? report_.last_time : end_of_time))
-        restore_loss_entry(tx, entry, old, {shard, change_.then}, change_.moves(), system_);
+        restore_loss_entry(tx, entry, old, {shard, change_.after}, change_.moves(), system_);
     for (const auto& found : from_.cut.inconsistencies)
       if (!upto_.sequence || found.offset <= *upto_.sequence)
         for (const auto& entry : found.open_items)
-          restore_loss_entry(tx, entry, found.lost_by, {shard, change_.then}, change_.moves(), system_);
+          restore_loss_entry(tx, entry, found.lost_by, {shard, change_.after}, change_.moves(), system_);
   }
 
   void complete_report() {
@@ -393,8 +402,8 @@ class conversion {
     list_other_losses();
   }
 
-  restore_report walk(const std::string& doing, const writer& visit) const {
-    checked_log log(from_, types_, upto_, job_, doing);
+  restore_report walk(const std::string& progress_label, const writer& visit) const {
+    checked_log log(from_, types_, upto_, job_, progress_label);
     const auto next = [&] { return log.next(); };
     decode_records(types_, job_, next, [&](const std::shared_ptr<record_batch>& batch) {
       for (auto& one : *batch) {
@@ -405,45 +414,46 @@ class conversion {
     return log.report(system_);
   }
 
-  // A sender consumes a message or a verdict at a later sequence than its receiver records it. A receiver drops what it has already.
+  // Whether the receiving shard's restored data may lack a message or commit decision that the sender's record `by` marks as delivered. If
+  // so, the restore removes that mark, so that it is sent again. That is safe, because a receiver discards duplicates.
   bool may_be_lost(const outbox_ref& consumed, const journal_record& by) const {
     if (consumed.is_open_record()) return by.skips() && by.sequence >= std::ranges::min(from_.cut.ends);
     const auto to = destination_shard(consumed.where);
     return to && by.sequence >= from_.cut.ends.at(*to) && consumed.id.sequence != by.sequence;
   }
 
-  void read(const std::string& doing, bool is_last, const writer& take) {
-    report_ = walk(doing, [&](batched_record one) {
+  void read(const std::string& progress_label, bool is_last, const writer& handle) {
+    report_ = walk(progress_label, [&](batched_record one) {
       auto& r = *one.record;
-      if (is_last) groups_->take_old(r, one.shard);
+      if (is_last) groups_->add_old_record(r, one.shard);
       if (std::erase_if(r.consumed, [&](const outbox_ref& c) { return may_be_lost(c, r); }) > 0) one.body.clear();
-      if (keep_notification_ids(r, histories_[one.shard])) one.body.clear();
-      take(std::move(one));
+      if (keep_notification_ids(r, timelines_[one.shard])) one.body.clear();
+      handle(std::move(one));
     });
   }
 
-  // Behind a target, the journal may be damaged, so it is not read.
+  // Reports the events that are not kept. The journal after a target is not read, because it may be damaged.
   void list_lost_events() {
     if (upto_.sequence) {
       std::uint64_t last = 0;
       for (std::size_t s = 0; s < from_.size(); ++s) last = std::max(last, (next_sequence(*from_[s]->read()) - 1) * from_.size() + s);
       if (last > report_.last_offset)
         report_.not_kept.push_back("the events after offset " + std::to_string(report_.last_offset) + " (--to)");
-    } else if (const auto events = events_behind_cut(from_, types_).count; events > 0) {
-      report_.not_kept.push_back(std::to_string(events) + " events that were recorded after the last moment at which the shards agree");
+    } else if (const auto events = events_after_cut(from_, types_).count; events > 0) {
+      report_.not_kept.push_back(std::to_string(events) +
+                                 " events that were recorded after the last moment at which the shards' copies are consistent");
     }
   }
 
   void list_other_losses() {
     auto& all = report_.not_kept;
-    all.emplace_back("the history: members of groups join again, and a reader that keeps its own position must start over");
+    all.emplace_back("the timeline: members of groups join again, and a reader that keeps its own position must start over");
     for (auto& what : groups_->not_kept()) all.push_back(std::move(what));
     if (!change_.moves()) return;
     for (const auto& v : system_.views)
-      if (highest_number(from_, view_number_key(v.resource.id.id)) > 0)
-        all.push_back("the numbers of the rows of /" + v.resource.collection);
-    if (dead_letters_ > 0 && (change_.before > 1 || change_.keys_change)) all.emplace_back("the numbers of the dead letters");
-    if (change_.before > 1) all.emplace_back("the order of existing rows: lists may show them by number instead of by time");
+      if (highest_number(from_, view_counter_key(v.resource.id.id)) > 0) all.push_back("the ids of the rows of /" + v.resource.collection);
+    if (dead_letters_ > 0 && (change_.before > 1 || change_.keys_change)) all.emplace_back("the ids of the dead letters");
+    if (change_.before > 1) all.emplace_back("the order of existing rows: lists may show them by id instead of by time");
   }
 
   const data_source from_;
@@ -453,13 +463,15 @@ class conversion {
   const type_catalog types_ = system_.catalog();
   shard_change change_;
   std::unique_ptr<group_offsets> groups_;
-  std::vector<history_list> histories_;  // by shard
+  std::vector<timeline_list> timelines_;  // by shard
   restored_placement shard_map_;
   std::size_t dead_letters_ = 0;
   restore_report report_;
 };
 
-// Whether each shard has all that another one has taken from it, or has seen it receive. A shard's sequence is never behind such a thing.
+// Whether the shards' copies are consistent: each shard has every record that another shard has read from it, and every message that
+// another shard has seen it receive. Only the records after the lowest end need checking, because a shard's sequence is never lower than
+// that of a record on which it depends.
 bool shards_agree(const data_source& from, const system_declaration& system) {
   const auto types = system.catalog();
   std::vector<std::unique_ptr<snapshot>> now;
@@ -469,10 +481,11 @@ bool shards_agree(const data_source& from, const system_declaration& system) {
   const auto common = std::ranges::min(ends);
   if (common == std::ranges::max(ends)) return true;
   for (const auto& s : now) {
-    if (!read_open_records(*s, types).empty()) return false;  // its verdict may have been confirmed
-    const auto books = stored_books::read(*s, system);
-    for (shard_id peer = 0; books && peer < books->peers.size(); ++peer)
-      if (books->peers[peer].position > ends[peer]) return false;
+    // A transaction is unfinished in this shard's copy, but another shard's copy may already treat it as finished.
+    if (!read_open_records(*s, types).empty()) return false;
+    const auto invariants = stored_invariants::read(*s, system);
+    for (shard_id peer = 0; invariants && peer < invariants->peers.size(); ++peer)
+      if (invariants->peers[peer].position > ends[peer]) return false;
   }
   for (const auto& view : system.views) {
     if (!view.is_global()) continue;
@@ -490,7 +503,7 @@ bool shards_agree(const data_source& from, const system_declaration& system) {
   return true;
 }
 
-// Throws needs_replay where a replay would lead to other data than these.
+// Throws needs_replay if a replay would produce different data than a copy.
 void require_nothing_to_change(const data_source& from, const system_declaration& system) {
   for (const auto* const s : from) {
     const auto now = s->read();
@@ -503,8 +516,8 @@ void require_nothing_to_change(const data_source& from, const system_declaration
   if (!shards_agree(checked_and_cut(from, system), system)) throw needs_replay("the shards were copied at different moments");
 }
 
-// Reading a value compares its checksum.
-void check_values_beside_the_journal(const data_source& from) {
+// Reads every value outside the journal, because reading a value verifies its checksum.
+void check_values_outside_journal(const data_source& from) {
   for (const auto* const s : from) {
     const auto now = s->read();
     (void)now->count(table::index);  // reads each block without unpacking it
@@ -514,17 +527,20 @@ void check_values_beside_the_journal(const data_source& from) {
   }
 }
 
-// A replay reads little but the journal, and refuses the backup if that little is damaged.
+// Runs `step`, and turns damage into needs_replay. A replay reads little besides the journal, so it may still succeed. If the parts that it
+// needs are damaged, the replay reports that.
 void replay_if_damaged(const std::function<void()>& step) try { step(); } catch (const storage_error& e) {
   if (e.code() != storage_errc::corrupt && e.code() != storage_errc::format) throw;
   const std::string what = e.what();
-  throw needs_replay("the backup is damaged: " + what.substr(0, what.find(';')));  // without the advice to restore
+  // Cuts off the error's advice to restore a backup.
+  throw needs_replay("the backup is damaged: " + what.substr(0, what.find(';')));
 }
 
-// Also drops the notes that a replay would not have, or writes anew.
-void begin_restored_history(store& copy, std::uint64_t history) {
+// Starts a new timeline in the copied data. Also erases the entries of the table `meta` that a restore by replay would not produce, or that
+// the restore writes again later.
+void begin_restored_timeline(store& copy, std::uint64_t timeline) {
   const auto tx = copy.write();
-  begin_history(*tx, history);
+  begin_timeline(*tx, timeline);
   for (const auto prefix : std::initializer_list<std::string_view>{feed_notes_prefix, "paused:", "reference/", "restored"}) {
     const auto at = tx->open(table::meta);
     for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
@@ -545,22 +561,22 @@ restore_target resolve_target(const data_source& from, const system_declaration&
 
 timestamp restorable_until(const data_source& from, const system_declaration& system, timestamp copied_until) {
   check_source(from, system);
-  return std::min(copied_until, timestamp{events_behind_cut(from, system.catalog()).earliest_ms - 1});
+  return std::min(copied_until, timestamp{events_after_cut(from, system.catalog()).earliest_ms - 1});
 }
 
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
                             const job_options& job, shard_id shards) {
   conversion records(from, system, resolved, shards == 0 ? static_cast<shard_id>(from.size()) : shards, job);
-  return records.run(conversion::looking, [](const batched_record&) {});
+  return records.run(conversion::reading_label, [](const batched_record&) {});
 }
 
-restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
-                       const restore_target& resolved, const job_options& job, timestamp now, std::uint64_t origin) {
+restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_timeline,
+                       const restore_target& resolved, const job_options& job, timestamp now, std::uint64_t generation) {
   for (const auto* const s : to) check_empty(*s);
   conversion records(from, system, resolved, static_cast<shard_id>(to.size()), job);
   const auto partitions = partitions_of(*from.front());
   const auto shards = static_cast<shard_id>(to.size());
-  for (shard_id s = 0; s < shards; ++s) prepare_to_restore(*to[s], system, partitions, new_history + s, {s, shards});
+  for (shard_id s = 0; s < shards; ++s) prepare_to_restore(*to[s], system, partitions, new_timeline + s, {s, shards});
 
   std::deque<replay> into;
   for (auto* const s : to) {
@@ -571,34 +587,35 @@ restore_report restore(const data_source& from, const data_target& to, const sys
   }
   auto report = records.run("replaying", [&](batched_record r) {
     auto& shard = into[r.shard];
-    shard.take(std::move(r));
+    shard.handle(std::move(r));
   });
-  end_equally(into, report.last_time);
+  pad_to_common_sequence(into, report.last_time);
   std::optional<std::string> view_failure;
   for (auto& shard : into)
     if (auto failure = shard.finish()) view_failure = std::move(failure);
-  for (shard_id s = 0; s < shards; ++s) records.write_notes(*to[s], s, now);
-  if (shards > 1) {  // the only shard has every number and all reference data
+  for (shard_id s = 0; s < shards; ++s) records.write_metadata(*to[s], s, now);
+  // A single shard already has every id and all reference data.
+  if (shards > 1) {
     shard_map::write_list(to, system);
     copy_reference_parts(to, system);
   }
-  introduce_restored_shards(to, system, origin != 0 ? origin : new_history);
+  introduce_restored_shards(to, system, generation != 0 ? generation : new_timeline);
   for (auto* const s : to) end_initialization(*s);
   if (view_failure) throw restored_without_view(*view_failure, std::move(report));
   return report;
 }
 
-std::uint64_t origin_of_automatic_restore(const data_source& from) {
+std::uint64_t generation_of_automatic_restore(const data_source& from) {
   std::string facts;
-  for (const auto* const s : from) facts += history_of(*s);
+  for (const auto* const s : from) facts += timeline_of(*s);
   for (const auto end : from.cut.ends) facts += number_key(end);
   return checksum(facts, 0) | 1U;
 }
 
 restore_report restore_by_copy(const data_source& from, const std::vector<std::filesystem::path>& backup,
                                const std::vector<std::filesystem::path>& to, const node_store_options& options,
-                               const system_declaration& system, std::uint64_t new_history, const job_options& job, timestamp now,
-                               std::uint64_t origin) {
+                               const system_declaration& system, std::uint64_t new_timeline, const job_options& job, timestamp now,
+                               std::uint64_t generation) {
   check_source(from, system);
   replay_if_damaged([&] { require_nothing_to_change(from, system); });
   const restore_target everything;
@@ -606,7 +623,7 @@ restore_report restore_by_copy(const data_source& from, const std::vector<std::f
   backup_copy files(to, options, job);
   pipeline_stage values(job);
   replay_if_damaged([&] {
-    values.post([&] { check_values_beside_the_journal(from); });
+    values.post([&] { check_values_outside_journal(from); });
     files.start(backup);
   });
   auto report = records.check("checking the backup");
@@ -616,11 +633,11 @@ restore_report restore_by_copy(const data_source& from, const std::vector<std::f
   });
   const auto copies = files.finish();
   for (shard_id s = 0; s < copies.size(); ++s) {
-    begin_restored_history(*copies[s], new_history + s);
-    records.write_notes(*copies[s], s, now);
+    begin_restored_timeline(*copies[s], new_timeline + s);
+    records.write_metadata(*copies[s], s, now);
   }
   if (copies.size() > 1) copy_reference_parts(data_target(copies), system);
-  introduce_restored_shards(data_target(copies), system, origin != 0 ? origin : new_history);
+  introduce_restored_shards(data_target(copies), system, generation != 0 ? generation : new_timeline);
   for (const auto& s : copies) end_initialization(*s);
   return report;
 }
@@ -635,7 +652,8 @@ std::string to_text(const restore_report& report) {
   for (const auto& service : report.paused)
     out.append("calls are paused: ")
         .append(service)
-        .append(with_program_name(", if the settings use it, until its data is reconciled; or see: crema calls resume\n"));
+        .append(with_program_name(
+            ", if the settings use this service, until its data is reconciled; to resume earlier, see: crema calls resume\n"));
   for (const auto& what : report.not_kept) out += "not kept: " + what + "\n";
   for (const auto& what : report.inconsistent) out += "inconsistent: " + what + "\n";
   if (!report.inconsistent.empty()) out += describe_open_items() + "\n";

@@ -8,67 +8,76 @@ namespace crema::storage {
 /// The point to restore to. At most one field is set; with neither, everything is restored.
 struct restore_target {
   std::optional<std::uint64_t> sequence;  ///< offset of the last event to keep
-  std::optional<timestamp> time;          ///< of the last record to keep
+  std::optional<timestamp> time;          ///< the time of the last record to keep
 };
 
 struct restore_report {
   std::uint64_t records = 0;
-  std::uint64_t last_offset = 0;                    ///< of the last event kept
-  timestamp last_time;                              ///< of its record
-  std::map<std::string, std::uint64_t> records_of;  ///< by context
-  std::vector<std::string> stopped;                 ///< contexts that an operator has stopped; they stay so
-  std::vector<std::string> paused;                  ///< external services: those in use get no calls at first
-  std::vector<std::string> not_kept;                ///< what the restored data lack: one phrase each
-  std::vector<std::string> inconsistent;            ///< see restore_cut
+  std::uint64_t last_offset = 0;                    ///< the offset of the last event that is kept
+  timestamp last_time;                              ///< the time of the record with that event
+  std::map<std::string, std::uint64_t> records_of;  ///< the number of records, by context
+  std::vector<std::string> stopped;                 ///< contexts that an operator has stopped; they stay stopped
+  /// External services whose calls are paused after the restore, if the settings use them.
+  std::vector<std::string> paused;
+  std::vector<std::string> not_kept;  ///< what the restored data lack, one phrase for each item
+  /// Kept records that depend on lost records, one phrase each. See restore_cut.
+  std::vector<std::string> inconsistent;
 };
 
-/// Converts a target to an offset. A time selects the last record at or before it; backward clock steps under a second are tolerated. Reads
-/// the whole journal for a time, and none of it for an offset.
-/// Throws storage_error (format) with the valid range if the offset is not in the journal, or the time is after `now`, before the first
-/// record or after the last. For an ambiguous time, the error lists the candidate offsets.
-/// A time after the last record is accepted up to `complete_until`.
+/// Converts a restore target to an offset. A time selects the last record at or before that time, which requires reading the whole journal.
+/// Backward steps of the clock under a second are tolerated.
+///
+/// Throws storage_error (format), with the valid range, in these cases:
+/// - The offset is not in the journal.
+/// - The time is after `now`, or before the first record.
+/// - The time is after both the last record and `complete_until`.
+/// - The time is ambiguous. The error then lists the candidate offsets.
 restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now,
                               timestamp complete_until = {});
 
-/// Up to when a restore keeps all events, if each shard has those up to `copied_until`.
+/// Returns the time up to which a restore keeps all events, given that each shard's copy has all its events up to `copied_until`.
 timestamp restorable_until(const data_source& from, const system_declaration& system, timestamp copied_until);
 
-/// What `restore` would keep. Writes nothing, and throws as it does. `shards`: into how many; 0: as before.
+/// A dry run: reports what restore() would keep. It writes nothing, and throws the same errors as restore(). `shards` is the number of
+/// shards to restore into, or 0 to keep the number.
 restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
                             const job_options& job = progress_to_stderr, shard_id shards = 0);
 
-/// Replays the journal of `from` into the empty `to`, up to a target from resolve_target. The shard count may differ (redistribution.hpp).
-/// A chain whose root lies beyond the target leaves no step. The restored data begin a new history with the random id
-/// `new_history`. Calls to external services stay paused until something recorded after
-/// `now` resumes them (restore_marks.hpp).
-/// `origin`: as in lineage.hpp; 0: `new_history` serves.
-/// Throws storage_error: format (`to` is not empty, `from` belongs to another system or lacks a shard),
-/// corrupt (a record of `from` is damaged), and write errors. Throws restored_without_view.
-restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
+/// Replays the journal of `from` into the empty stores `to`, up to a target from resolve_target(). The number of shards may differ
+/// (redistribution.hpp). If a transaction's coordinator record lies beyond the target, none of its steps is kept.
+///
+/// The restored data begin a new timeline with the random id `new_timeline`. `generation` is their generation (epoch_history.hpp); if it is
+/// 0, `new_timeline` is used. Calls to external services stay paused until something that is recorded after `now` resumes them
+/// (restore_marks.hpp).
+///
+/// Throws storage_error: format (`to` is not empty, or `from` belongs to another system or lacks a shard), corrupt (a record of `from` is
+/// damaged), and write errors. Throws restored_without_view if a projection fails.
+restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_timeline,
                        const restore_target& resolved, const job_options& job = progress_to_stderr, timestamp now = {},
-                       std::uint64_t origin = 0);
+                       std::uint64_t generation = 0);
 
-/// A view has failed on a record. The restored data are complete otherwise.
+/// Thrown if a view's projection has failed on a record. Apart from that view, the restored data are complete.
 struct restored_without_view : std::runtime_error {
   restored_without_view(const std::string& why, restore_report kept) : std::runtime_error(why), report(std::move(kept)) {}
   restore_report report;
 };
 
-/// The origin for nodes that each restore all of one backup by themselves. It is the same for all that have the same cut.
-std::uint64_t origin_of_automatic_restore(const data_source& from);
+/// Returns the generation (the id that all shards of a system share) for an automatic restore, in which each node restores the whole backup
+/// independently. All nodes that restore the same backup to the same point compute the same id.
+std::uint64_t generation_of_automatic_restore(const data_source& from);
 
-/// Why restore_by_copy did not copy. It has left no data in the target, and `restore` can do the work.
+/// Thrown by restore_by_copy(), with the reason why a copy is not enough. The target has no data then, and restore() can be used instead.
 struct needs_replay : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// Restores all of a backup into the same number of shards: copies its files, and checks every checksum meanwhile. `from` is opened from
-/// the directories `backup`, whose pages are fit to copy (page_check.hpp). Without directories `to`, it is a dry run.
-/// Throws needs_replay, and what `restore` throws.
+/// Restores a whole backup into the same number of shards by copying its files, and verifies every checksum meanwhile. `from` must be
+/// opened from the directories `backup`, whose pages must be safe to copy (page_check.hpp). If `to` is empty, this is a dry run. Throws
+/// needs_replay, and the same errors as restore().
 restore_report restore_by_copy(const data_source& from, const std::vector<std::filesystem::path>& backup,
                                const std::vector<std::filesystem::path>& to, const node_store_options& options,
-                               const system_declaration& system, std::uint64_t new_history, const job_options& job, timestamp now,
-                               std::uint64_t origin = 0);
+                               const system_declaration& system, std::uint64_t new_timeline, const job_options& job, timestamp now,
+                               std::uint64_t generation = 0);
 
 std::string to_text(const restore_report& report);
 

@@ -29,10 +29,11 @@ std::string describe_inconsistency(const journal_record& r, shard_id lost, const
   std::string subjects = r.arrived_from ? "" : name(r.subject);
   if (r.arrived_from)
     for (const auto& m : r.messages) subjects.append(subjects.empty() ? "" : ", ").append(name(m.to));
-  return subjects + " at " + to_iso_text(r.at) + " depends on what shard " + std::to_string(lost) + " has lost";
+  return subjects + " at " + to_iso_text(r.at) + " depends on a record that shard " + std::to_string(lost) + " has lost";
 }
 
-// A record follows its dependencies in the merged order, so one pass finds all that must go.
+// Lowers the ends until no kept record depends on a missing record. One pass is enough, because a record comes after its dependencies in
+// the merged order.
 void shorten(restore_cut& consistent, std::span<const store* const> shards, const system_declaration& system) {
   const auto types = system.catalog();
   auto all = consistent;
@@ -47,7 +48,8 @@ void shorten(restore_cut& consistent, std::span<const store* const> shards, cons
     if (!raw.intact()) return;
     const auto r = decode_body(raw.sequence, raw.partition, raw.body, types);
     auto needed = dependencies_of(r);
-    std::erase_if(needed, [&](const record_ref& d) { return d.shard == shard && d.sequence > r.sequence; });  // they are cut with it
+    // Later records of the same shard are cut together with this record.
+    std::erase_if(needed, [&](const record_ref& d) { return d.shard == shard && d.sequence > r.sequence; });
     const auto lacking_in = [&](const restore_cut& cut) {
       return std::ranges::find_if(needed, [&](const record_ref& d) { return d.sequence >= cut.ends.at(d.shard); });
     };
@@ -59,9 +61,9 @@ void shorten(restore_cut& consistent, std::span<const store* const> shards, cons
     inconsistent.add(r.at);
     all.inconsistencies.push_back({log.offset_of(*next), describe_inconsistency(r, lost->shard, system), lost->shard,
                                    open_item_entries(r, {shard, static_cast<shard_id>(shards.size())}, *lost, system)});
-    const auto note = [&](const address& a) { all.last_numbers[a.context] = std::max(all.last_numbers[a.context], a.id); };
+    const auto note = [&](const address& a) { all.last_ids[a.context] = std::max(all.last_ids[a.context], a.id); };
     note(r.correlation);
-    if (r.intent) note(r.intent->root);
+    if (r.intent) note(r.intent->coordinator);
     for (const auto& m : r.messages) {
       note(m.correlation);
       note(m.from);
@@ -77,7 +79,8 @@ restore_cut choose_cut(std::span<const store* const> shards, const system_declar
   for (const auto* const s : shards) cut.ends.push_back(next_sequence(*s->read()));
   try {
     if (std::ranges::min(cut.ends) < std::ranges::max(cut.ends)) shorten(cut, shards, system);
-  } catch (const std::runtime_error&) {}  // the restore reports the damage, unless its target is earlier
+    // The restore itself reports the damage, unless its target lies before the damage.
+  } catch (const std::runtime_error&) {}
   return cut;
 }
 

@@ -1,7 +1,8 @@
-// Where a restore ends in each shard, if their journals end at different moments.
+// Chooses the cut: the sequence at which a restore ends in each shard, if the shards' journals end at different moments.
 //
-// A record is kept unless it depends on one that another shard lacks. A message that its receiver lacks is sent again. If a shard was lost
-// while the others went on, a few such records would cost all later ones. Then everything is kept, and they are listed instead.
+// A record is kept unless it depends on a record that another shard lacks. A message that its receiver lacks is sent again. If one shard
+// was lost while the others kept running, a few such dependent records would force the restore to drop all later records. In that case
+// everything is kept, and the dependent records are listed as inconsistencies.
 #pragma once
 
 #include <chrono>
@@ -17,10 +18,10 @@
 namespace crema::storage {
 
 struct restore_cut {
-  /// A cut may omit the events of so much time.
+  /// A restore may drop the last events of some shards to make all shards consistent, but only events from a period of at most this length.
   static constexpr std::chrono::seconds omitted_max{10};
 
-  /// A kept record that depends on a lost one.
+  /// A kept record that depends on a lost record.
   struct inconsistency {
     std::uint64_t offset = 0;
     std::string text;
@@ -30,10 +31,12 @@ struct restore_cut {
 
   std::vector<std::uint64_t> ends = {};  ///< by shard: the records before this sequence are kept
   std::vector<inconsistency> inconsistencies = {};
-  std::map<std::uint16_t, std::uint64_t> last_numbers = {};  ///< by context: the highest that those records name
+  /// By context: the highest id that the inconsistent records name, which must not be allocated again.
+  std::map<std::uint16_t, std::uint64_t> last_ids = {};
 };
 
-/// Reads only the records after the sequence that all shards have reached. If one of those is damaged, the cut holds up to it.
+/// Chooses the sequence at which the restore ends in each shard. Reads only the records after the sequence that all shards have reached. If
+/// one of these records is damaged, the result is consistent only up to that record.
 restore_cut choose_cut(std::span<const store* const> shards, const system_declaration& system);
 
 }  // namespace crema::storage

@@ -10,11 +10,13 @@ namespace crema::storage {
 namespace {
 
 bool is_being_restored(const std::filesystem::path& directory) {
-  std::error_code unreadable;  // whoever opens the directory reports that
+  // An unreadable directory is reported later, when it is opened.
+  std::error_code unreadable;
   return std::filesystem::exists(restore_destination::staging_folder(directory), unreadable);
 }
 
-// With those in the directories of shards, which may have existed before. -1: it cannot be read.
+// Counts the directory's entries, including those inside shard directories, which may have existed before the restore. Returns -1 if the
+// directory cannot be read.
 std::ptrdiff_t count_entries(const std::filesystem::path& directory) {
   std::error_code error;
   std::ptrdiff_t count = 0;
@@ -53,9 +55,11 @@ restore_destination::restore_destination(std::filesystem::path directory)
 }
 
 restore_destination::~restore_destination() {
-  // A shard on its way to a microservice's directory lies in the mark, beside the lock.
+  // The `.restoring` folder normally contains only the lock file. Any other entry is a shard that is being moved into a microservice's
+  // directory.
   if (!lock_ || entries_before_ != count_entries(directory_) || count_entries(staging_folder(directory_)) != 1) return;
-  std::error_code ignored;  // then the mark stays, which is safe
+  // If the removal fails, the directory stays marked as being restored, which is safe.
+  std::error_code ignored;
   std::filesystem::remove_all(staging_folder(directory_), ignored);
   if (is_new_) std::filesystem::remove(directory_, ignored);
 }

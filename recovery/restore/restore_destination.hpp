@@ -1,5 +1,6 @@
-// The directory into which `crema restore` writes. Until the restore has finished, it has the folder `.restoring`, and no node starts on it
-// or on a directory in it. So a restore may be killed at any moment. Format: docs/formats/README.md.
+// The directory into which `crema restore` writes. Until the restore has finished, the directory contains the folder `.restoring` as a
+// mark. No node starts on a marked directory, or on a directory inside it, so a restore may safely be killed at any moment. Format:
+// docs/formats/README.md.
 #pragma once
 
 #include <filesystem>
@@ -11,24 +12,29 @@ namespace crema::storage {
 
 class restore_destination {
  public:
-  /// Marks the directory, and removes the shards of an unfinished restore. Throws storage_error: format (it has other data), locked, io.
+  /// Marks the directory, and removes the shards that an unfinished restore has left. Throws storage_error: format (the directory has other
+  /// data), locked, io.
   explicit restore_destination(std::filesystem::path directory);
-  /// Removes the mark if the restore has failed before it added anything to the directory.
+  /// Removes the `.restoring` folder if the restore has failed before it added anything to the directory.
   ~restore_destination();
   restore_destination(const restore_destination&) = delete;
   restore_destination& operator=(const restore_destination&) = delete;
 
-  /// Where a microservice's directory is assembled. It gets its place only when it is complete, because an operator may move it away.
+  /// Returns the folder in which a microservice's directory is assembled. That directory is moved into place only when it is complete,
+  /// because an operator may move it away as soon as it appears.
   static std::filesystem::path staging_folder(const std::filesystem::path& directory);
 
-  /// Call it once all data are durable. Throws storage_error (io).
+  /// Removes the `.restoring` folder, so that a node may start on the directory. Call this once all data are durable. Throws storage_error
+  /// (io).
   void finish();
 
  private:
   const std::filesystem::path directory_;
   const bool is_new_;
-  std::optional<std::ptrdiff_t> entries_before_;  // with the mark. Nothing: the mark is from an earlier attempt
-  std::optional<directory_lock> lock_;            // until finish()
+  // The number of directory entries before the restore, including the `.restoring` folder. It is nullopt if an earlier attempt left that
+  // folder.
+  std::optional<std::ptrdiff_t> entries_before_;
+  std::optional<directory_lock> lock_;  // held until finish()
 };
 
 /// Throws unfinished_restore_error() if a restore into this directory has not finished.

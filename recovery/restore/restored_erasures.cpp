@@ -31,7 +31,8 @@ void scan_to_end(journal_scan& scan, const store& s, const type_catalog& types) 
   while (!scan.advance(*s.read(), types)) {}
 }
 
-// No actor has a copy of a pending message, so it can be changed, too.
+// Removes the person's data from one shard's records. Returns false if only a running node can do that. Pending messages are rewritten as
+// well, which is safe offline because no actor has a copy of them.
 bool redact_offline(store& s, const system_declaration& system, erasure& e) {
   const auto is_global = [&, in = read_shard_position(*s.read())](const build_state& b) {
     return std::ranges::any_of(system.views, [&](const auto& v) { return v.resource.id == b.of.collection && spans_shards(v, in); });
@@ -39,7 +40,8 @@ bool redact_offline(store& s, const system_declaration& system, erasure& e) {
   if (!std::ranges::all_of(unfinished_builds(*s.read()), is_global)) return false;
   personal_data data(system, e);
   scan_to_end(data, s, system.catalog());
-  if (e.phase() == erasure_phase::rechecking && !timers_to_cancel(*s.read(), system, data).empty()) return false;  // a node does that
+  // Only a running node cancels timers.
+  if (e.phase() == erasure_phase::rechecking && !timers_to_cancel(*s.read(), system, data).empty()) return false;
   auto plan = plan_redaction(*s.read(), system, data);
   if (std::ranges::any_of(plan.pending, &redaction::pending_entry::is_renamed)) return false;
   if (!plan.changes.changes.empty()) journal_writer(s, system).write({&plan.changes, 1});
@@ -47,7 +49,7 @@ bool redact_offline(store& s, const system_declaration& system, erasure& e) {
   return true;
 }
 
-// Returns false if only a node can do it.
+// Does one shard's work for the erasure's current phase. Returns false if only a running node can do that work.
 bool work_offline(store& s, const system_declaration& system, erasure& e) {
   const auto find_with = [&](auto scan) {
     scan_to_end(scan, s, system.catalog());
@@ -64,10 +66,10 @@ bool erase_offline(std::span<store* const> shards, const system_declaration& sys
       if (e.has_work() && !work_offline(*shards[s], system, e)) return false;
       e.finish_phase(s);
     }
-  // Only a node can build such a view again.
+  // A global view with personal data must be rebuilt, which only a running node can do.
   const auto has_rows = [&](const view_declaration& v) {
-    return v.is_global() && takes_personal_data(v) &&
-           shown_order::read(*shards[v.first_shard(static_cast<shard_id>(shards.size()))]->read(), v).build != 0;
+    return v.is_global() && may_have_personal_data(v) &&
+           applied_order::read(*shards[v.first_shard(static_cast<shard_id>(shards.size()))]->read(), v).build != 0;
   };
   if (e.phase() == erasure_phase::purging && std::ranges::any_of(system.views, has_rows)) return false;
   e.shards.assign(shards.size(), {erasure_phase::complete});
@@ -83,7 +85,7 @@ erasures_by_id erasures_to_restore(std::span<const store* const> backup, const s
   for (shard_id s = 0; s < backup.size(); ++s)
     for (auto& [id, e] : read_erasures(*backup[s]->read())) {
       if (e.is_dry_run) continue;
-      // What a shard knows of the others may be newer than their copies.
+      // Use each shard's own progress. What a shard has stored about the other shards may be newer than their copies in the backup.
       if (e.shards.at(s).phase >= erasure_phase::purging) ++redacted_shards[id];
       all.try_emplace(id, e).first->second.merge(e);
     }
@@ -99,7 +101,8 @@ erasures_by_id erasures_to_restore(std::span<const store* const> backup, const s
 }
 
 std::size_t restore_erasures(std::span<store* const> shards, const system_declaration& system, erasures_by_id all, timestamp now) {
-  store_erasures(shards, all);  // after an interruption, a node continues them
+  // Stored first, so that a node continues the erasures after an interruption.
+  store_erasures(shards, all);
   std::size_t unfinished = 0;
   for (auto& [id, e] : all)
     if (!erase_offline(shards, system, e)) ++unfinished;

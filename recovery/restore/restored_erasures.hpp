@@ -1,4 +1,5 @@
-// Repeats, in restored data, the erasures that their backup lacks. No node may use the data.
+// Applies to restored data the erasures that the backup lacks, so that a restore does not bring a person's data back. Called during a
+// restore, while no node uses the data.
 #pragma once
 
 #include <cstddef>
@@ -9,15 +10,16 @@
 
 namespace crema::storage {
 
-/// The erasures of a backup and of a list (to_erasure_list), for data with so many shards. Those that the backup has not finished in all
-/// its shards begin again. `secret`: random. Throws storage_error.
+/// Returns the erasures from the backup and from `list` (see to_erasure_list), prepared for data with `shards` shards. An erasure that the
+/// backup has not finished in all of its shards starts again. `secret` is a random text for pseudonyms. Throws storage_error.
 erasures_by_id erasures_to_restore(std::span<const store* const> backup, const std::string& list, shard_id shards,
                                    const std::string& secret);
 
-/// Stores the erasures, redacts, and requests the purge with the number `now`. Returns how many erasures need a running node to continue.
+/// Stores the erasures, removes the personal data from the records, and requests a purge of its remains on disk. `now` serves as the
+/// purge's number. Returns how many erasures are unfinished and need a running node to continue.
 std::size_t restore_erasures(std::span<store* const> shards, const system_declaration& system, erasures_by_id all, timestamp now);
 
-/// Continues the requested purge of a store that works in the foreground. Returns true once it is complete.
+/// Continues the requested purge of a store that has no background threads. Returns true once the purge is complete.
 bool continue_purge(store& s);
 
 }  // namespace crema::storage

@@ -23,7 +23,7 @@ std::vector<sequence_range> read_lost_records(const snapshot& s) {
   return all;
 }
 
-void put_lost_records(transaction& tx, std::uint64_t first, std::uint64_t resumes_at) {
+void put_lost_records(write_transaction& tx, std::uint64_t first, std::uint64_t resumes_at) {
   tx.put(table::meta, std::string(lost_records_prefix) + number_key(resumes_at), number_key(first));
 }
 
@@ -40,7 +40,7 @@ bool has_read_lost_records(const snapshot& s, std::uint64_t position) {
          tail_number(at->value()) < position;
 }
 
-void refuse_if_gone_back(const snapshot& s) {
+void reject_if_gone_back(const snapshot& s) {
   if (const auto cause = s.get(table::meta, gone_back_key)) throw not_current(*cause);
 }
 

@@ -1,4 +1,5 @@
-// What a shard knows that was recovered alone, while the others went on. In the table `meta`: docs/formats/tables.md.
+// What a shard stores about the records that it has lost, if it was recovered while the other shards kept running. The entries are in the
+// table `meta`: docs/formats/tables.md.
 #pragma once
 
 #include <optional>
@@ -13,31 +14,33 @@ struct sequence_range {
   std::uint64_t first = 0, end = 0;
   bool contains(std::uint64_t sequence) const noexcept { return first <= sequence && sequence < end; }
 };
-/// All records that the shard has lost. While its journal has not resumed, the last range has no end.
+/// Returns the ranges of all records that the shard has lost. Until its journal has resumed, the last range is open-ended.
 std::vector<sequence_range> read_lost_records(const snapshot& s);
 
-/// The records from the sequence `first` on are lost, and the journal goes on at `resumes_at`. The caller commits.
-void put_lost_records(transaction& tx, std::uint64_t first, std::uint64_t resumes_at);
-/// Where the journal has last resumed; 0: it has lost nothing.
+/// Stores that the records from the sequence `first` on are lost, and that the journal resumes at `resumes_at`. The caller commits.
+void put_lost_records(write_transaction& tx, std::uint64_t first, std::uint64_t resumes_at);
+/// Returns the sequence at which the journal last resumed after a loss, or 0 if the shard has lost nothing.
 std::uint64_t end_of_lost_records(const snapshot& s);
-/// Whether a reader of the journal that has come to this position has read any of them.
+/// Whether a reader of the journal that has reached `position` has read records that were later lost.
 bool has_read_lost_records(const snapshot& s, std::uint64_t position);
 
-/// Present: another shard knows records that this one lacks, so it must not serve → the cause, as not_current() takes it. FROZEN.
+/// This key is present if another shard knows of records that this shard lacks, so that this shard must not serve. Its value is the cause,
+/// in the form that not_current() takes. FROZEN.
 inline constexpr std::string_view gone_back_key = "lost.noticed";
-/// Throws not_current() if it is present.
-void refuse_if_gone_back(const snapshot& s);
+/// Throws not_current() if the shard has the key gone_back_key.
+void reject_if_gone_back(const snapshot& s);
 
-/// Present until a recovered shard has heard from all others (recovery/protocol/shard_recovery.hpp).
+/// The state of an unfinished recovery. It is stored until the recovered shard has completed the recovery with all other shards
+/// (recovery/protocol/shard_recovery.hpp).
 struct pending_recovery {
   static constexpr std::string_view key = "lost.pending";  ///< FROZEN
 
-  std::uint64_t first_lost = 1;  ///< where its journal ended
-  /// By shard: from this sequence on, that one knows other records than this journal has. Empty until the journal has resumed.
+  std::uint64_t first_lost = 1;  ///< the sequence at which the surviving journal ended
+  /// For each shard, the sequence from which that shard knows different records than this journal has. Empty until the journal has resumed.
   std::vector<std::uint64_t> forks{};
 
   std::string encode() const;
-  /// Throws decode_error.
+  /// Returns nullopt if no recovery is pending. Throws decode_error.
   static std::optional<pending_recovery> read(const snapshot& s);
 };
 

@@ -19,7 +19,7 @@ constexpr std::size_t losses_listed_max = 1000;
 
 std::string prefix_of_item(std::string_view id) { return std::string(open_items_prefix).append(id).append(1, '\0'); }
 
-// Calls visit(key, value) until it returns false. Returns whether it came to the end.
+// Calls visit(key, value) for each key with the prefix, until `visit` returns false. Returns true if all keys were visited.
 template <class Visit>
 bool scan_losses(const snapshot& s, std::string_view prefix, Visit visit) {
   const auto at = s.open(table::meta);
@@ -53,11 +53,11 @@ std::string encode_item(const loss_item& item) {
     wire::put_varint(out, offset);
     wire::put_bytes(out, text);
   }
-  wire::put_varint(out, item.numbers.size());
-  for (const auto& [book, numbers] : item.numbers) {
-    wire::put_bytes(out, book);
-    wire::put_varint(out, numbers.size());
-    for (const auto number : numbers) wire::put_varint(out, number);
+  wire::put_varint(out, item.ids.size());
+  for (const auto& [invariant, ids] : item.ids) {
+    wire::put_bytes(out, invariant);
+    wire::put_varint(out, ids.size());
+    for (const auto id : ids) wire::put_varint(out, id);
   }
   wire::put_varint(out, item.message ? 1 : 0);
   if (item.message)
@@ -79,7 +79,8 @@ const context_declaration* find_context(const system_declaration& system, stored
   return at == system.contexts.end() ? nullptr : &*at;
 }
 
-// The text of a notification or a call may quote personal data, so `shows_fields` is false for those.
+// Describes an event as JSON, without its personal fields. `shows_fields` is false for notifications and calls, because their texts may
+// quote personal data.
 std::string describe_event(const std::string& aggregate, const value& event, bool shows_fields) {
   std::string fields;
   for (const auto& f : event.type().fields) {
@@ -95,35 +96,37 @@ std::string describe_event(const std::string& aggregate, const value& event, boo
   return text + R"(,"fields":{)" + fields + "}}";
 }
 
-// By book: the numbers under which the lost record, or this one, may have counted.
-std::map<std::string, std::set<std::uint64_t>> affected_numbers(const journal_record& r, const system_declaration& system) {
-  std::map<std::string, std::set<std::uint64_t>> numbers;
-  book_sums unused(system, 0);
+// Returns, for each invariant, the ids under which this record or the lost record may have been counted.
+std::map<std::string, std::set<std::uint64_t>> affected_ids(const journal_record& r, const system_declaration& system) {
+  std::map<std::string, std::set<std::uint64_t>> ids;
+  invariant_sums unused(system, 0);
   for (const auto& e : r.decided_events()) try {
-      unused.count(e, r.subject.id, r.at, [&](const book_declaration& book, const book_entry&, std::uint64_t number) {
-        numbers[book.name].insert(number);
+      unused.count(e, r.subject.id, r.at, [&](const invariant_declaration& invariant, const invariant_entry&, std::uint64_t id) {
+        ids[invariant.name].insert(id);
         return false;
       });
-    } catch (const std::exception&) {}  // the books skip such an event, too
+      // Ignore an event whose amount cannot be computed. The invariant checker does not count that event either.
+    } catch (const std::exception&) {}
   std::vector<const address*> named{&r.subject, &r.correlation};
   for (const auto& m : r.messages) named.insert(named.end(), {&m.from, &m.to, &m.correlation});
-  for (const auto& book : system.books)
+  for (const auto& invariant : system.invariants)
     for (const auto* const a : named)
-      if (a->context == book.context && a->id != 0) numbers[book.name].insert(a->id);
-  // A lost partner that shares the root's numbers in one book may have a book of its own, which this record does not name.
-  const auto counts_by_own_number = [&](const book_declaration& book, std::uint16_t context) {
-    return std::ranges::any_of(book.entries, [&](const book_entry& entry) {
-      return !entry.number && std::ranges::any_of(system.contexts[context].events, [&](const auto& e) { return e.type == entry.event; });
+      if (a->context == invariant.context && a->id != 0) ids[invariant.name].insert(a->id);
+  // A lost participant may be counted under the coordinator's id in a shared invariant. It may then also have an invariant in its own
+  // context, which this record does not name. Add the coordinator's id to that invariant, too.
+  const auto counts_by_own_id = [&](const invariant_declaration& invariant, std::uint16_t context) {
+    return std::ranges::any_of(invariant.entries, [&](const invariant_entry& entry) {
+      return !entry.id && std::ranges::any_of(system.contexts[context].events, [&](const auto& e) { return e.type == entry.event; });
     });
   };
-  for (const auto& shared : system.books)
-    for (const auto& own : system.books)
-      if (!r.partners.empty() && shared.context == r.subject.context && counts_by_own_number(shared, own.context))
-        numbers[own.name].insert(r.subject.id);
-  return numbers;
+  for (const auto& shared : system.invariants)
+    for (const auto& own : system.invariants)
+      if (!r.participant_steps.empty() && shared.context == r.subject.context && counts_by_own_id(shared, own.context))
+        ids[own.name].insert(r.subject.id);
+  return ids;
 }
 
-// For a step, or for an arrival with one message.
+// Builds the entry for one record, which is either a step or an arrival with exactly one message.
 loss_item item_of_record(const journal_record& r, shard_position holder, loss what, const system_declaration& system) {
   const auto* const arrived = r.arrived_from ? &r.messages.front() : nullptr;
   const auto conversation = id_of(arrived != nullptr      ? conversation_of_message(*arrived)
@@ -132,7 +135,7 @@ loss_item item_of_record(const journal_record& r, shard_position holder, loss wh
                                   system);
   loss_item item{name_of_aggregate(conversation, system), r.at, describe_shard(system, {what.shard, holder.shards}), what.part,
                  conversation};
-  item.numbers = affected_numbers(r, system);
+  item.ids = affected_ids(r, system);
 
   const auto subject = id_of(arrived != nullptr ? arrived->to : r.subject, system);
   const auto subject_name = *item.aggregates.insert(name_of_aggregate(subject, system)).first;
@@ -154,17 +157,18 @@ loss_item item_of_record(const journal_record& r, shard_position holder, loss wh
 }  // namespace
 
 std::optional<loss> find_loss(const journal_record& r, const std::function<bool(const record_ref&)>& is_lost) {
-  if (r.root && is_lost(*r.root)) return loss{r.root->shard, lost_part::root};
+  if (r.coordinator && is_lost(*r.coordinator)) return loss{r.coordinator->shard, lost_part::coordinator};
   for (const auto& p : r.participants)
     if (p.intent.sequence != 0 && is_lost(p.intent)) return loss{p.intent.shard, lost_part::step};
-  for (const auto& partner : r.partners)
-    if (is_lost(partner)) return loss{partner.shard, lost_part::step};
+  for (const auto& participant : r.participant_steps)
+    if (is_lost(participant)) return loss{participant.shard, lost_part::step};
   for (const auto& other : dependencies_of(r))
     if (is_lost(other)) return loss{other.shard, r.arrived_from ? lost_part::sender : lost_part::cause};
   return std::nullopt;
 }
 
-// A step that runs again allocates other numbers, so a key, or the parent's conversation, stands for such a number.
+// Hashes a message so that a repetition of it can be recognized. A step that runs again allocates different ids. So an aggregate with a key
+// is identified by that key, and a child aggregate by the aggregate that began the work, not by their ids.
 message_digest digest_of(const stored_message& m, const system_declaration& system) {
   wire::writer route, content;
   const auto conversation = id_of(conversation_of_message(m), system);
@@ -195,9 +199,9 @@ loss_item loss_item::decode(std::string_view bytes) {
   for (auto left = in.varint(); left > 0; --left) item.aggregates.emplace(in.bytes());
   for (auto left = in.varint(); left > 0; --left) item.fenced.insert(read_aggregate_id(in));
   for (auto left = in.varint(); left > 0; --left) item.events.insert({in.varint(), std::string(in.bytes())});
-  for (auto books = in.varint(); books > 0; --books) {
-    auto& numbers = item.numbers[std::string(in.bytes())];
-    for (auto left = in.varint(); left > 0; --left) numbers.insert(in.varint());
+  for (auto invariants = in.varint(); invariants > 0; --invariants) {
+    auto& ids = item.ids[std::string(in.bytes())];
+    for (auto left = in.varint(); left > 0; --left) ids.insert(in.varint());
   }
   if (in.varint() != 0) item.message = message_digest{in.fixed64(), in.fixed64(), in.fixed64()};
   if (!in.done()) item.settlement = loss_settlement{in.varint() == 1, read_loss_time(in), std::string(in.bytes()), std::string(in.bytes())};
@@ -262,7 +266,7 @@ open_item_list read_open_items(const snapshot& s, const std::string& id) {
     item.aggregates.merge(entry.aggregates);
     item.fenced.merge(entry.fenced);
     item.events.merge(entry.events);
-    for (auto& [book, numbers] : entry.numbers) item.numbers[book].merge(numbers);
+    for (auto& [invariant, ids] : entry.ids) item.ids[invariant].merge(ids);
     return true;
   });
   std::ranges::stable_sort(items, {}, [](const loss_item& item) { return item.at.ms; });
@@ -301,22 +305,22 @@ std::vector<meta_entry> close_open_item(const snapshot& s, const std::string& id
   return changes;
 }
 
-meta_entry accepted_difference_entry(const system_declaration& system, const book_sums::number_difference& d, timestamp now) {
-  meta_entry entry{std::string(accepted_prefix) + system.books[d.book].name + number_key(d.number), ""};
+meta_entry accepted_difference_entry(const system_declaration& system, const invariant_sums::id_difference& d, timestamp now) {
+  meta_entry entry{std::string(accepted_prefix) + system.invariants[d.invariant].name + number_key(d.id), ""};
   if (d.amount == 0) return entry;
   put_loss_time(entry.second, now);
   wire::put_varint(entry.second, wire::zigzag(d.amount));
   return entry;
 }
 
-void load_accepted_differences(const snapshot& s, const system_declaration& system, book_sums& sums) {
+void load_accepted_differences(const snapshot& s, const system_declaration& system, invariant_sums& sums) {
   scan_losses(s, accepted_prefix, [&](std::string_view key, std::string_view bytes) {
     const auto name = key.substr(accepted_prefix.size(), key.size() - accepted_prefix.size() - sizeof(std::uint64_t));
     wire::reader in(bytes);
     read_loss_time(in);
     const auto amount = wire::unzigzag(in.varint());
-    for (std::size_t book = 0; book < system.books.size(); ++book)
-      if (system.books[book].name == name) sums.accept({book, tail_number(key), amount});
+    for (std::size_t invariant = 0; invariant < system.invariants.size(); ++invariant)
+      if (system.invariants[invariant].name == name) sums.accept({invariant, tail_number(key), amount});
     return true;
   });
 }
@@ -339,7 +343,7 @@ std::vector<meta_entry> losses_until(const snapshot& from, timestamp until) {
   return kept;
 }
 
-void restore_loss_entry(transaction& tx, const meta_entry& entry, shard_id from, shard_position to, bool moves,
+void restore_loss_entry(write_transaction& tx, const meta_entry& entry, shard_id from, shard_position to, bool moves,
                         const system_declaration& system) {
   const auto& [key, bytes] = entry;
   bool belongs = moves ? to.shard == 0 || key.starts_with(accepted_prefix) : from == to.shard;

@@ -21,8 +21,8 @@ std::string encode_restore_mark(const restore_mark& m) {
 }
 
 bool has_waiting_calls(const snapshot& s, const context_declaration& service, const type_catalog& types) {
-  const auto prefix = lane_prefix({service.index, call_partition}, types);
-  const auto at = open_lane(s, prefix);
+  const auto prefix = queue_prefix({service.index, call_partition}, types);
+  const auto at = open_queue(s, prefix);
   return at->seek(prefix) && at->key().starts_with(prefix);
 }
 
@@ -48,12 +48,12 @@ meta_entries marks_after_restore(const snapshot& s, const system_declaration& sy
 std::string paused_key(const context_declaration& service) { return "paused:" + service.stored_name; }
 std::string due_after_restore_key(const schedule_declaration& which) { return "restored/due/" + which.name; }
 
-void record_restore(transaction& tx, const restore_mark& mark) {
+void record_restore(write_transaction& tx, const restore_mark& mark) {
   tx.put(table::meta, restored_key, encode_restore_mark(mark));
   tx.put(table::meta, not_served_key, "1");
 }
 
-void erase_restore_mark(transaction& tx) {
+void erase_restore_mark(write_transaction& tx) {
   for (const auto key : {restored_key, not_served_key}) tx.erase(table::meta, key);
 }
 

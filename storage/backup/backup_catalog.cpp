@@ -53,7 +53,7 @@ backup_catalog::backup_catalog(const std::vector<std::string>& keys, std::string
     if (key.starts_with(folder)) add(key.substr(folder.size()));
 }
 
-// The temporary file of an interrupted write has an extension. It is never read, but must expire.
+// A key with an extension is the temporary file of an interrupted write. Such a file is never read, but is listed so that it expires.
 void backup_catalog::add(const std::string& key) {
   const auto stem = std::string_view(key).substr(0, key.find('.'));
   std::uint64_t part = 0, digest = 0, unused = 0;
@@ -80,7 +80,7 @@ backup_catalog backup_catalog::before(std::uint64_t index) const {
   return earlier;
 }
 
-// By index first, because a writer's clock may have been wrong.
+// Sorts by log index first and by time second, because a writer's clock may have been wrong.
 std::vector<commit_batch> backup_catalog::tips() const {
   std::set<std::uint64_t> continued;
   for (const auto& [id, batch] : batches_) continued.insert(batch.parent);
@@ -109,7 +109,8 @@ const base_backup* backup_catalog::complete_base(std::uint64_t id) const {
   return found != bases_.end() && found->second.part_keys.size() == found->second.of.parts ? &found->second.of : nullptr;
 }
 
-// If the latest base backup is incomplete, the walk continues to an earlier one.
+// Walks from `tip` back through its predecessors, until it reaches a complete base backup. If the latest base backup lacks a part, the walk
+// continues to an earlier base backup.
 std::optional<restore_chain> backup_catalog::chain_to(const commit_batch& tip) const {
   std::vector<commit_batch> path;
   const base_backup* base = nullptr;
@@ -148,7 +149,7 @@ std::vector<std::string> backup_catalog::expired(const base_backup& in_use, std:
   return keys;
 }
 
-std::map<std::uint64_t, std::vector<std::string>> backup_catalog::unnamed_bases() const {
+std::map<std::uint64_t, std::vector<std::string>> backup_catalog::unreferenced_bases() const {
   std::set<std::uint64_t> named;
   for (const auto& [id, batch] : batches_) named.insert(batch.base);
   const bool has_another = best_chain().has_value();
@@ -158,16 +159,18 @@ std::map<std::uint64_t, std::vector<std::string>> backup_catalog::unnamed_bases(
   return keys;
 }
 
-// A new leader may continue a small batch while the merged one is still on its way. So a batch stays until its writer has gone on for a
-// minute, and while any other that stays continues it.
+// Small batches are redundant once they have been uploaded again as one merged batch. But a new leader may append to a small batch while
+// the merged batch is still being uploaded. So a small batch is kept until its writer has gone on writing for another minute, and for as
+// long as a kept batch has it as its parent.
 std::vector<std::string> backup_catalog::superseded(const commit_batch& tip) const {
   constexpr std::uint64_t settled_after_ms = 60'000;
   std::set<std::uint64_t> kept;
   const auto keep_with_predecessors = [&](const commit_batch* batch) {
     while (batch != nullptr && kept.insert(batch->id).second) batch = parent_of(*batch);
   };
-  std::map<std::uint64_t, std::uint64_t> last_ms;             // by writer
-  std::multimap<std::uint64_t, const commit_batch*> settled;  // by end
+  std::map<std::uint64_t, std::uint64_t> last_ms;  // for each writer, the time of its newest batch
+  // The batches that are at least a minute older than their writer's newest batch, by last log index.
+  std::multimap<std::uint64_t, const commit_batch*> settled;
   for (const auto* batch = &tip; batch != nullptr && kept.insert(batch->id).second; batch = parent_of(*batch))
     if (batch->at_ms + settled_after_ms <= last_ms.try_emplace(batch->writer, batch->at_ms).first->second)
       settled.emplace(batch->end, batch);
@@ -198,7 +201,8 @@ std::uint64_t backup_catalog::last_written_ms() const {
 }
 
 std::string seal_object(std::string_view key, std::string_view content) {
-  constexpr int fast_level = -3;  // it shares the processors with orders
+  // Use a fast compression level, because the backup shares the processors with requests.
+  constexpr int fast_level = -3;
   std::string sealed(ZSTD_compressBound(content.size()), '\0');
   const auto bytes = ZSTD_compress(sealed.data(), sealed.size(), content.data(), content.size(), fast_level);
   if (ZSTD_isError(bytes) != 0) throw std::bad_alloc();

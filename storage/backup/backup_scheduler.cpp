@@ -6,7 +6,7 @@ namespace {
 
 constexpr std::size_t intervals_kept_by_followers = 30;
 
-// Returns the error, or an empty text.
+// Runs `work`. Returns the text of its exception, or an empty string if it succeeds.
 std::string attempt(const std::function<void()>& work) try {
   work();
   return {};
@@ -28,7 +28,8 @@ std::int64_t backup_scheduler::retry_delay_ms(std::uint32_t failures) const {
   return process::backoff(failures, std::chrono::seconds(5), std::chrono::minutes(15), parts_.retries.random()).count();
 }
 
-// A follower keeps the commits that the leader may not have sent yet, so that it can continue the chain after a failover.
+// A follower uploads nothing, but keeps its recent commits, because the leader may not have uploaded them yet. After a failover, the new
+// leader can then continue the backup without a new base backup.
 void backup_scheduler::follow_commits(std::size_t shard) {
   follow_leadership(shard);
   send_commits(shard, false);
@@ -53,12 +54,13 @@ void backup_scheduler::maintain(std::size_t shard) {
 
 void backup_scheduler::follow_leadership(std::size_t shard) {
   const auto& from = parts_.shards[shard];
-  const auto history = from.leads() ? parts_.history() : std::string();
-  if (const auto writer = state_of(shard).writer; history == (writer ? writer->history() : std::string())) return;
-  finish(shard);  // there may be no next leader
+  const auto timeline = from.leads() ? parts_.timeline() : std::string();
+  if (const auto writer = state_of(shard).writer; timeline == (writer ? writer->timeline() : std::string())) return;
+  // This writer is ending. Upload its last commits now, because there may be no next leader to upload them.
+  finish(shard);
   shard_state next;
-  if (!history.empty())
-    next.writer = std::make_shared<backup_writer>(backup_writer::parts{parts_.objects, parts_.folder, history, shard, from.data,
+  if (!timeline.empty())
+    next.writer = std::make_shared<backup_writer>(backup_writer::parts{parts_.objects, parts_.folder, timeline, shard, from.data,
                                                                        from.commits, from.directory, parts_.store, parts_.retries.random,
                                                                        writer_id_, parts_.retries, parts_.parallel_requests});
   const lock_guard lock(mutex_);
@@ -71,12 +73,15 @@ void backup_scheduler::send_commits(std::size_t shard, bool is_last) {
   const auto began_ms = parts_.steady_ms();
   bool is_restorable = false;
   auto error = attempt([&] {
-    const auto system_end = parts_.shards.size() > 1 && parts_.system_end ? parts_.system_end() : 0;  // before the time
+    // Read the end of the system's journals before reading the clock, so that every record before that end is older than the batch's time.
+    const auto system_end = parts_.shards.size() > 1 && parts_.system_end ? parts_.system_end() : 0;
     is_restorable = before.writer->send_commits(wall_ms(), is_last, system_end);
   });
   const lock_guard lock(mutex_);
   auto& s = shards_[shard];
-  const bool has_new_chain = error.empty() && s.is_restorable && !is_restorable;  // the store may have lost objects
+  // If the backup was restorable and no longer is, the writer has started over, perhaps because the store has lost objects. Run the expiry
+  // at once, which checks what can still be restored.
+  const bool has_new_chain = error.empty() && s.is_restorable && !is_restorable;
   const bool is_back = error.empty() && !s.commits_error.empty() && !s.expiry_error.empty();
   if (has_new_chain || is_back) s.expires_at_ms = 0;
   if (s.is_restorable && before.writer->has_lost_objects()) s.complete_at_ms.reset();
@@ -86,7 +91,8 @@ void backup_scheduler::send_commits(std::size_t shard, bool is_last) {
   if (is_restorable) s.complete_at_ms = began_ms;
 }
 
-// Also while commits fail: it may make room in a full store.
+// Removes the shard's expired backup objects, if that is due. It runs even while uploads fail, because removing objects may make room in a
+// full store.
 void backup_scheduler::expire(std::size_t shard) {
   const auto before = state_of(shard);
   const auto now_ms = parts_.steady_ms();
@@ -118,7 +124,8 @@ void backup_scheduler::send_base(std::size_t shard) {
   s.base_error = error;
   s.base_failures = error.empty() ? 0 : s.base_failures + 1;
   if (error.empty()) return;
-  s.expires_at_ms = 0;  // removes its parts
+  // Run the expiry next, which removes the parts of the failed base backup.
+  s.expires_at_ms = 0;
   s.retries_at_ms = parts_.steady_ms() + retry_delay_ms(s.base_failures);
 }
 
@@ -138,7 +145,9 @@ backup_scheduler::last_errors backup_scheduler::errors() const {
   const lock_guard lock(mutex_);
   for (const auto& s : shards_) {
     if (s.writer && s.writer->has_lost_objects())
-      all.commits = "The store does not list objects that it has accepted. A new base backup replaces them; check the store.";
+      all.commits =
+          "The store does not list objects that it accepted earlier, so they may be lost. A new base backup will replace them; check the "
+          "backup store.";
     if (!s.commits_error.empty()) all.commits = s.commits_error;
     for (const auto* const error : {&s.expiry_error, &s.base_error})
       if (!error->empty()) all.maintenance = *error;

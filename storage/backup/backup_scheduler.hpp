@@ -1,8 +1,8 @@
-// Decides when each shard's backup_writer works, and knows up to when the backup can be restored. It has no threads and no clock of its
-// own.
+// Decides when each shard's backup_writer works, and tracks the time up to which the backup can be restored. It has no threads and no
+// clock: the caller provides both (app/backup/continuous_backup.hpp).
 //
-// For each shard, one thread at a time calls follow_commits() and finish(), and another one maintain(). They block on the store, and throw
-// nothing: errors() tells. The rest is thread-safe.
+// For each shard, one thread at a time calls follow_commits() and finish(), and another thread calls maintain(). These methods block on the
+// object store. They do not throw; errors() returns their failures. All other methods are thread-safe.
 #pragma once
 
 #include <deque>
@@ -24,46 +24,52 @@ class backup_scheduler {
     object_store& objects;
     std::chrono::milliseconds base_interval, retention;
     node_store_options store;
-    std::string folder;                    ///< of the system: empty, or "hotel/"
-    std::function<std::string()> history;  ///< of the first shard. Empty: nothing is to be sent yet
+    std::string folder;  ///< the system's folder: empty, or "hotel/"
+    /// Returns the id of shard 0's current timeline (its history since the last restore), which names the backup's folder. Returns an empty
+    /// string if nothing may be uploaded yet.
+    std::function<std::string()> timeline;
     std::vector<source> shards;
     std::function<std::int64_t()> wall_ms, steady_ms;
-    retry_policy retries;  ///< its `random` is used for ids, too
+    retry_policy retries;  ///< how failed uploads are retried; its member `random` also generates the ids of backup objects
     std::size_t parallel_requests = 1;
-    std::function<std::uint64_t()> system_end = {};  ///< the offset after the last record of any shard. Needed with several shards
+    /// Returns the offset after the last record of any shard. Required if there are several shards.
+    std::function<std::uint64_t()> system_end = {};
   };
   static constexpr std::chrono::milliseconds send_interval{1000}, expiry_interval{3'600'000};
 
   explicit backup_scheduler(parts p);
 
-  /// Begins or ends to write the shard, as this node leads it or not. A new history gets a new writer.
+  /// Creates the shard's backup writer if this node has become the shard's leader, and ends the writer if this node no longer leads. Also
+  /// replaces the writer when the timeline has changed, as it does after a restore or a recovery.
   void follow_leadership(std::size_t shard);
-  /// Does that, and sends the shard's commits. Call it once in each `send_interval`.
+  /// Calls follow_leadership(), and then sends the shard's new commits. Call this once in each `send_interval`.
   void follow_commits(std::size_t shard);
-  /// Sends the last commits.
+  /// Cancels a running base backup of the shard, and sends the shard's last commits.
   void finish(std::size_t shard);
-  /// Removes what has expired, and sends a base backup, if either is due.
+  /// Removes expired objects, and sends a base backup, if either is due.
   void maintain(std::size_t shard);
 
-  /// How long ago the latest moment is that the shards led here can be restored to. Nothing: none is known.
+  /// Returns the age of the latest moment to which all shards that this node leads can be restored, or nullopt if no such moment is known.
   std::optional<std::int64_t> age_ms() const;
-  /// Of any shard. Each is empty once its work has succeeded again.
+  /// The most recent backup errors, of any shard: from uploading commits, and from maintenance (base backups and expiry). Each text is
+  /// empty again once the failed work has succeeded.
   struct last_errors {
     std::string commits, maintenance;
   };
   last_errors errors() const;
-  /// See backup_writer.
+  /// Whether the object store has rejected the removal of an object for any shard. See backup_writer::is_append_only().
   bool is_append_only() const;
 
  private:
   struct shard_state {
-    std::shared_ptr<backup_writer> writer;  // while this node leads
+    std::shared_ptr<backup_writer> writer;  // set only while this node leads the shard
     std::stop_source leadership;
-    std::optional<std::int64_t> complete_at_ms;  // steady: all commits up to then can be restored
+    // On the steady clock: all commits up to this time can be restored.
+    std::optional<std::int64_t> complete_at_ms;
     bool has_tried = false, is_restorable = false;
     std::string commits_error, base_error, expiry_error;
     std::int64_t expires_at_ms = 0, retries_at_ms = 0;
-    std::uint32_t base_failures = 0, expiry_failures = 0;  // in a row
+    std::uint32_t base_failures = 0, expiry_failures = 0;  // numbers of consecutive failures
   };
 
   shard_state state_of(std::size_t shard) const;
@@ -75,7 +81,8 @@ class backup_scheduler {
 
   const parts parts_;
   const std::uint64_t writer_id_ = parts_.retries.random();
-  std::vector<std::deque<std::uint64_t>> last_changes_;  // by shard: as of each of the last calls of follow_commits()
+  // For each shard, the log index of its last change as of each recent call of follow_commits().
+  std::vector<std::deque<std::uint64_t>> last_changes_;
   mutable mutex mutex_;
   std::vector<shard_state> shards_ GUARDED_BY(mutex_);
 };

@@ -7,7 +7,7 @@
 
 #include "core/base/process/assertion.hpp"
 #include "core/base/text/text.hpp"
-#include "recovery/tables/history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/backup/data_copy.hpp"
 #include "storage/backup/end_marker.hpp"
 #include "storage/backup/for_each_key.hpp"
@@ -24,35 +24,36 @@ namespace crema::storage {
 namespace {
 
 constexpr std::uint64_t merged_bytes_max = 4U << 20U;
-// The last batch that was sent from this directory. After a restart, no commit in the buffer may overlap with it.
+// A file in the data directory that names the last batch of commits uploaded from it. After a restart, the node may no longer have those
+// commits in memory to compare. Then only this file shows that the backup was written from this directory, and may be continued.
 struct last_batch {
   static constexpr auto file_name = "last-batch";
-  std::string key, history;
+  std::string key, timeline;
 
   static last_batch read(const std::filesystem::path& directory) {
     last_batch found;
-    std::ifstream(directory / file_name) >> found.key >> found.history;
+    std::ifstream(directory / file_name) >> found.key >> found.timeline;
     return found;
   }
-  void write(const std::filesystem::path& directory) const { std::ofstream(directory / file_name) << key << ' ' << history; }
+  void write(const std::filesystem::path& directory) const { std::ofstream(directory / file_name) << key << ' ' << timeline; }
 };
 
-// The clock may have been set back.
+// Whether two times are at least `interval` apart. It takes the absolute difference, because the clock may have been set back.
 bool are_apart(std::uint64_t a_ms, std::uint64_t b_ms, std::chrono::milliseconds interval) {
   return std::chrono::abs(std::chrono::milliseconds(a_ms) - std::chrono::milliseconds(b_ms)) >= interval;
 }
 
-[[noreturn]] void refuse_foreign_backup() {
+[[noreturn]] void reject_foreign_backup() {
   throw storage_error(storage_errc::outdated,
-                      "The backup has commits that this node lacks. Unless its shard has a new leader, a data directory was copied or "
-                      "reverted; restore the backup, or choose another backup.url.");
+                      "The backup has commits that this node lacks. This is harmless if the shard has just got a new leader. Otherwise a "
+                      "data directory was copied or reverted; restore the backup, or choose another backup.url.");
 }
 
 [[noreturn]] void report_conflict(std::uint64_t writer) {
   throw storage_error(storage_errc::outdated,
                       "Two writers have sent different commits, because a data directory was copied or reverted. This node is the writer " +
                           to_hex(number_key(writer)) +
-                          ". Stop the wrong node, and move away the objects that have its writer in their names.");
+                          ". Stop the wrong node, and move the objects that have its writer id in their names out of the backup.");
 }
 
 std::string batch_content(const commit_buffer::write_sets& commits) {
@@ -75,7 +76,7 @@ void backup_writer::break_chain(std::uint64_t number) {
   if (chain_.number == number) chain_.is_broken = chain_.has_lost_objects = true;
 }
 
-// What it omits is only sent again.
+// Lists one kind of object. An incomplete listing is harmless here, because an object that it omits is only sent again.
 backup_catalog backup_writer::list(const std::string& shard_folder, std::string_view kind) const {
   return {parts_.objects.list(shard_folder + std::string(kind), {}), shard_folder};
 }
@@ -84,14 +85,15 @@ void backup_writer::remove(const std::string& folder, const std::vector<std::str
   if (keys.empty()) return;
   for_each_key(keys, is_append_only_ ? 1 : parts_.parallel_requests, [&](const std::string& key) { parts_.objects.remove(folder + key); });
   is_append_only_ = false;
-} catch (const store_refusal&) { is_append_only_ = true; }
+} catch (const store_rejection&) { is_append_only_ = true; }
 
 std::optional<std::uint64_t> backup_writer::own_digest(std::uint64_t index) const {
   const auto own = parts_.commits.after(index - 1, 1);
   return own && !own->empty() ? std::optional(checksum(*own->front(), 0)) : std::nullopt;
 }
 
-// The last commit alone proves little: copies can make the same one, for example after an election.
+// Whether the backup has a commit that differs from this node's commit with the same log index. Several batches are compared, because one
+// equal commit proves little: two copies of a data directory can make an identical commit, for example after an election.
 bool backup_writer::contradicts_buffer(const backup_catalog& stored, const commit_batch& tip) const {
   constexpr int reads_max = 30;
   const auto start = parts_.commits.held().start;
@@ -122,7 +124,8 @@ std::optional<commit_batch> backup_writer::find_own_tip(const backup_catalog& st
   return std::nullopt;
 }
 
-// The writer that is ahead does not list the other's batches, so a mark tells it.
+// Whether two writers have uploaded different commits for one log index. If so, it also stores a marker object for the other writer. A
+// writer lists only recent batches, so the writer that is further ahead would otherwise never notice the conflict.
 bool backup_writer::check_conflict(const backup_catalog& stored, agreeing_batches* known) {
   if (stored.has_conflict_mark()) return true;
   const auto found = find_conflict(parts_.objects, folder_, stored, known);
@@ -130,13 +133,15 @@ bool backup_writer::check_conflict(const backup_catalog& stored, agreeing_batche
   return found.has_value();
 }
 
-// Without it, two copies of a cluster could each win some shards, and a restore would see no conflict.
+// Uploads some of this node's commits as evidence, when the node may not extend the backup because its data disagree with it. These samples
+// are never restored. Without them, two copies of a cluster could each back up different shards, and a restore would mix the two without
+// seeing a conflict.
 void backup_writer::send_sample(std::uint64_t now_ms) {
   const auto start = std::max(sampled_end_, parts_.commits.held().start);
   const auto commits = parts_.commits.after(start, object_bytes);
   if (start >= diverged_tip_ || !commits || commits->empty()) return;
   const commit_batch sample{.end = start + commits->size(), .start = start, .at_ms = now_ms, .id = parts_.random(), .writer = parts_.id};
-  assert_that(sample.is_sample() && !chain().tip, "a refused writer extends no chain");
+  assert_that(sample.is_sample() && !chain().tip, "a rejected writer extends no chain");
   put(sample.key(), batch_content(*commits));
   sampled_end_ = sample.end;
 }
@@ -148,7 +153,7 @@ bool backup_writer::is_check_due(std::uint64_t now_ms) const {
   return (!is_idle || diverged_tip_ || has_conflict_ || check_error_) && are_apart(*checked_at_ms_, now_ms, check_interval);
 }
 
-// It lists only what follows the previous check. expire() checks the whole chain.
+// Compares the stored backup with this node's state. It lists only the batches since the previous check. expire() checks the whole chain.
 void backup_writer::check_store(std::uint64_t now_ms) {
   const auto start = parts_.commits.held().start;
   const auto from = std::min(checked_start_.value_or(start), foreign_backup_marker.read(parts_.directory).value_or(start));
@@ -159,7 +164,8 @@ void backup_writer::check_store(std::uint64_t now_ms) {
   diverged_tip_ = is_diverged(stored) ? std::optional(stored.tips().front().end) : std::nullopt;
   if (!chain().tip) {
     if (const auto tip = find_own_tip(stored); diverged_tip_ && !tip) {
-      // Otherwise a copy of the data would take the backup over once it had more commits.
+      // Record on disk that the backup was written from another copy of the data. Otherwise this copy would take over the backup as soon as
+      // it had more commits.
       foreign_backup_marker.write(parts_.directory, *diverged_tip_);
     } else {
       foreign_backup_marker.remove(parts_.directory);
@@ -186,26 +192,29 @@ void backup_writer::begin_chain(std::uint64_t now_ms) {
   const auto end = parts_.commits.held().end;
   const commit_batch first{end, end, now_ms, parts_.random(), 0, own_digest(end).value_or(0), 0, 0, parts_.id};
   put(first.key(), {});
-  sent_erasures_.clear();  // the store may have lost them, too
+  // The object store may have lost objects, including the list of erasures of personal data. Forget that the list was uploaded, so that it
+  // is uploaded again.
+  sent_erasures_.clear();
   recent_.clear();
   const lock_guard lock(mutex_);
   chain_ = {.number = chain_.number + 1, .tip = first, .has_lost_objects = chain_.has_lost_objects};
 }
 
-// A store that cannot be checked still gets the commits. They count once it can.
+// If the object store refuses the periodic check of the backup's contents, the commits are still uploaded. But they are not reported as
+// restorable until a check succeeds.
 bool backup_writer::send_commits(std::uint64_t now_ms, bool is_last, std::uint64_t system_end) {
   try {
     if (is_check_due(now_ms)) check_store(now_ms);
-  } catch (const store_refusal&) {
+  } catch (const store_rejection&) {
     if (!chain().tip) throw;
     check_error_ = std::current_exception();
     checked_at_ms_ = now_ms;
   }
-  const bool is_refused = diverged_tip_ && !chain().tip;
-  if (is_refused && !has_conflict_) send_sample(now_ms);
-  const bool is_restorable = !is_refused && extend_chain(now_ms, is_last, system_end);
+  const bool is_rejected = diverged_tip_ && !chain().tip;
+  if (is_rejected && !has_conflict_) send_sample(now_ms);
+  const bool is_restorable = !is_rejected && extend_chain(now_ms, is_last, system_end);
   if (has_conflict_) report_conflict(parts_.id);
-  if (diverged_tip_) refuse_foreign_backup();
+  if (diverged_tip_) reject_foreign_backup();
   if (check_error_) std::rethrow_exception(check_error_);
   return is_restorable;
 }
@@ -233,7 +242,7 @@ bool backup_writer::extend_chain(std::uint64_t now_ms, bool is_last, std::uint64
   }
 }
 
-// Returns how many of the recent batches `next` replaces.
+// Merges the recent batches into `next`, if there are enough of them. Returns how many of the recent batches `next` replaces.
 std::size_t backup_writer::merge_with_recent(sent_batch& next) const {
   constexpr int merges_max = 2;
   constexpr auto others = static_cast<std::ptrdiff_t>(merged_batches - 1);
@@ -251,7 +260,8 @@ std::size_t backup_writer::merge_with_recent(sent_batch& next) const {
   return static_cast<std::size_t>(recent_.end() - end);
 }
 
-// Each attempt has a new key. One that was stored although it failed is a branch that nothing continues.
+// Uploads the next batch of commits. Each attempt has a new key. If an attempt fails but the store keeps the object anyway, no harm is
+// done, because no later batch names that object as its parent.
 void backup_writer::append(const chain_state& to, const commit_buffer::write_sets& commits, std::uint64_t complete_at_ms) {
   const auto& tip = *to.tip;
   assert_that(recent_.empty() || recent_.back().batch.id == tip.id, "the batches that may be merged are the end of the chain");
@@ -262,10 +272,13 @@ void backup_writer::append(const chain_state& to, const commit_buffer::write_set
   auto& next = sent.batch;
   const bool reaches_base = to.next_base && to.next_base->index <= next.end;
   if (reaches_base) std::tie(next.base, next.base_at_ms) = std::pair(to.next_base->id, to.next_base->at_ms);
-  const auto replaced = reaches_base ? recent_.size() : merge_with_recent(sent);  // each base backup stays named by a batch
+  // The first batch that refers to a base backup is never merged, so that some batch always refers to each base backup.
+  const auto replaced = reaches_base ? recent_.size() : merge_with_recent(sent);
   assert_that(next.end - next.start == sent.commits.size() && !next.is_sample(), "a batch has each commit after its parent");
   put(next.key(), batch_content(sent.commits));
-  last_batch{next.key(), parts_.history}.write(parts_.directory);  // its loss costs only a base backup
+  // Note the batch in a local file, so that the backup can be continued after a restart. The file is not synced: if it is lost, the only
+  // cost is a new base backup.
+  last_batch{next.key(), parts_.timeline}.write(parts_.directory);
   parts_.commits.drop_before(next.end);
   {
     const lock_guard lock(mutex_);
@@ -282,7 +295,8 @@ void backup_writer::append(const chain_state& to, const commit_buffer::write_set
   recent_.erase(recent_.begin(), too_much.base());
 }
 
-// The first shard looks after them.
+// Returns the earlier timelines (histories before a restore) from which these data descend. The writer of shard 0 records them in the
+// backup, and deletes their objects when they expire. For other shards the result is empty.
 std::vector<std::uint64_t> backup_writer::ancestors() const {
   return parts_.shard == 0 ? read_ancestors(*parts_.data.read()) : std::vector<std::uint64_t>();
 }
@@ -296,23 +310,28 @@ void backup_writer::send_ancestors(std::uint64_t now_ms) {
   for (const auto ancestor : missing) put(ancestor_mark{ancestor, shards, now_ms, parts_.random()}.key(), {});
 }
 
-// If the first shard was recovered alone, the others wrote to the old history until they heard of it, which may be after its mark.
+// Records in the backup that the current timeline replaces the timeline to which this shard last uploaded. Shard 0 writes such a mark too,
+// but a mark counts only if it is newer than every upload to the old timeline. If shard 0 was recovered alone, the other shards may have
+// kept uploading to the old timeline after its mark. So each of them adds a newer mark.
 void backup_writer::mark_own_ancestor(std::uint64_t now_ms) {
-  const auto history = last_batch::read(parts_.directory).history;
-  if (parts_.shard == 0 || history.size() != parts_.history.size() || history == parts_.history) return;
+  const auto timeline = last_batch::read(parts_.directory).timeline;
+  if (parts_.shard == 0 || timeline.size() != parts_.timeline.size() || timeline == parts_.timeline) return;
   const auto shards = read_shard_position(*parts_.data.read()).shards;
-  const auto key = ancestor_mark{std::strtoull(history.c_str(), nullptr, 16), shards, now_ms + 1, parts_.random()}.key();
-  parts_.objects.put(folder_of_shard(history_folder_, 0) + key, seal_object(key, {}));
+  const auto key = ancestor_mark{std::strtoull(timeline.c_str(), nullptr, 16), shards, now_ms + 1, parts_.random()}.key();
+  parts_.objects.put(folder_of_shard(timeline_folder_, 0) + key, seal_object(key, {}));
 }
 
-// Apart from the chain, so that a restore that ends before an erasure repeats it, too. So does a restore of an ancestor.
+// Uploads the list of erasures (requests to delete a person's data). A restore to a time before an erasure must repeat that erasure. So the
+// list is stored apart from the commits, and is also added to the backups of earlier timelines (histories before a restore).
 void backup_writer::send_erasures() {
   auto erasures = stored_erasure_list(*parts_.data.read());
   if (erasures == sent_erasures_) return;
-  recent_.clear();  // a merged batch would repeat what is erased, and expire later
+  // Do not merge the batches from before the erasure. Merging would upload the erased personal data again, in a new object that expires
+  // later.
+  recent_.clear();
   std::vector folders{folder_};
   for (const auto ancestor : ancestors())
-    if (auto folder = folder_of_shard(parts_.system_folder + folder_of_history(ancestor), 0);
+    if (auto folder = folder_of_shard(parts_.system_folder + folder_of_timeline(ancestor), 0);
         !parts_.objects.list(folder + std::string(bases_folder), {}).empty())
       folders.push_back(std::move(folder));
   const auto digest = checksum(erasures, 0);
@@ -335,11 +354,12 @@ void backup_writer::send_base(std::uint64_t now_ms, const std::stop_token& stop)
   failed_base_ = base.id;
   for (std::uint64_t part = 0; part < base.parts; ++part) send_part(copy.path / data_file_name, base, part, stop);
   if (list(folder_, bases_folder).complete_base(base.id) == nullptr)
-    throw storage_error(storage_errc::io, "The store does not list the base backup that it has accepted; check the store.");
+    throw storage_error(storage_errc::io, "The store accepted a base backup, but does not list it; check the backup store.");
   const lock_guard lock(mutex_);
   if (chain_.number != number)
     throw storage_error(storage_errc::outdated,
-                        "The store does not keep up with the commits; use a faster one, or raise backup.bufferBytes.");
+                        "The store does not keep up with the commits, so the base backup is already outdated; use a faster backup store, "
+                        "or raise backup.bufferBytes.");
   chain_.next_base = base;
   failed_base_ = 0;
 }
@@ -352,38 +372,40 @@ base_backup backup_writer::copy_data(const std::filesystem::path& copy, std::uin
 void backup_writer::send_part(const std::filesystem::path& file, const base_backup& base, std::uint64_t part, const std::stop_token& stop) {
   const auto content = read_part(file, part);
   parts_.retries.run([&](std::uint32_t attempt) {
-    if (stop.stop_requested()) throw store_refusal("The base backup was stopped.");
+    if (stop.stop_requested()) throw store_rejection("The base backup was stopped.");
     put(base.key_of(part, attempt), content);
   });
 }
 
-// A listing that lags may omit the last parts of a base backup, or the batches that name it, and a former leader may still send them. So
-// only this writer's own failure counts at once.
+// Removes base backups that no batch refers to. This writer's own failed base backup is removed at once. Any other is kept for an hour,
+// because it may only seem abandoned: the store's listing may lag, or a former leader may still be uploading it.
 void backup_writer::remove_abandoned(const backup_catalog& stored, std::uint64_t pending, std::uint64_t now_ms) {
-  constexpr std::chrono::hours spared_for{1};
-  const auto before = std::exchange(unnamed_since_ms_, {});
+  constexpr std::chrono::hours grace_period{1};
+  const auto before = std::exchange(unreferenced_since_ms_, {});
   std::vector<std::string> keys;
-  for (auto& [id, of_base] : stored.unnamed_bases()) {
+  for (auto& [id, of_base] : stored.unreferenced_bases()) {
     if (id == pending) continue;
-    const auto since_ms = unnamed_since_ms_[id] = before.contains(id) ? before.at(id) : now_ms;
-    if (id == failed_base_ || are_apart(since_ms, now_ms, spared_for)) std::ranges::move(of_base, std::back_inserter(keys));
+    const auto since_ms = unreferenced_since_ms_[id] = before.contains(id) ? before.at(id) : now_ms;
+    if (id == failed_base_ || are_apart(since_ms, now_ms, grace_period)) std::ranges::move(of_base, std::back_inserter(keys));
   }
   remove(folder_, keys);
 }
 
-// It needs no chain of its own, because a full store accepts none.
+// Expiry runs even before this writer has uploaded anything, because a full store accepts no upload until objects are removed.
 std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::chrono::milliseconds retention) {
   const auto own = chain();
   const backup_catalog stored(list_to_end(parts_.objects, folder_), folder_);
   if (check_conflict(stored, &agreeing_)) report_conflict(parts_.id);
-  if (is_diverged(stored)) refuse_foreign_backup();
+  if (is_diverged(stored)) reject_foreign_backup();
   if (own.tip && own.tip->base != 0 && !stored.chain_to(*own.tip)) break_chain(own.number);
   if (!own.tip || stored.has(*own.tip)) remove_abandoned(stored, own.next_base ? own.next_base->id : 0, now_ms);
   const auto needed = stored.best_chain();
   if (!needed) return std::nullopt;
-  if (!stored.has_end_marker()) mark_ends(parts_.objects, folder_);  // a bucket's own expiry removes them
+  // A bucket's lifecycle rule may have deleted the end markers (the empty objects that prove a listing complete), so write them again.
+  if (!stored.has_end_marker()) mark_ends(parts_.objects, folder_);
   const auto keep_from_ms = now_ms - std::min(now_ms, static_cast<std::uint64_t>(retention.count()));
-  // After a late listing, this writer may have continued an older branch, which will be the furthest one.
+  // If the store's listing was outdated, this writer may be extending a branch of batches that is not the longest yet. That branch will
+  // become the longest, so keep its base backup too.
   const auto* const own_base = own.tip ? stored.complete_base(own.tip->base) : nullptr;
   auto keys = stored.expired(own_base != nullptr && own_base->at_ms < needed->base.at_ms ? *own_base : needed->base, keep_from_ms);
   std::ranges::move(stored.superseded(needed->batches.back()), std::back_inserter(keys));
@@ -400,10 +422,10 @@ std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::ch
 
 void backup_writer::expire_ancestors(std::uint64_t keep_from_ms) {
   for (const auto ancestor : ancestors()) {
-    const auto folder = parts_.system_folder + folder_of_history(ancestor);
+    const auto folder = parts_.system_folder + folder_of_timeline(ancestor);
     const auto keys = list_to_end(parts_.objects, folder);
     if (keys.empty()) continue;
-    const stored_history own(list_to_end(parts_.objects, history_folder_), history_folder_);
+    const stored_timeline own(list_to_end(parts_.objects, timeline_folder_), timeline_folder_);
     const auto since = own.restorable_since_ms();
     if (!since || *since > keep_from_ms || !std::ranges::all_of(own.shards(), [](const auto& s) { return s.best_chain().has_value(); }))
       return;

@@ -1,15 +1,20 @@
-// Writes one shard's continuous backup, for as long as this node leads the shard.
+// Writes one shard's continuous backup, for as long as this node leads the shard. backup_scheduler calls it.
 //
-// It continues the stored chain if that agrees with its buffer. Otherwise it begins a new chain, which needs a new base backup.
-// It begins none while the backup ends with commits that this node does not have. After a conflict, it sends on, but removes nothing.
+// Commits are uploaded in batches, each of which names its predecessor, so they form a chain. The writer continues the stored chain if it
+// agrees with the node's buffer of recent commits. Otherwise the writer begins a new chain, which needs a new base backup. There are two
+// special cases:
+// - If the backup ends with commits that this node lacks, the writer begins no chain.
+// - If another writer has uploaded different commits, the writer keeps uploading, but removes no objects.
 //
-// Why a restore gets a state that the shard once had, although uploads fail, listings lag, and two nodes may write:
+// A restore always gets a state that the shard once had, even though uploads fail, listings lag, and two nodes may write:
 // - No batch is overwritten. Each attempt has a new key and names its parent, so a second writer or a failed attempt makes a branch.
-// - A batch has every commit after its parent's end. The buffer keeps commits until the store has accepted them, or the chain ends.
-// - A batch names a base backup only after all of its parts are listed, and the chain has reached its index.
-// - Expiry removes only what the best complete chain does not need. Another writer's base backup gets an hour to be named.
+// - A batch has every commit after its parent's end. The buffer keeps commits until the store has accepted them, or until the chain ends.
+// - A batch refers to a base backup only after all of its parts are listed, and after the chain has reached its log index.
+// - Expiry removes only objects that the best complete chain does not need. Another writer's base backup is kept for an hour before it
+//   counts as abandoned.
 //
-// One thread calls send_commits(), and another one the rest. They block, and throw std::runtime_error; a later call tries again.
+// One thread calls send_commits(), and another thread calls the other methods. The methods block and throw std::runtime_error. A later call
+// tries again.
 #pragma once
 
 #include <atomic>
@@ -20,7 +25,7 @@
 
 #include "core/base/process/mutex.hpp"
 #include "storage/backup/retry_policy.hpp"
-#include "storage/backup/stored_history.hpp"
+#include "storage/backup/stored_timeline.hpp"
 #include "storage/backup/writer_conflict.hpp"
 #include "storage/kv/logged/commit_buffer.hpp"
 #include "storage/node_store.hpp"
@@ -32,49 +37,55 @@ class backup_writer {
   struct parts {
     object_store& objects;
     std::string system_folder;  ///< empty, or "hotel/"
-    std::string history;
+    std::string timeline;
     std::size_t shard;
     const store& data;
-    commit_buffer& commits;           ///< of `data`
-    std::filesystem::path directory;  ///< of `data`
+    commit_buffer& commits;           ///< the recent commits of `data`
+    std::filesystem::path directory;  ///< the directory of `data`
     node_store_options options;
     std::function<std::uint64_t()> random;
-    std::uint64_t id;                   ///< of this process
-    retry_policy retries = {};          ///< of each part of a base backup
-    std::size_t parallel_requests = 1;  ///< to remove objects
+    std::uint64_t id;                   ///< the writer id, which identifies this process
+    retry_policy retries = {};          ///< how the upload of each part of a base backup is retried
+    std::size_t parallel_requests = 1;  ///< how many objects are removed in parallel
   };
-  /// While the data change, it compares the backup with its own state so often.
+  /// While the data change, the writer compares the stored backup with its own state at this interval.
   static constexpr std::chrono::milliseconds check_interval{30'000};
-  /// While they do not, it writes so often, or after so many commits of housekeeping.
+  /// While the data do not change, the writer uploads a batch only at this interval, or when `housekeeping_max` commits have accumulated
+  /// that do only internal housekeeping.
   static constexpr std::chrono::milliseconds idle_interval{3'600'000};
   static constexpr std::uint64_t housekeeping_max = 4096;
-  /// So many small batches are sent again as one, and likewise so many of those.
+  /// When this many small batches have been uploaded, they are uploaded again as one merged batch, so that the backup has fewer objects.
+  /// The same number of merged batches is then merged a second time.
   static constexpr std::size_t merged_batches = 32;
 
   explicit backup_writer(parts p) : parts_(std::move(p)) {}
 
-  const std::string& history() const { return parts_.history; }
-  /// Sends all changes so far. Returns whether they can be restored, which needs a base backup. `is_last`: it also sends the housekeeping,
-  /// which the next writer may not have. If `system_end` has changed, an idle shard writes too: only that tells a restore that it lacks
-  /// nothing of this shard up to `now_ms`.
+  const std::string& timeline() const { return parts_.timeline; }
+  /// Uploads all changes so far. Returns whether they can be restored, which requires a base backup.
+  ///
+  /// If `is_last` is set, commits that do only internal housekeeping are uploaded too, because the next leader may not have them.
+  /// `system_end` is the offset after the last record of any shard. If it has changed, even an idle shard uploads a batch, which proves to
+  /// a restore that this shard's backup is complete up to `now_ms`.
   bool send_commits(std::uint64_t now_ms, bool is_last = false, std::uint64_t system_end = 0);
-  /// The store has lost an object, or does not list it, and no new base backup has made up for that yet.
+  /// Whether the store has lost an object or does not list it, and no new base backup has replaced that object yet.
   bool has_lost_objects() const { return chain().has_lost_objects; }
-  /// The store has refused to remove an object, so it must expire them by itself.
+  /// Whether the store has rejected the removal of an object. The store must then expire old objects itself, for example by a lifecycle
+  /// rule.
   bool is_append_only() const { return is_append_only_; }
 
   bool needs_base(std::uint64_t now_ms, std::chrono::milliseconds interval) const;
-  /// It counts from the next send_commits() on.
+  /// Copies the data file, and uploads the copy as a base backup. The base backup can be restored only after the next send_commits().
   void send_base(std::uint64_t now_ms, const std::stop_token& stop);
-  /// Removes expired and superseded objects, and failed base backups. If the store has lost a needed one, it begins a new chain. Returns up
-  /// to when the stored objects can be restored.
+  /// Removes expired and redundant objects, and the parts of failed base backups. If the store has lost an object that a restore needs, the
+  /// writer starts over with a new base backup. Returns the time up to which the stored objects can be restored, or nullopt if nothing can
+  /// be restored.
   std::optional<std::uint64_t> expire(std::uint64_t now_ms, std::chrono::milliseconds retention);
 
  private:
   struct chain_state {
-    std::uint64_t number = 0;  // counts this writer's chains
+    std::uint64_t number = 0;  // incremented each time this writer begins a new chain of batches
     std::optional<commit_batch> tip = {};
-    std::optional<base_backup> next_base = {};  // stored, and not named by a batch yet
+    std::optional<base_backup> next_base = {};  // a stored base backup that no batch refers to yet
     bool is_broken = false, has_lost_objects = false;
   };
   struct sent_batch {
@@ -111,20 +122,25 @@ class backup_writer {
   void put(const std::string& key, std::string_view content) { parts_.objects.put(folder_ + key, seal_object(key, content)); }
 
   const parts parts_;
-  const std::string history_folder_ = parts_.system_folder + parts_.history + "/", folder_ = folder_of_shard(history_folder_, parts_.shard);
+  const std::string timeline_folder_ = parts_.system_folder + parts_.timeline + "/",
+                    folder_ = folder_of_shard(timeline_folder_, parts_.shard);
   std::string sent_erasures_;
   std::optional<std::uint64_t> checked_at_ms_;
-  std::optional<std::uint64_t> checked_start_;  // of the buffer, at that check
-  std::optional<std::uint64_t> diverged_tip_;   // of the backup, at that check
-  std::exception_ptr check_error_;              // of that check
+  std::optional<std::uint64_t> checked_start_;  // the first index of the commit buffer at the last check_store()
+  // The backup's last index, if the last check_store() found commits that this node lacks.
+  std::optional<std::uint64_t> diverged_tip_;
+  std::exception_ptr check_error_;  // the error of the last check_store()
   bool has_conflict_ = false, has_unchecked_changes_ = false;
-  std::deque<sent_batch> recent_;                            // the end of the chain, as far as it may still be merged
-  agreeing_batches agreeing_;                                // as expire() has found
-  std::map<std::uint64_t, std::uint64_t> unnamed_since_ms_;  // by the id of a base backup, likewise
-  std::uint64_t failed_base_ = 0;                            // the id of the last one that send_base() began and did not finish
+  std::deque<sent_batch> recent_;  // the most recently uploaded batches, kept so that they can be uploaded again as one merged batch
+  // Pairs of overlapping batches of different writers that expire() has already found to have equal commits.
+  agreeing_batches agreeing_;
+  // By base backup id: when expire() first saw that no batch refers to the base backup.
+  std::map<std::uint64_t, std::uint64_t> unreferenced_since_ms_;
+  // The id of the last base backup that send_base() began and did not finish.
+  std::uint64_t failed_base_ = 0;
   std::atomic<bool> is_append_only_ = false;
   std::uint64_t sampled_end_ = 0;
-  std::uint64_t system_end_ = 0;  // as of the chain's tip
+  std::uint64_t system_end_ = 0;  // the offset after the last record of any shard, as of the last uploaded batch
   mutable mutex mutex_;
   chain_state chain_ GUARDED_BY(mutex_);
 };

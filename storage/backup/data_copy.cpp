@@ -5,7 +5,7 @@
 #include <cerrno>
 
 #include "storage/backup/end_marker.hpp"
-#include "storage/backup/stored_history.hpp"
+#include "storage/backup/stored_timeline.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/logged/logged_store.hpp"
@@ -29,16 +29,18 @@ std::string read_part(const std::filesystem::path& file, std::uint64_t part) {
   if (from.get() >= 0 && read_at(from.get(), part * object_bytes, object_bytes, content)) return content;
   if (errno != ENOENT) throw_file_error("read", file, errno);
   throw storage_error(storage_errc::full,
-                      "The base backup gave way to an erasure, or the node needs its disk space; check the free space.");
+                      "The base backup was cancelled, because its temporary copy was deleted for an erasure or to free disk space; check "
+                      "the node's free space.");
 }
 
-// A shard's batch comes last. Without it, there is nothing to restore.
+// For each shard, an empty batch that refers to the base backup is written last. A restore needs that batch, so an interrupted backup is
+// never mistaken for a complete one.
 void store_copies(const std::filesystem::path& directory, object_store& to, const node_store_options& options, std::uint64_t at_ms,
                   std::uint64_t id, const std::string& erasure_list, const std::stop_token& stop) {
   const shard_set copies(directory);
-  const auto history = std::string(copies.open_source(0, options)->read()->get(table::meta, "history").value()) + "/";
+  const auto timeline = std::string(copies.open_source(0, options)->read()->get(table::meta, "timeline").value()) + "/";
   for (std::size_t shard = 0; const auto& copy : copies.directories()) {
-    const auto folder = folder_of_shard(history, shard++);
+    const auto folder = folder_of_shard(timeline, shard++);
     const auto put = [&](const std::string& key, std::string_view content) {
       if (stop.stop_requested()) throw storage_error(storage_errc::stopped, "The backup was stopped, because the node is stopping.");
       to.put(folder + key, seal_object(key, content));

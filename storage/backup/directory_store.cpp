@@ -12,14 +12,14 @@ namespace crema::storage {
 
 void directory_store::require_root() const {
   if (!std::filesystem::is_directory(root_))
-    throw store_refusal("The directory " + root_.string() + " does not exist; create or mount it.");
+    throw store_rejection("The directory " + root_.string() + " does not exist; create or mount it.");
 }
 
 void directory_store::put(const std::string& key, std::string bytes) {
   require_root();
   if (std::filesystem::space(root_).available < reserve_bytes_ + bytes.size())
-    throw store_refusal("The disk of " + root_.string() + " would have less than " + std::to_string(reserve_bytes_ >> 20U) +
-                        " MiB left; free disk space.");
+    throw store_rejection("The disk of " + root_.string() + " would have less than " + std::to_string(reserve_bytes_ >> 20U) +
+                          " MiB left; free disk space.");
   make_private_directories((root_ / key).parent_path());
   replace_file(root_ / key, bytes);
 }
@@ -28,7 +28,7 @@ std::string directory_store::get(const std::string& key) {
   const auto path = root_ / key;
   const file_descriptor file(open_private(path, O_RDONLY));
   if (file.get() < 0 && (errno == ENOENT || errno == EACCES))
-    throw store_refusal(path.string() + (errno == ENOENT ? " does not exist." : " cannot be read; check its permissions."));
+    throw store_rejection(path.string() + (errno == ENOENT ? " does not exist." : " cannot be read; check its permissions."));
   std::string bytes;
   if (file.get() < 0 || !read_at(file.get(), 0, std::filesystem::file_size(path), bytes)) throw_file_error("read", path, errno);
   return bytes;

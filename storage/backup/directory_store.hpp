@@ -8,7 +8,8 @@
 
 namespace crema::storage {
 
-/// Objects as files. It never creates `root`, which may be on a volume that is not mounted, and it leaves `reserve_bytes` of the disk free.
+/// An object store that keeps each object as a file below `root`. It never creates `root`, because a missing `root` may be a volume that is
+/// not mounted. It leaves `reserve_bytes` of the disk free.
 class directory_store final : public object_store {
  public:
   directory_store(std::filesystem::path root, std::uint64_t reserve_bytes) : root_(std::move(root)), reserve_bytes_(reserve_bytes) {}

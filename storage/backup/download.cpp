@@ -35,7 +35,7 @@ std::string line_of_writer(const backup_catalog& stored, const commit_batch& fro
   auto last = from;
   for (const auto& batch : stored.batches_with_commits())
     if (batch.writer == from.writer && batch.end > last.end) last = batch;
-  const auto sent = from.is_sample() ? "was refused at " : "sent " + std::to_string(last.end - from.start) + " commits up to ";
+  const auto sent = from.is_sample() ? "was rejected at " : "sent " + std::to_string(last.end - from.start) + " commits up to ";
   return "\n  " + to_hex(number_key(from.writer)) + "  " + sent + to_iso_text(time_of_batch(last));
 }
 
@@ -50,10 +50,10 @@ restore_chain chain_before_gap(const backup_catalog& stored, const std::string& 
                          "; put the missing objects back, or give that time with --to");
     has_gap = true;
   }
-  throw_format_error(folder + " has no complete base backup with its commits, so nothing can be restored");
+  throw_format_error(folder + " has no complete base backup with its commits, so nothing can be restored; use another backup");
 }
 
-// All writers agree on what precedes their first difference.
+// Chooses the chain to restore. If two writers are in conflict, only the commits before their first difference can be restored.
 restore_chain choose_chain(object_store& from, const backup_catalog& stored, const std::string& folder, std::optional<timestamp> needed) {
   const auto conflict = find_conflict(from, folder, stored);
   if (!conflict) return chain_before_gap(stored, folder, needed);
@@ -69,11 +69,11 @@ restore_chain choose_chain(object_store& from, const backup_catalog& stored, con
 
 class shard_download {
  public:
-  shard_download(object_store& from, const stored_history& history, std::size_t shard, const download_options& options)
+  shard_download(object_store& from, const stored_timeline& timeline, std::size_t shard, const download_options& options)
       : from_(from),
         options_(options),
-        folder_(folder_of_shard(history.folder(), shard)),
-        catalog_(history.shards()[shard]),
+        folder_(folder_of_shard(timeline.folder(), shard)),
+        catalog_(timeline.shards()[shard]),
         chain_(choose_chain(from, catalog_, folder_, options.needed)) {}
 
   timestamp until() const { return time_of_batch(chain_.batches.back()); }
@@ -87,7 +87,7 @@ class shard_download {
     for (const auto& [digest, key] : catalog_.erasure_lists()) to.push_back(folder_ + key);
   }
 
-  /// Returns how many shards its data say there are.
+  /// Writes the shard's data file into `to`. Returns the number of shards that is stored in these data.
   std::size_t write(const std::filesystem::path& to, std::vector<std::string>& held_back, const std::function<void()>& on_object) const {
     make_private_directories(to);
     write_base(to / data_file_name, on_object);
@@ -103,7 +103,7 @@ class shard_download {
  private:
   bool is_needed(const commit_batch& batch) const { return batch.end > std::max(batch.start, chain_.base.index); }
 
-  // A cached object may be torn, as it is not synced.
+  // Reads an object from the cache, or else from the store. The cache is not synced, so a cached object may be incomplete after a crash.
   std::string get(const std::string& key) const {
     std::ostringstream cached;
     cached << std::ifstream(cached_file(options_, folder_ + key), std::ios::binary).rdbuf();
@@ -127,7 +127,10 @@ class shard_download {
     for (const auto& batch : chain_.batches) {
       if (!is_needed(batch)) continue;
       if (batch.start > last)
-        throw storage_error(storage_errc::corrupt, "the object " + folder_ + batch.key() + " does not continue its parent");
+        throw storage_error(
+            storage_errc::corrupt,
+            "the object " + folder_ + batch.key() +
+                " is damaged or misnamed: its commits do not directly follow those of the previous object; use another backup");
       const auto content = get(batch.key());
       const bool is_late = options_.held_back.count() > 0 && until().ms - time_of_batch(batch).ms < options_.held_back.count();
       auto& to = is_late || !held_back.empty() ? held_back : commits;
@@ -142,7 +145,8 @@ class shard_download {
     }
     apply_commits(copy, commits);
     if (read_state_position(*copy.read()).value().index + held_back.size() != last)
-      throw storage_error(storage_errc::corrupt, "the base backup in " + folder_ + " is not of the log index that its name says");
+      throw storage_error(storage_errc::corrupt, "the base backup in " + folder_ +
+                                                     " contains a different log index than its object names state; use another backup");
   }
 
   object_store& from_;
@@ -165,11 +169,11 @@ void fetch(object_store& from, const std::vector<std::string>& keys, const downl
   for_each_key(keys, options.parallel_requests, fetch_one, [&](std::size_t done) { progress.reach(done); });
 }
 
-bool has_history_within(const std::filesystem::path& directory, int levels) {
+bool has_timeline_within(const std::filesystem::path& directory, int levels) {
   std::error_code unreadable;
   if (std::filesystem::exists(directory / name_of_shard(0) / batches_folder, unreadable)) return true;
   return levels > 0 && std::any_of(std::filesystem::directory_iterator(directory, unreadable), {},
-                                   [&](const auto& below) { return has_history_within(below.path(), levels - 1); });
+                                   [&](const auto& below) { return has_timeline_within(below.path(), levels - 1); });
 }
 
 }  // namespace
@@ -178,17 +182,19 @@ bool has_backup(const std::filesystem::path& directory, int levels) {
   std::error_code unreadable;
   if (std::filesystem::exists(directory / unfinished_backup_name, unreadable))
     throw_format_error("the backup in " + directory.string() + " was not finished; make another one, or use an older one");
-  return !std::filesystem::exists(directory / name_of_shard(0) / data_file_name, unreadable) && has_history_within(directory, levels);
+  return !std::filesystem::exists(directory / name_of_shard(0) / data_file_name, unreadable) && has_timeline_within(directory, levels);
 }
 
-std::optional<stored_history> find_backup(object_store& in, const std::string& folder) { return current_history(list_to_end(in, folder)); }
+std::optional<stored_timeline> find_backup(object_store& in, const std::string& folder) {
+  return current_timeline(list_to_end(in, folder));
+}
 
-downloaded_backup download_backup(object_store& from, const stored_history& history, const std::filesystem::path& to,
+downloaded_backup download_backup(object_store& from, const stored_timeline& timeline, const std::filesystem::path& to,
                                   const download_options& options) {
   std::vector<shard_download> shards;
   std::vector<std::string> keys;
-  for (std::size_t s = 0; s < history.shards().size(); ++s)
-    if (options.only_shard.value_or(s) == s) shards.emplace_back(from, history, s, options).add_keys(keys);
+  for (std::size_t s = 0; s < timeline.shards().size(); ++s)
+    if (options.only_shard.value_or(s) == s) shards.emplace_back(from, timeline, s, options).add_keys(keys);
   fetch(from, keys, options);
   progress_meter progress(options.job, "applying the commits", keys.size());
   downloaded_backup result;

@@ -1,4 +1,4 @@
-// Turns a backup into data files, one for each shard (shard_set.hpp), from which a restore then proceeds.
+// Downloads a backup and turns it into one data file for each shard (shard_set.hpp). A restore or a recovery then works on those files.
 #pragma once
 
 #include <algorithm>
@@ -7,7 +7,7 @@
 
 #include <crema/time.hpp>
 #include "storage/backup/object_store.hpp"
-#include "storage/backup/stored_history.hpp"
+#include "storage/backup/stored_timeline.hpp"
 #include "storage/maintenance/job_options.hpp"
 #include "storage/node_store.hpp"
 
@@ -15,37 +15,45 @@ namespace crema::storage {
 
 struct download_options {
   node_store_options store;
-  std::optional<timestamp> needed = {};  ///< a gap or a conflict is refused unless this is before it
-  /// Keeps the fetched objects until the download is complete, so that another attempt resumes.
+  /// The time to restore to. If the backup has missing objects, or different commits from two writers, the download fails unless this time
+  /// is before that defect.
+  std::optional<timestamp> needed = {};
+  /// A directory that keeps the fetched objects until the download is complete, so that another attempt can resume.
   std::filesystem::path cache;
   job_options job = [](const std::string&, std::uint64_t) {};
   std::size_t parallel_requests = 1;
-  std::optional<std::size_t> only_shard = {};  ///< its data file is written directly into the target
-  /// The commits of so much time at the end are returned instead of written. Only with `only_shard`.
+  /// If set, only this shard is downloaded.
+  std::optional<std::size_t> only_shard = {};
+  /// The commits from this long before the end of the backup are not applied to the data file. They are returned in
+  /// downloaded_backup::held_back instead. Use this only with `only_shard`.
   std::chrono::milliseconds held_back{0};
 };
 
 struct downloaded_backup {
-  std::vector<timestamp> until_by_shard;  ///< it has all commits up to this time
-  bool has_later_commits = false;         ///< after a gap or a conflict, or without a base backup
-  bool is_single = false;                 ///< `crema backup` has written it
-  std::vector<std::string> held_back;     ///< the commits that follow the data file
+  std::vector<timestamp> until_by_shard;  ///< for each shard, the time up to which it has all commits
+  /// Whether the backup has later commits that cannot be restored: an object before them is missing, two writers disagree about them, or
+  /// they have no base backup.
+  bool has_later_commits = false;
+  bool is_single = false;              ///< the backup was written by `crema backup`
+  std::vector<std::string> held_back;  ///< the commits that follow the data file and were not applied to it
 
   timestamp until() const { return std::ranges::min(until_by_shard); }
 };
 
-/// In the directory of a single backup, until it is complete.
+/// The name of a folder that marks a one-off backup (`crema backup`) as incomplete. It is removed when the backup is complete.
 inline constexpr const char* unfinished_backup_name = "unfinished";
 
-/// Whether the directory has a backup, or one history of it; with `levels` 2, also in a folder for each system. Throws storage_error
-/// (format) for a single backup that is not complete.
+/// Whether the directory contains a backup. `levels` is the depth of the search: 0 if the shards' folders are directly in the directory, 1
+/// to search each timeline's folder, and 2 to search each system's folder too. Throws storage_error with the code `format` if it finds an
+/// unfinished one-off backup.
 bool has_backup(const std::filesystem::path& directory, int levels = 2);
 
-/// As current_history(), of the objects below `folder`. Throws std::runtime_error.
-std::optional<stored_history> find_backup(object_store& in, const std::string& folder = {});
+/// Finds the backup below `folder`. If there were restores, returns the timeline (history) that has replaced all earlier ones. Returns
+/// nullopt if there is no backup. Throws std::runtime_error.
+std::optional<stored_timeline> find_backup(object_store& in, const std::string& folder = {});
 
-/// `to` is a new directory. Throws std::runtime_error.
-downloaded_backup download_backup(object_store& from, const stored_history& history, const std::filesystem::path& to,
+/// Downloads the timeline into `to`, which must be a new directory. Throws std::runtime_error.
+downloaded_backup download_backup(object_store& from, const stored_timeline& timeline, const std::filesystem::path& to,
                                   const download_options& options);
 
 }  // namespace crema::storage

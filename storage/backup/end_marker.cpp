@@ -12,9 +12,9 @@ namespace {
 bool has_object(object_store& in, const std::string& key) try {
   in.get(key);
   return true;
-} catch (const store_refusal&) { return false; }
+} catch (const store_rejection&) { return false; }
 
-// The folder, each one below it that has a listed key, and those that a shard's folder always has.
+// Returns `folder`, each folder below it that has a listed key, and the subfolders that every shard's folder has.
 std::set<std::string> folders_in(const std::string& folder, const std::vector<std::string>& keys) {
   std::set<std::string> all;
   const auto add = [&](const std::string& one) {
@@ -29,7 +29,7 @@ std::set<std::string> folders_in(const std::string& folder, const std::vector<st
   return all;
 }
 
-// Empty: there is none.
+// Returns a marker that exists but is missing from `keys`, or an empty string if there is no such marker.
 std::string unlisted_marker(object_store& in, const std::string& folder, const std::string& after, const std::vector<std::string>& keys) {
   auto unlisted = folders_in(folder, keys);
   for (const auto& key : keys)
@@ -50,15 +50,15 @@ void mark_ends(object_store& in, const std::string& shard_folder) {
   mark(shard_folder);
 }
 
-// Another node may write a marker between the listing and the GET. So it refuses only a marker that is missing twice.
+// Another node may write a marker between the listing and the GET. So this throws only if the same marker is missing from two listings.
 std::vector<std::string> list_to_end(object_store& in, const std::string& folder, const std::string& after) {
   for (std::set<std::string> missed;;) {
     auto keys = in.list(folder, after);
     const auto marker = unlisted_marker(in, folder, after, keys);
     if (marker.empty()) return keys;
     if (!missed.insert(marker).second)
-      throw store_refusal("The store lists only a part of its objects: " + marker +
-                          " exists, and is not listed. Repair the store, or use another one. SeaweedFS does this in a versioned bucket.");
+      throw store_rejection("The store lists only a part of its objects: " + marker +
+                            " exists, and is not listed. Repair the store, or use another one. SeaweedFS does this in a versioned bucket.");
   }
 }
 

@@ -9,8 +9,9 @@
 
 namespace crema::storage {
 
-/// Calls `request` for each key, on up to `parallel` threads including this one. After an exception it begins no further call, and throws
-/// when all have ended. `on_progress` is called on this thread, with the number of calls that have begun.
+/// Calls `request` for each key, on up to `parallel` threads, including the calling thread. After an exception, no further call begins, and
+/// the exception is rethrown when the running calls have ended. `on_progress` is called on the calling thread, with the number of calls
+/// that have begun.
 inline void for_each_key(
     const std::vector<std::string>& keys, std::size_t parallel, const std::function<void(const std::string&)>& request,
     const std::function<void(std::size_t)>& on_progress = [](std::size_t) {}) {

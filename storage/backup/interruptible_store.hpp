@@ -10,16 +10,16 @@
 
 namespace crema::storage {
 
-/// Waits for a store's answer. Throws store_refusal after `stop`.
+/// Waits for the result of a call to an object store. Throws store_rejection if `stop` is requested first.
 template <class Answer>
 Answer await_store(std::future<Answer> answer, const std::stop_token& stop) {
   while (answer.wait_for(std::chrono::milliseconds(50)) != std::future_status::ready)
-    if (stop.stop_requested()) throw store_refusal("The node stopped before the store had answered.");
+    if (stop.stop_requested()) throw store_rejection("The node stopped while it was waiting for the backup store.");
   return answer.get();
 }
 
-/// A call to a network file system may never return, and cannot be cancelled. So each runs on a thread of its own, which is left behind
-/// after `stop`.
+/// Wraps a store whose calls may hang. A call to a network file system may never return, and cannot be cancelled. So each call runs on a
+/// separate thread, which is abandoned when `stop` is requested.
 class interruptible_store final : public object_store {
  public:
   interruptible_store(std::shared_ptr<object_store> below, std::stop_token stop) : below_(std::move(below)), stop_(std::move(stop)) {}
@@ -34,7 +34,7 @@ class interruptible_store final : public object_store {
  private:
   template <class Answer, class... Parameters>
   Answer call(Answer (object_store::*operation)(Parameters...), std::decay_t<Parameters>... arguments) {
-    if (stop_.stop_requested()) throw store_refusal("The node has stopped.");
+    if (stop_.stop_requested()) throw store_rejection("The node has stopped.");
     std::packaged_task<Answer(std::shared_ptr<object_store>, Parameters...)> task(operation);
     auto answer = task.get_future();
     std::thread(std::move(task), below_, std::move(arguments)...).detach();

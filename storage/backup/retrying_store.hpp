@@ -6,7 +6,8 @@
 
 namespace crema::storage {
 
-/// Repeats all calls but put(): some stores delete an object when another upload to its key fails.
+/// Wraps a store, and retries all failed calls except put(). A put() is not retried under the same key, because some stores delete an
+/// existing object when another upload to its key fails.
 class retrying_store final : public object_store {
  public:
   retrying_store(object_store& below, retry_policy policy) : below_(below), policy_(std::move(policy)) {}

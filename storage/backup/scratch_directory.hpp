@@ -5,7 +5,7 @@
 
 namespace crema::storage {
 
-/// A path for temporary files. What an earlier process left there is removed, and so is everything at the end.
+/// A path for temporary files. The constructor removes whatever an earlier process left there, and the destructor removes everything.
 struct scratch_directory {
   explicit scratch_directory(std::filesystem::path at) : path(std::move(at)) { std::filesystem::remove_all(path); }
   ~scratch_directory() {

@@ -11,10 +11,10 @@ namespace crema::storage {
 
 namespace {
 
-rejection refusal_of(const storage_error& e) {
-  constexpr std::int64_t look_again_ms = 60'000;
+rejection rejection_of(const storage_error& e) {
+  constexpr std::int64_t retry_after_ms = 60'000;
   switch (e.code()) {
-    case storage_errc::full: return rejection::overloaded(e.what(), look_again_ms);
+    case storage_errc::full: return rejection::overloaded(e.what(), retry_after_ms);
     case storage_errc::stopped: return rejection::stopped(e.what());
     case storage_errc::locked: return rejection::conflict(e.what());
     default: return rejection::invalid("directory", e.what());
@@ -26,7 +26,7 @@ rejection refusal_of(const storage_error& e) {
 std::optional<rejection> attempt_backup(const std::function<void()>& step) try {
   step();
   return std::nullopt;
-} catch (const storage_error& e) { return refusal_of(e); } catch (const query_rejected& e) {
+} catch (const storage_error& e) { return rejection_of(e); } catch (const query_rejected& e) {
   return e.why();
 } catch (const std::exception& e) { return rejection::invalid("directory", e.what()); }
 
@@ -36,17 +36,17 @@ store_copier::store_copier(const store& of)
 
 void store_copier::start(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   const lock_guard lock(mutex_);
-  std::erase_if(under_way_, [](const auto& b) { return b.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
-  under_way_.push_back(threads_.spawn([this, wanted, done = std::move(done)]() mutable {
-    const auto tell = std::exchange(done, nullptr);  // the task outlives this call, and must not keep the callback's captures alive
-    tell(attempt_backup([&] { of_.copy_to(wanted.directory, stop_.get_token()); }));
+  std::erase_if(in_flight_, [](const auto& b) { return b.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
+  in_flight_.push_back(threads_.spawn([this, wanted, done = std::move(done)]() mutable {
+    const auto callback = std::exchange(done, nullptr);  // the task outlives this call, and must not keep the callback's captures alive
+    callback(attempt_backup([&] { of_.copy_to(wanted.directory, stop_.get_token()); }));
   }));
 }
 
 void store_copier::end() {
   cancel();
   unique_lock lock(mutex_);
-  const auto all = std::exchange(under_way_, {});
+  const auto all = std::exchange(in_flight_, {});
   lock.unlock();
   for (const auto& b : all) threads_.join(b);
 }

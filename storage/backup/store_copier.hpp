@@ -12,13 +12,13 @@
 
 namespace crema::storage {
 
-/// Runs a step of a backup, and says why it has failed.
+/// Runs one step of a backup. If the step throws, returns the error as a rejection for the client.
 std::optional<rejection> attempt_backup(const std::function<void()>& step);
 
-/// The copies of a store that are being made for backups, each on its own thread.
+/// Makes copies of a store for backups, each on a separate thread, and tracks the running copies.
 class store_copier {
  public:
-  /// Replaced in the simulation.
+  /// How threads are started and joined. The simulation replaces these functions.
   struct threads {
     std::function<std::shared_future<void>(std::function<void()>)> spawn;
     std::function<void(const std::shared_future<void>&)> join;
@@ -27,9 +27,9 @@ class store_copier {
   store_copier(const store& of, threads on) : of_(of), threads_(std::move(on)) {}
   ~store_copier() { end(); }
 
-  /// `done` is called once, on any thread.
+  /// Starts a copy. `done` is called once, on any thread.
   void start(const backup_request& wanted, std::function<void(std::optional<rejection>)> done);
-  /// Running backups fail promptly and leave no files. No new backup starts.
+  /// Makes running backups fail promptly, without leaving files. No new backup starts afterwards.
   void cancel() { stop_.request_stop(); }
   /// Cancels all backups and waits for them.
   void end();
@@ -39,7 +39,7 @@ class store_copier {
   const threads threads_;
   std::stop_source stop_;
   mutex mutex_;
-  std::vector<std::shared_future<void>> under_way_ GUARDED_BY(mutex_);  // may include finished backups
+  std::vector<std::shared_future<void>> in_flight_ GUARDED_BY(mutex_);  // may include finished backups
 };
 
 }  // namespace crema::storage

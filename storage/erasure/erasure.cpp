@@ -12,7 +12,7 @@ namespace crema::storage {
 
 namespace {
 
-constexpr std::string_view erasure_prefix = "erasure/";  // FROZEN
+constexpr std::string_view erasure_prefix = "erasure/";  // FROZEN: part of keys on disk, so it must never change
 
 void drop_used_inputs(erasure& e) {
   if (e.phase() > erasure_phase::searching) {
@@ -52,8 +52,9 @@ std::optional<dated_aggregate> parse_aggregate(const system_declaration& system,
 rejection invalid_subjects(const system_declaration& system) {
   std::string forms;
   for (const auto& field : personal_fields_of(system)) forms.append(field.first).append("=TEXT, ");
-  return rejection::invalid("subjects", forms.empty() ? "Field 'subjects' can name nobody, because this system declares no personal field."
-                                                      : "Field 'subjects' must list one or more of " + forms + "or CONTEXT/NUMBER.");
+  return rejection::invalid("subjects", forms.empty() ? "Field 'subjects' does not name an aggregate as CONTEXT/ID, and this system "
+                                                        "declares no personal field by which a person could be named."
+                                                      : "Field 'subjects' must list one or more of " + forms + "or CONTEXT/ID.");
 }
 
 }  // namespace
@@ -66,7 +67,8 @@ std::string_view name_of(erasure_phase phase) noexcept {
 
 erasure_phase erasure::phase() const { return std::ranges::min_element(shards, {}, &shard_progress::phase)->phase; }
 
-// Two phases only tell other shards what a later phase finds by itself. One shard saves their scans.
+// The phases `collecting` and `following` exist only to tell other shards which values belong to the person. A shard finds its own values
+// again when it redacts. So a system with one shard skips the scans of these two phases.
 bool erasure::has_work() const {
   switch (phase()) {
     case erasure_phase::resolving: return std::ranges::count(wanted, 0, &dated_aggregate::at_ms) > 0;
@@ -132,7 +134,8 @@ erasure erasure::decode(std::string_view bytes) {
   e.secret = in.bytes();
   do {
     e.shards.push_back({static_cast<erasure_phase>(in.byte()), in.varint(), std::string(in.bytes())});
-    if (e.shards.back().phase > erasure_phase::complete) throw decode_error("an erasure is in an unknown phase");
+    if (e.shards.back().phase > erasure_phase::complete)
+      throw decode_error("the stored progress of an erasure of personal data is damaged: it has an unknown phase");
   } while (!in.done());
   return e;
 }

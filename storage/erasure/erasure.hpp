@@ -1,7 +1,8 @@
-// A request to forget a person, and its progress (docs/adr/0128). Start here; then person_search.hpp, personal_data.hpp and redaction.hpp.
+// An erasure: a request to forget a person, and its progress (docs/adr/0128). Start here, then read person_search.hpp, personal_data.hpp
+// and redaction.hpp.
 //
-// Every shard stores the erasure, and merges the copies that the other shards send. A shard works on a phase once all shards have reached
-// it. Format: docs/formats/tables.md.
+// Every shard stores a copy of the erasure, and merges the copies that the other shards send. A shard works on a phase once all shards have
+// reached that phase. Format: docs/formats/tables.md.
 #pragma once
 
 #include <compare>
@@ -17,59 +18,68 @@
 
 namespace crema::storage {
 
-/// FROZEN: the numbers are on disk.
+/// The phases of erasing a person's data, in order. FROZEN: the numbers are stored on disk, and must never change.
 enum class erasure_phase : std::uint8_t {
-  resolving,    ///< finds where the conversations of the named aggregates began
-  identifying,  ///< finds the aggregates that the request names, and what identifies their person
-  searching,    ///< for the person's other aggregates
+  resolving,    ///< finds the aggregates whose commands led to the creation of the aggregates that the request names
+  identifying,  ///< finds the aggregates that the request names, and the accounts and values that identify their person
+  searching,    ///< finds the person's other aggregates
   collecting,   ///< finds the person's values
-  following,    ///< finds those of them that are part of a key
-  redacting,    ///< records and rows
-  rechecking,   ///< redacts what was in transit meanwhile
-  purging,      ///< files and copies
+  following,    ///< finds which of the person's values are part of an aggregate's key (its natural id)
+  redacting,    ///< replaces the values in records and rows
+  rechecking,   ///< redacts the messages that were in transit between shards during the phase `redacting`
+  purging,      ///< removes the old bytes from files and copies
   complete,
 };
 std::string_view name_of(erasure_phase phase) noexcept;
 
-/// A restore may reuse numbers, so the time of one of its records is part of an aggregate's identity.
+/// An aggregate, with the time of one of its records. The time is part of the identity, because ids may be reused after a restore.
 struct dated_aggregate {
   stored_id context{};
-  std::uint64_t id = 0;    ///< 0: a dead letter that has no aggregate
-  std::int64_t at_ms = 0;  ///< 0: any time
+  std::uint64_t id = 0;    ///< 0 for a dead letter that has no aggregate
+  std::int64_t at_ms = 0;  ///< 0 matches any time
   friend auto operator<=>(const dated_aggregate&, const dated_aggregate&) = default;
 };
 
 struct erasure {
   struct shard_progress {
     erasure_phase phase = erasure_phase::resolving;
-    std::uint64_t revision = 0;  ///< orders the changes of `obstacle`
-    std::string obstacle{};      ///< a sentence for operators; empty: none
+    std::uint64_t revision = 0;  ///< rises with each change of `obstacle`, so that merge() keeps the newest
+    std::string obstacle{};      ///< what the shard waits for, as a sentence for operators; empty if nothing
     friend auto operator<=>(const shard_progress&, const shard_progress&) = default;
   };
 
   std::string id;
   timestamp requested_at{};
-  bool is_dry_run = false;  ///< it only finds the aggregates
-  // Digests (person_digest.hpp), so that a request that finds nothing leaves no personal data on the disk.
-  std::set<std::uint64_t> named{};              ///< values to search for; dropped after the search
-  std::set<std::uint64_t> related{};            ///< values and accounts to which those have led; likewise
-  std::set<std::uint64_t> accounts{};           ///< to remove from the records; dropped before the purge
-  std::set<std::uint64_t> texts{};              ///< the person's; likewise
-  std::set<std::uint64_t> keys{}, mandatory{};  ///< those that are part of a key, or must not be empty; likewise
-  std::set<dated_aggregate> wanted{};           ///< aggregates to search for
-  std::set<dated_aggregate> aggregates{};       ///< the person's, in all shards
-  std::string secret{};                         ///< random, for pseudonyms; dropped before the purge
+  bool is_dry_run = false;  ///< a dry run finds the aggregates, but erases nothing
+  // Values are stored only as digests (person_digest.hpp), so that a request that finds nothing leaves no personal data on the disk.
+  /// The digests of the personal values that the request names, such as an email address. They are dropped after the search.
+  std::set<std::uint64_t> named{};
+  /// The digests of further values and user accounts that identify the person, found in the aggregates that the request matches. They are
+  /// dropped after the search.
+  std::set<std::uint64_t> related{};
+  /// The digests of the person's user accounts, which must be removed from the journal's records. They are dropped before the phase
+  /// `purging`.
+  std::set<std::uint64_t> accounts{};
+  /// The digests of the person's text values, such as a name or an address. They are dropped before the phase `purging`.
+  std::set<std::uint64_t> texts{};
+  /// The digests of the person's texts that need a pseudonym: `keys` are part of an aggregate's key, and `mandatory` must not become empty.
+  /// Both are dropped before the phase `purging`.
+  std::set<std::uint64_t> keys{}, mandatory{};
+  std::set<dated_aggregate> wanted{};      ///< aggregates to search for
+  std::set<dated_aggregate> aggregates{};  ///< the person's aggregates in all shards
+  /// A random text from which pseudonyms are derived. It is dropped before the purge.
+  std::string secret{};
   std::vector<shard_progress> shards{};
 
   /// The phase of the slowest shard.
   erasure_phase phase() const;
-  /// Whether the present phase can find or change anything. Otherwise it need not read the journal.
+  /// Whether the current phase can find or change anything. If not, a shard can finish the phase without reading its journal.
   bool has_work() const;
   void finish_phase(shard_id shard);
-  /// Commutative and idempotent. Both have the same id and number of shards.
+  /// Merges another shard's copy of this erasure, which must have the same id and number of shards. Merging is commutative and idempotent.
   void merge(const erasure& other);
 
-  std::string key() const;  ///< in the table `meta`
+  std::string key() const;  ///< the erasure's key in the table `meta`
   std::string encode() const;
   /// Throws decode_error.
   static erasure decode(std::string_view bytes);
@@ -78,14 +88,16 @@ struct erasure {
 using erasures_by_id = std::map<std::string, erasure>;
 erasures_by_id read_erasures(const snapshot& now);
 
-/// The fields of events that can name a person: personal texts, and what identifies one. By name.
+/// Returns, by name, the fields of events that can name a person in a request: personal texts, and identifying fields.
 std::map<std::string_view, const field_spec*> personal_fields_of(const system_declaration& system);
-/// An erasure with only `named` and `wanted`. A subject is "FIELD=TEXT" or "CONTEXT/NUMBER". A rejection repeats no subject.
+/// Parses the subjects that say whose data to erase, and returns an erasure in which only `named` and `wanted` are set. A subject is
+/// "FIELD=TEXT", such as "email=kim@example.com", or "CONTEXT/ID", such as "order/1". An error never quotes a subject, because a subject is
+/// personal data.
 result<erasure> parse_subjects(const system_declaration& system, const std::vector<std::string>& subjects);
 
-/// What a restore needs to repeat the erasures: a line for each aggregate, without personal data.
+/// Returns the list that a restore needs to repeat the erasures. It has one line for each aggregate, and no personal data.
 std::string to_erasure_list(const erasures_by_id& all);
-/// Adds the aggregates of such a list to `wanted`. Throws storage_error (format).
+/// Parses a list from to_erasure_list(), and adds each aggregate to `wanted` in its erasure. Throws storage_error (format).
 void add_erasure_list(erasures_by_id& all, const std::string& list);
 
 }  // namespace crema::storage

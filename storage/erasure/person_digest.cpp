@@ -9,7 +9,7 @@ namespace crema::storage {
 
 namespace {
 
-std::string plainly_spelled(std::string text) {
+std::string normalized_spelling(std::string text) {
   constexpr std::ptrdiff_t grouped_digits_min = 7;
   const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   if (text.find_first_not_of("0123456789 -.()+") == std::string::npos && std::ranges::count_if(text, is_digit) >= grouped_digits_min)
@@ -26,7 +26,8 @@ std::optional<std::uint64_t> digest_of_value(const text_formats& formats, const 
     return digest(std::to_string(*number));
   const auto* const text = std::get_if<std::string_view>(&value);
   if (text == nullptr || text->empty()) return std::nullopt;
-  return digest(plainly_spelled(formats.canonicalized(field, value).value_or(std::string(*text))));  // a rule may have composed it
+  // Convert the text to its canonical format first, because application code may have built the value in another format.
+  return digest(normalized_spelling(formats.canonicalized(field, value).value_or(std::string(*text))));
 }
 
 std::uint64_t digest_of_text(std::string_view text) noexcept { return checksum(text, 3); }

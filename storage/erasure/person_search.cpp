@@ -30,36 +30,40 @@ void person_search::add_to(erasure& e) const {
   e.accounts.insert(accounts_.begin(), accounts_.end());
 }
 
-void person_search::take(const journal_record& r) {
+void person_search::visit_record(const journal_record& r) {
   if (is_first_pass()) last_ = r.sequence;
-  if (r.sequence > last_) return;                                          // or it would never end while new requests name the person
-  const auto& origin = r.correlation.id != 0 ? r.correlation : r.subject;  // a request by key has no number yet
+  // Ignore records that were written after the first pass. Otherwise the search would never end while new requests keep naming the person.
+  if (r.sequence > last_) return;
+  // Find the aggregate at which this chain of messages began. If the first request addressed it by key, the correlation has no id, so use
+  // the record's own aggregate.
+  const auto& origin = r.correlation.id != 0 ? r.correlation : r.subject;
   const bool is_origin = aggregate_of(origin) == aggregate_of(r.subject);
   const bool is_creation = is_origin && (r.dead_lettered ? r.dead_lettered->creates : r.previous == 0 && !r.events.empty());
   const auto matched = naming_.contains(aggregate_of(r.subject)) ? match::none : match_of(r, is_creation);
   if (origin.id == 0) {
     if (!r.dead_lettered || (!is_wanted(origin, r.at) && matched == match::none)) return;
     dead_letters_.insert({system_.contexts[origin.context].id, 0, r.at.ms});
-    return note_creator(r, origin, false);
+    return record_creator(r, origin, false);
   }
   if (matched != match::none) {
-    learn(found_, aggregate_of(origin), r.at);
+    add_finding(found_, aggregate_of(origin), r.at);
     if (!r.events.empty()) naming_.insert(aggregate_of(r.subject));
-    if (matched == match::identity && is_origin && identifies_) learn(leading_, aggregate_of(origin));
+    if (matched == match::identity && is_origin && identifies_) add_finding(leading_, aggregate_of(origin));
   }
   const bool is_companion = creates_companion(r, system_);
-  if (is_companion && is_wanted(r.subject, r.at)) learn(found_, aggregate_of(origin), r.at);
+  if (is_companion && is_wanted(r.subject, r.at)) add_finding(found_, aggregate_of(origin), r.at);
   if (is_companion && is_wanted(r.subject, {})) named_origins_.insert(aggregate_of(origin));
-  if (identifies_ && is_creation && is_wanted(r.subject, {})) learn(leading_, aggregate_of(origin));
+  if (identifies_ && is_creation && is_wanted(r.subject, {})) add_finding(leading_, aggregate_of(origin));
   for (const auto* const a : {&origin, &r.subject}) {
-    if (a->id != 0 && is_wanted(*a, r.at)) learn(found_, aggregate_of(*a), r.at);
+    if (a->id != 0 && is_wanted(*a, r.at)) add_finding(found_, aggregate_of(*a), r.at);
     if (const auto known = found_.find(aggregate_of(*a)); known != found_.end()) known->second = std::min(known->second, r.at);
   }
-  if (found_.contains(aggregate_of(origin)) && (is_creation || (is_companion && r.is_asked()))) note_creator(r, origin, is_creation);
+  if (found_.contains(aggregate_of(origin)) && (is_creation || (is_companion && r.is_asked()))) record_creator(r, origin, is_creation);
 }
 
-// A restore has only the list of aggregates, so it takes each creator for the person.
-void person_search::note_creator(const journal_record& r, const address& origin, bool is_creation) {
+// Notes the user account that created one of the person's aggregates, so that it is removed from the records. When a restore repeats an
+// erasure, it knows only the list of aggregates, so it assumes that the person created each of them.
+void person_search::record_creator(const journal_record& r, const address& origin, bool is_creation) {
   const auto& creator = r.dead_lettered ? r.dead_lettered->message.principal : r.principal;
   const bool leads = is_creation && leading_.contains(aggregate_of(origin));
   const bool is_person = leads || (is_creation && is_wanted(origin, r.at));
@@ -74,7 +78,9 @@ void person_search::note_creator(const journal_record& r, const address& origin,
     });
 }
 
-// An account or a number counts only where it has created an aggregate, which has no key that others could find it by.
+// Checks whether the record contains one of the person's values or accounts. A personal text matches in any record. An identifying number
+// matches only in a record that creates an aggregate. A user account matches only if it created an aggregate without a key, because other
+// people may use a keyed aggregate too.
 person_search::match person_search::match_of(const journal_record& r, bool is_creation) const {
   if (sought_.empty()) return match::none;
   const auto is_sought = [&](std::optional<std::uint64_t> digest) { return digest && sought_.contains(*digest); };

@@ -8,36 +8,45 @@
 
 namespace crema::storage {
 
-/// Finds a person's aggregates in one shard: those that the erasure names, those whose conversation first brought one of its texts to some
-/// aggregate, and those that were created with one of its numbers or by one of its accounts.
+/// Finds the aggregates of a person whose data are to be erased, in one shard. These are:
+/// - the aggregates that the request names,
+/// - each aggregate whose command, directly or through later messages, first gave one of the person's texts to some aggregate, and
+/// - the aggregates that were created with one of the person's numbers, or by one of the person's user accounts.
 ///
-/// An aggregate that is named, or that has a named value in an identifying field, leads to the account that has created it and to its other
-/// identifying values. The next phase searches for those. They lead no further, so one shared number cannot erase a chain of people.
+/// The search also widens once. If the request names an aggregate, or a value in one of its identifying fields, the search collects the
+/// account that created that aggregate, and its other identifying values. The next phase searches for those too, but does not widen again.
+/// So one shared number cannot cause the erasure of a whole series of people.
 class person_search final : public journal_scan {
  public:
   person_search(const system_declaration& system, const erasure& asked);
 
-  /// Adds what it has found. Each aggregate has the time of its first record, so that every backup with a part of it recognizes it.
+  /// Adds the findings to the erasure. Each aggregate is dated with the time of its first record, so that it can be recognized in every
+  /// backup that has any of its records.
   void add_to(erasure& e) const;
 
  private:
   enum class match : std::uint8_t { none, value, identity };
 
-  void take(const journal_record& r) override;
+  void visit_record(const journal_record& r) override;
   match match_of(const journal_record& r, bool is_creation) const;
   bool is_wanted(const address& a, timestamp at) const;
-  void note_creator(const journal_record& r, const address& origin, bool is_creation);
+  void record_creator(const journal_record& r, const address& origin, bool is_creation);
 
   const system_declaration& system_;
   const bool identifies_;
   std::set<std::uint64_t> sought_, related_, accounts_;
   const std::set<dated_aggregate> wanted_;
-  std::set<aggregate_number> naming_;  // they may repeat the text in other people's conversations
-  std::set<aggregate_number> leading_;
-  std::set<aggregate_number> named_origins_;  // they may live in other shards
-  std::uint64_t last_ = 0;                    // of the records that it searches
-  std::map<aggregate_number, timestamp> found_;
-  std::set<dated_aggregate> dead_letters_;  // without an aggregate
+  // The aggregates that have already received one of the person's values. Their later records are not matched, because such an aggregate
+  // may repeat the value while it serves other people.
+  std::set<aggregate_ref> naming_;
+  /// The aggregates whose creator and identifying values are searched for in the next phase.
+  std::set<aggregate_ref> leading_;
+  // The aggregates whose commands led to the creation of the aggregates that the request names, such as the order of a named payment. They
+  // may be in other shards.
+  std::set<aggregate_ref> named_origins_;
+  std::uint64_t last_ = 0;  // the sequence of the last record that the search covers
+  std::map<aggregate_ref, timestamp> found_;
+  std::set<dated_aggregate> dead_letters_;  // the person's dead letters that have no aggregate
 };
 
 }  // namespace crema::storage

@@ -26,7 +26,7 @@ void for_each_personal_text(const value& v, const std::function<void(const field
   });
 }
 
-// Empty also if this program cannot read the answer.
+// Returns the record's stored answer. The value is empty if the record has no answer, or if this program cannot decode the answer.
 value answer_of(const journal_record& r) {
   try {
     return decode_answer(r.answer);
@@ -37,7 +37,8 @@ bool is_personal_and_no_text(const field_spec& f, const scalar& s) {
   return f.personal && f.nullable && f.kind != field_kind::text && !std::holds_alternative<std::monostate>(s);
 }
 
-// 2345 is a component of "2345|202102", but neither of "12345|202102" nor of "1-2345|202102".
+// Finds `text` as a whole component of a key. For example, 2345 is a component of "2345|202102", but not of "12345|202102" or
+// "1-2345|202102".
 std::size_t find_component(std::string_view key, std::string_view text, std::size_t from = 0) {
   const auto continues = [&](std::size_t at) {
     return at < key.size() &&
@@ -48,14 +49,14 @@ std::size_t find_component(std::string_view key, std::string_view text, std::siz
   return at;
 }
 
-// Whether it creates a child, or goes from a child to an aggregate with the same number. Neither has the number of the conversation.
+// Whether the message goes to an aggregate that belongs to the same person as its sender. That is so if the message creates a child
+// aggregate, or goes from a child to an aggregate with the child's id. creates_companion() misses both cases, because the receiver does not
+// have the id of the aggregate at which the chain of messages began.
 bool is_for_dependent(const stored_message& m, const system_declaration& system) {
   const auto& sender = system.contexts[m.from.context];
-  const auto keeps_number = [&](const auto& p) {
-    return p.command == &m.payload.type() && !p.to && sender.evolver_of(*p.event) != nullptr;
-  };
+  const auto keeps_id = [&](const auto& p) { return p.command == &m.payload.type() && !p.to && sender.evolver_of(*p.event) != nullptr; };
   return system.contexts[m.to.context].creates_child(m.payload.type()) ||
-         (sender.parent && m.to.id == m.from.id && std::ranges::any_of(system.policies, keeps_number));
+         (sender.parent && m.to.id == m.from.id && std::ranges::any_of(system.policies, keeps_id));
 }
 
 }  // namespace
@@ -66,7 +67,9 @@ personal_data::personal_data(const system_declaration& system, const erasure& of
       shards_(shards_per_microservice(system, static_cast<shard_id>(of.shards.size()))),
       accounts_(of.accounts),
       texts_(of.texts),
-      keys_(of.phase() < erasure_phase::rechecking ? of.keys : std::set<std::uint64_t>()),  // later, the person may have returned
+      // Stop replacing the person's keys once the redaction is done. Afterwards the person may have become a customer again, with the same
+      // key.
+      keys_(of.phase() < erasure_phase::rechecking ? of.keys : std::set<std::uint64_t>()),
       dated_(of.aggregates),
       mandatory_(of.mandatory) {
   for (const auto& c : system.contexts)
@@ -75,53 +78,56 @@ personal_data::personal_data(const system_declaration& system, const erasure& of
   reached_ = own_;
 }
 
-// Values are followed only once they are known, or an aggregate that had one before the person would seem to have received it.
-void personal_data::take(const journal_record& r) {
+// The first pass over the journal only collects the person's values. Later passes track which aggregates received them. Tracking cannot
+// begin earlier: an aggregate that got an equal value from an unrelated request would then seem to have received it from the person.
+void personal_data::visit_record(const journal_record& r) {
   collect(r);
   if (!is_first_pass()) follow(r);
   if (!r.events.empty() && is_reached(r.subject)) keys_here_.emplace(aggregate_of(r.subject), r.subject.key);
-  bool matters = is_affected(r) || is_theirs(r.principal, false) || answers_with_their_text(r);
-  for_each_message(r, [&](const stored_message& m) { matters = matters || is_affected(r, m) || is_theirs(m.principal, false); });
+  bool matters = is_affected(r) || is_account_of_person(r.principal, false) || answer_has_personal_text(r);
+  for_each_message(r, [&](const stored_message& m) { matters = matters || is_affected(r, m) || is_account_of_person(m.principal, false); });
   if (matters) records_.insert(r.sequence);
 }
 
 void personal_data::collect(const journal_record& r) {
   const auto& subject = r.subject;
   if (creates_companion(r, system_) && is_own(r.correlation) && !is_own(subject)) {
-    learn(own_, aggregate_of(subject));
+    add_finding(own_, aggregate_of(subject));
     dated_.insert({system_.contexts[subject.context].id, subject.id, r.at.ms});
   }
   for (const auto& m : r.messages)
-    if (is_for_dependent(m, system_) && is_own(m.from)) learn(own_, aggregate_of(m.to));
+    if (is_for_dependent(m, system_) && is_own(m.from)) add_finding(own_, aggregate_of(m.to));
   recognize_texts(r);
   if (is_own(r)) {
     if (r.previous == 0 && !r.events.empty())
-      dated_.insert({system_.contexts[subject.context].id, subject.id, r.at.ms});  // such as a child
+      // A newly created aggregate of the person, such as a child aggregate.
+      dated_.insert({system_.contexts[subject.context].id, subject.id, r.at.ms});
     reach(subject);
-    if (!subject.key.empty()) learn(own_keys_, subject.context, subject.key);
+    if (!subject.key.empty()) add_finding(own_keys_, subject.context, subject.key);
     for_each_decided(r, [this](const value& v) { collect(v); });
   }
   for_each_message(r, [&](const stored_message& m) {
-    if (is_own(r, m) && m.payload.as<notification>() == nullptr) collect(m.payload);  // many people get the same text
+    // Do not collect texts from notifications (messages to people, such as emails), because many people receive the same text.
+    if (is_own(r, m) && m.payload.as<notification>() == nullptr) collect(m.payload);
   });
 }
 
-// Those that other shards have collected.
+// Finds, by their digests, the person's texts that other shards have collected.
 void personal_data::recognize_texts(const journal_record& r) {
   if (texts_.empty()) return;
-  const auto look = [&](const field_spec&, std::string_view text) {
+  const auto recognize = [&](const field_spec&, std::string_view text) {
     const auto digest = digest_of_text(text);
-    if (texts_.contains(digest)) learn(values_, text);
-    if (keys_.contains(digest)) learn(key_values_, text);
+    if (texts_.contains(digest)) add_finding(values_, text);
+    if (keys_.contains(digest)) add_finding(key_values_, text);
   };
-  for_each_decided(r, [&](const value& v) { for_each_personal_text(v, look); });
-  for_each_message(r, [&](const stored_message& m) { for_each_personal_text(m.payload, look); });
-  for_each_personal_text(answer_of(r), look);
+  for_each_decided(r, [&](const value& v) { for_each_personal_text(v, recognize); });
+  for_each_message(r, [&](const stored_message& m) { for_each_personal_text(m.payload, recognize); });
+  for_each_personal_text(answer_of(r), recognize);
 }
 
 void personal_data::collect(const value& v) {
   for_each_personal_text(v, [&](const field_spec& f, std::string_view text) {
-    learn(values_, text);
+    add_finding(values_, text);
     if (f.identifying) identifying_values_.emplace(text);
     if (!f.nullable && f.min_length > 0) mandatory_.insert(digest_of_text(text));
   });
@@ -150,14 +156,14 @@ bool personal_data::follow(const value& v, const address& holder, bool is_caused
   for_each_personal_text(v, [&](const field_spec&, std::string_view text) {
     if (!(is_caused ? covers(text, aggregate_of(holder)) : key_values_.contains(text))) return;
     has_value = true;
-    if (find_component(holder.key, text) != std::string_view::npos) learn(key_values_, text);
+    if (find_component(holder.key, text) != std::string_view::npos) add_finding(key_values_, text);
   });
   return has_value;
 }
 
 void personal_data::reach(const address& a) {
-  if (a.id != 0) learn(reached_, aggregate_of(a));
-  if (!a.key.empty()) learn(reached_keys_, a.context, a.key);
+  if (a.id != 0) add_finding(reached_, aggregate_of(a));
+  if (!a.key.empty()) add_finding(reached_keys_, a.context, a.key);
 }
 
 bool personal_data::is_own(const address& a) const {
@@ -169,19 +175,20 @@ bool personal_data::is_own(const journal_record& r) const {
          (r.subject.id == 0 && r.dead_lettered && dated_.contains({system_.contexts[r.subject.context].id, 0, r.at.ms}));
 }
 
-// The receiver of a call is no aggregate, although it has its sender's number.
+// Whether the message belongs to the person. For a call to an external service, the receiver's address is not checked: it carries the
+// sender's id, but does not name an aggregate.
 bool personal_data::is_own(const journal_record& r, const stored_message& m) const {
   return is_own(r) || is_own(m.from) || (!m.ref.is_call() && is_own(m.to)) || (r.arrived_from && is_own(m.correlation));
 }
 
-bool personal_data::is_only_theirs(const address& a) const {
+bool personal_data::belongs_only_to_person(const address& a) const {
   return is_own(a) || std::ranges::any_of(key_values_, [&](const auto& text) { return find_component(a.key, text) != std::string::npos; });
 }
 
-std::set<aggregate_number> personal_data::only_theirs() const {
-  std::set<aggregate_number> all;
+std::set<aggregate_ref> personal_data::exclusive_aggregates() const {
+  std::set<aggregate_ref> all;
   for (const auto& [a, key] : keys_here_)
-    if (is_only_theirs({a.first, a.second, key})) all.insert(a);
+    if (belongs_only_to_person({a.first, a.second, key})) all.insert(a);
   return all;
 }
 
@@ -209,7 +216,7 @@ bool personal_data::is_affected(const journal_record& r, const stored_message& m
   return is_affected(r) || is_reached(m.from) || is_reached(m.correlation) || (!m.ref.is_call() && is_reached(m.to));
 }
 
-bool personal_data::covers(std::string_view text, aggregate_number holder) const {
+bool personal_data::covers(std::string_view text, aggregate_ref holder) const {
   return key_values_.contains(text) || (values_.contains(text) && !independent_.contains({holder, std::string(text)}));
 }
 
@@ -233,7 +240,7 @@ void personal_data::redact(journal_record& r) const {
   for_each_message(r, [&](stored_message& m) { redact(m.principal, is_own(m.correlation) || (r.subject.id == 0 && is_own(r))); });
   for_each_message(r, [&](stored_message& m) { has_changed = (is_affected(r, m) && redact(m, is_own(r, m))) || has_changed; });
   has_changed = redact_answer(r) || has_changed;
-  // A fingerprint is a hash of the request, from which trying all values would recover them.
+  // A fingerprint is a hash of the request. It is erased, because an attacker could recover the values from it by trying all candidates.
   if (r.idempotency && has_changed) r.idempotency->fingerprint = 0;
   if (r.dead_lettered && (has_changed || is_own(r, r.dead_lettered->message))) redact(*r.dead_lettered);
   for_each_address(r, [&](address& a) {
@@ -241,14 +248,14 @@ void personal_data::redact(journal_record& r) const {
   });
 }
 
-bool personal_data::redact(value& v, aggregate_number source) const { return redact(v, source, own_.contains(source)); }
+bool personal_data::redact(value& v, aggregate_ref source) const { return redact(v, source, own_.contains(source)); }
 
 value personal_data::redacted(value v) const {
   redact(v, {}, true);
   return v;
 }
 
-bool personal_data::redact(value& v, aggregate_number holder, bool wholly) const {
+bool personal_data::redact(value& v, aggregate_ref holder, bool wholly) const {
   return v && replace_values(v, [&](const field_place& at, const scalar& s) -> std::optional<replacement> {
            if (wholly && is_personal_and_no_text(at.field, s)) return replacement{};
            const auto* const text = std::get_if<std::string_view>(&s);
@@ -257,8 +264,9 @@ bool personal_data::redact(value& v, aggregate_number holder, bool wholly) const
          });
 }
 
-// An answer may repeat what a participant has only read, and no record links the two. So the text alone decides.
-bool personal_data::answers_with_their_text(const journal_record& r) const {
+// Whether the reply that the record stores contains one of the person's texts. Any equal text counts, without proof that it came from the
+// person. The reason is that a reply may repeat a value that was only read from another aggregate, and reads leave no trace in the journal.
+bool personal_data::answer_has_personal_text(const journal_record& r) const {
   if (r.answer.empty()) return false;
   const auto answer = answer_of(r);
   if (!answer) return std::ranges::any_of(values_, [&](const auto& text) { return r.answer.find(text) != std::string::npos; });
@@ -267,7 +275,7 @@ bool personal_data::answers_with_their_text(const journal_record& r) const {
   return has;
 }
 
-// An answer that cannot be read is dropped.
+// Redacts the record's stored answer, and returns whether it has changed. An answer that cannot be decoded is dropped.
 bool personal_data::redact_answer(journal_record& r) const {
   if (r.answer.empty()) return false;
   auto answer = answer_of(r);
@@ -285,25 +293,29 @@ bool personal_data::redact(stored_message& m, bool wholly) const {
   const bool has_changed = redact(m.payload, aggregate_of(m.from), wholly);
   const auto* const n = m.payload.as<notification>();
   if (!has_changed && !(n != nullptr && wholly)) return false;
-  if (n != nullptr) m.payload = value::of(notification{std::string(pseudonym_prefix), {}, n->about, n->number, n->status});
-  // The request was made of the payload, in any encoding. Its key must never go out with other bytes.
+  if (n != nullptr) m.payload = value::of(notification{std::string(pseudonym_prefix), {}, n->about, n->about_id, n->status});
+  // For a call to an external service, also erase the stored HTTP request, which may contain the person's values in any encoding. The
+  // request is not rebuilt from the redacted payload, because the call's idempotency key must never be sent with different bytes.
   if (m.call) m.call = std::make_shared<const stored_call>(stored_call{m.call->key, m.call->recorded_at, {""}});
   return true;
 }
 
 void personal_data::redact(dead_letter& letter) const {
-  letter.error = "(erased, because it concerned a person who was forgotten)";  // it may quote a value, in any spelling
-  for (auto& claim : letter.owners) claim.text.clear();                        // it matches nobody, so the request cannot be replayed
+  // The error may quote a personal value, in any spelling.
+  letter.error = "(erased, because it concerned a person who was forgotten)";
+  // Clear the values that say which user owns the dead letter's request. An empty value matches no user, so the request can no longer be
+  // replayed.
+  for (auto& claim : letter.owners) claim.text.clear();
   if (letter.idempotency) letter.idempotency->fingerprint = 0;
 }
 
-bool personal_data::is_theirs(const principal& who, bool is_own_conversation) const {
+bool personal_data::is_account_of_person(const principal& who, bool is_own_conversation) const {
   const auto has = [&](std::optional<std::uint64_t> digest) { return digest && accounts_.contains(*digest); };
   return has(digest_of_account(who)) || (is_own_conversation && has(digest_of_account(who, account_scope::own_aggregates)));
 }
 
 void personal_data::redact(principal& who, bool is_own_conversation) const {
-  if (is_theirs(who, is_own_conversation)) who = customer_principal();
+  if (is_account_of_person(who, is_own_conversation)) who = customer_principal();
 }
 
 void personal_data::replace_components(std::string& key, const text_set& texts) const {
@@ -317,7 +329,8 @@ replacement personal_data::replacement_of(const field_spec& f, std::string_view 
   return f.nullable ? replacement{} : replacement{std::string()};
 }
 
-// The same in all shards. What is placed by the text stays in its shard.
+// Returns the pseudonym for a text, which is the same in all shards. It is chosen to hash to the same shard as the text, so that an
+// aggregate that is placed by the text stays in its shard.
 std::string personal_data::pseudonym_of(std::string_view text) const {
   for (std::uint64_t attempt = 0;; ++attempt) {
     auto candidate = std::string(pseudonym_prefix) + to_hex(number_key(checksum(secret_ + std::string(text), attempt)));

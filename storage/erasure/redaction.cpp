@@ -9,7 +9,7 @@
 
 #include "core/base/process/step.hpp"
 #include "core/base/text/text.hpp"
-#include "recovery/tables/history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/layout/imported_lines.hpp"
 #include "storage/layout/open_records.hpp"
@@ -30,14 +30,16 @@ bool has_personal_field(const record_type& type) {
 
 using view_rows = std::map<std::uint64_t, value>;
 
-// Projects the same events with and without the person's values. If redacting does not make the rows equal, the projection derives
-// something from these values, or copies them to a field that is not personal.
+// Finds out whether a view's rows can be redacted in place, or whether the view must be rebuilt. It builds the rows twice, from the
+// original events and from the redacted events, and then redacts both results. If they still differ, the view derives something from the
+// person's values, or copies them to a field that is not marked as personal, and so must be rebuilt.
 class projection_probe {
  public:
   void apply(const view_declaration& view, const journal_record& before, const journal_record& after) try {
     before_.apply(view, before);
     after_.apply(view, after);
-  } catch (const std::exception&) { has_failed_ = true; }  // it needs other events, too
+    // The projection may fail because the probe gives it only some of the events. The view is then rebuilt.
+  } catch (const std::exception&) { has_failed_ = true; }
 
   bool can_redact_rows(const personal_data& data) const {
     const auto redacted = [&](const auto& row) { return std::pair(row.first, encode_row({}, data.redacted(row.second))); };
@@ -75,7 +77,7 @@ class redaction_planner {
     for (const auto& [aggregate, state] : states_) replace_state(system_.contexts[aggregate.first], aggregate.second, state);
     for (const auto& view : system_.views)
       if (!view.source && !spans_shards(view, read_shard_position(now_))) redact_view(view);
-    plan_.changes.before_commit = [entries = std::move(entries_)](transaction& tx) {
+    plan_.changes.before_commit = [entries = std::move(entries_)](write_transaction& tx) {
       for (const auto& e : entries)
         if (tx.get(e.where, e.key) == e.before) tx.put(e.where, e.key, e.after);
     };
@@ -83,7 +85,8 @@ class redaction_planner {
   }
 
  private:
-  // An entry that may be removed before the commit, and must not come back then.
+  // A table entry to be redacted, such as an outbox message, that another commit may remove first. The redaction overwrites the entry only
+  // if it still equals `before`, so that a removed entry does not come back.
   struct replaced_entry {
     table where;
     std::string key, before, after;
@@ -91,7 +94,7 @@ class redaction_planner {
 
   wire::writer& changes() { return plan_.changes.changes; }
 
-  // Encoding a record again also drops the fields that were removed from its types.
+  // Returns the record's new body. Encoding a record again also drops the fields that were removed from its types.
   std::string redact_record(const raw_record& raw) {
     const auto before = decode_body(raw.sequence, raw.partition, raw.body, types_);
     auto after = before;
@@ -100,29 +103,30 @@ class redaction_planner {
     for (std::size_t i = 0; i < after.messages.size(); ++i) replace_message(before.messages[i], after.messages[i]);
     if (after.dead_lettered)
       replace_entry(table::deadletters, number_key(after.sequence), encode_dead_letter(*after.dead_lettered, types_));
-    if (data_.reached().contains(aggregate_of(after.subject))) fold_again(before.subject.key, after);
+    if (data_.reached().contains(aggregate_of(after.subject))) rebuild_state(before.subject.key, after);
     for (const auto& view : system_.views) probes_[view.index].apply(view, before, after);
     if (after.idempotency) after.idempotency->is_of_import ? erase_line_checksum(*after.idempotency) : replace_response(after);
     auto body = encode_body(after, types_);
     const bool has_changed = body != encode_body(before, types_);
     if (has_changed && after.intent && now_.get(table::outbox, open_key(after, types_))) plan_.pending.push_back({.ref = after.open_ref()});
-    if (has_changed && !after.events.empty() && data_.is_only_theirs(before.subject))
+    if (has_changed && !after.events.empty() && data_.belongs_only_to_person(before.subject))
       plan_.forgotten[aggregate_of(after.subject)] = after.subject;
     return has_changed || data_.is_own(before) ? body : std::string(raw.body);
   }
 
-  // Shards redact one after the other. A message between two of them meanwhile has the other form of its receiver's key, and creates a
-  // second aggregate.
+  // Keeps aggregate keys unique: if another aggregate already has the redacted key, appends this aggregate's id to it. The collision can
+  // happen because shards redact at different times. A shard that has already redacted may send a message with the new key to a shard that
+  // still has the old key, which creates a second aggregate.
   void keep_keys_unique(journal_record before, journal_record& after) const {
     std::vector<std::string> old_keys;
     for_each_address(before, [&](const address& a) { old_keys.push_back(a.key); });
     auto old_key = old_keys.begin();
     for_each_address(after, [&](address& a) {
-      const auto number_of = [&](const std::string& key) {
+      const auto id_for_key = [&](const std::string& key) {
         return read_number(now_, table::index, unique_key(types_.contexts[a.context], key));
       };
-      if (const auto& old = *old_key++; a.key != old && number_of(a.key))
-        if (const auto own = number_of(old)) a.key += '#' + std::to_string(*own);
+      if (const auto& old = *old_key++; a.key != old && id_for_key(a.key))
+        if (const auto own = id_for_key(old)) a.key += '#' + std::to_string(*own);
     });
   }
 
@@ -143,8 +147,8 @@ class redaction_planner {
           {after.ref, is_timer, has_forgotten_recipient(after), after.to != before.to || after.timer_name != before.timer_name});
   }
 
-  // This also clears the fields that `evolve` derives from personal ones.
-  void fold_again(const std::string& old_key, const journal_record& r) {
+  // Rebuilds the aggregate's state from the redacted events. This also clears the fields that `evolve` derives from personal fields.
+  void rebuild_state(const std::string& old_key, const journal_record& r) {
     const auto& context = system_.contexts[r.subject.context];
     if (context.state == nullptr || r.events.empty()) return;
     auto& state = states_[aggregate_of(r.subject)];
@@ -156,7 +160,8 @@ class redaction_planner {
     process::run_step({"erasure", context.name, r.subject.id, r.sequence}, [&] { fold(context, state.get(), r.events); });
   }
 
-  // The sum of a block, less the checksums of its other lines, would give the erased checksum back.
+  // For a record that came from an import, erases the stored checksum of its whole block of imported lines. Otherwise an attacker could
+  // compute the erased line's checksum by subtracting those of the other lines, and use it to guess the person's values.
   void erase_line_checksum(const idempotency_key& line) {
     if (const auto key = imported_lines::checksum_key(line); line.fingerprint == 0 && now_.get(table::meta, key))
       append_change(changes(), {table::meta, key, std::nullopt});
@@ -168,7 +173,7 @@ class redaction_planner {
     if (!stored) return;
     const auto entry = decode_idempotency(*stored);
     const auto header = decode_row_header(entry.row_bytes);
-    if (header.sequence != r.sequence) return;  // the key was used again
+    if (header.sequence != r.sequence) return;  // the idempotency key was used again by a later record
     const auto state = states_.find(aggregate_of(r.subject));
     const auto row = state == states_.end() ? std::string(entry.row_bytes)
                                             : encode_row(header, value(*system_.contexts[r.subject.context].state, state->second));
@@ -193,18 +198,18 @@ class redaction_planner {
   void redact_view(const view_declaration& view) {
     if (!probes_[view.index].can_redact_rows(data_)) return rebuild(view);
     if (!has_personal_field(*view.resource.row)) return;
-    std::vector<aggregate_number> sources;
+    std::vector<aggregate_ref> sources;
     for (const auto& a : data_.reached())
       if (std::ranges::any_of(system_.contexts[a.first].events, [&](const auto& e) { return view.projection_of(*e.type) != nullptr; }))
         sources.push_back(a);
     if (sources.empty()) return;
-    const bool is_by_number = view.placement && view.placement->kind == placement_kind::per_aggregate;
-    const auto redacted = is_by_number ? redact_by_number(view.resource, sources) : redact_by_value(view.resource);
+    const bool is_by_id = view.placement && view.placement->kind == placement_kind::per_aggregate;
+    const auto redacted = is_by_id ? redact_by_id(view.resource, sources) : redact_by_value(view.resource);
     if (!redacted) return rebuild(view);
     for (const auto& [id, row] : *redacted) replace_row(view.resource, view.resource.id, id, row);
   }
 
-  std::optional<view_rows> redact_by_number(const resource_declaration& view, const std::vector<aggregate_number>& sources) const {
+  std::optional<view_rows> redact_by_id(const resource_declaration& view, const std::vector<aggregate_ref>& sources) const {
     view_rows all;
     for (const auto& source : sources)
       if (const auto stored = read_row(now_, *view.row, view.id, source.second))
@@ -212,7 +217,7 @@ class redaction_planner {
     return all;
   }
 
-  // Returns nullopt if only the journal can tell whose a row is.
+  // Redacts the rows that contain the person's values. Returns nullopt if only the journal can show which person a row belongs to.
   std::optional<view_rows> redact_by_value(const resource_declaration& view) const {
     view_rows all;
     const auto prefix = collection_prefix(view.id);
@@ -237,7 +242,7 @@ class redaction_planner {
   const system_declaration& system_;
   const personal_data& data_;
   const type_catalog types_ = system_.catalog();
-  std::map<aggregate_number, object_ptr> states_;
+  std::map<aggregate_ref, object_ptr> states_;
   std::map<std::uint16_t, projection_probe> probes_;  // by view
   std::vector<replaced_entry> entries_;
   redaction plan_;
@@ -253,9 +258,9 @@ std::vector<stored_message> timers_to_cancel(const snapshot& now, const system_d
   std::vector<stored_message> all;
   const auto types = system.catalog();
   for (const auto at = now.open(table::timers); at->next();) {
-    wire::reader in(at->value().substr(1));  // after its kind
+    wire::reader in(at->value().substr(1));  // skips the byte with the entry's kind
     auto m = decode_message(in, types);
-    if (!m.timer_name.empty() && !system.contexts[m.to.context].keeps_timers_after_erasure && data.is_only_theirs(m.to))
+    if (!m.timer_name.empty() && !system.contexts[m.to.context].keeps_timers_after_erasure && data.belongs_only_to_person(m.to))
       all.push_back(std::move(m));
   }
   return all;
@@ -263,14 +268,16 @@ std::vector<stored_message> timers_to_cancel(const snapshot& now, const system_d
 
 namespace {
 
-using notification_ids = std::set<std::pair<std::string, message_id>>;  // with their histories
+using notification_ids = std::set<std::pair<std::string, message_id>>;  // each id is a timeline and a message id
 
-// A notification from another microservice, or from before a restore, keeps the id of a record that this journal does not have.
+// Collects the ids of notifications (messages to people) whose recipient was erased, and which cannot be looked up by the sequence in their
+// id. That applies to a notification from another microservice or from before a restore, because its id names a record that this journal
+// does not have.
 notification_ids forgotten_with_foreign_ids(const snapshot& now, const type_catalog& types) {
   notification_ids all;
   journal_follower(types).for_each(now, [&](const record_ptr& r) {
     for (const auto& m : r->messages)
-      if (m.first_history != 0 && has_forgotten_recipient(m)) all.emplace(to_hex(number_key(m.first_history)), m.external_id());
+      if (m.first_timeline != 0 && has_forgotten_recipient(m)) all.emplace(to_hex(number_key(m.first_timeline)), m.external_id());
   });
   return all;
 }
@@ -278,18 +285,18 @@ notification_ids forgotten_with_foreign_ids(const snapshot& now, const type_cata
 }  // namespace
 
 std::function<bool(std::string_view)> forgotten_notifications(const store& s, const system_declaration& system) {
-  return [&s, prefix = system.name + '-', types = system.catalog(), histories = history_list(s),
+  return [&s, prefix = system.name + '-', types = system.catalog(), timelines = timeline_list(s),
           foreign = std::optional<notification_ids>()](std::string_view id) mutable {
     if (!id.starts_with(prefix)) return false;
     std::istringstream in{std::string(id.substr(prefix.size()))};
-    std::string history;
+    std::string timeline;
     message_id of;
     char dash = 0;
     const auto now = s.read();
-    if (!(std::getline(in, history, '-') >> of.sequence >> dash >> of.index)) return false;
-    if (history != histories.of(of.sequence)) {
+    if (!(std::getline(in, timeline, '-') >> of.sequence >> dash >> of.index)) return false;
+    if (timeline != timelines.of(of.sequence)) {
       if (!foreign) foreign = forgotten_with_foreign_ids(*now, types);
-      return foreign->contains({history, of});
+      return foreign->contains({timeline, of});
     }
     const auto r = of.sequence < next_sequence(*now) ? read_record(*now, of.sequence, types) : nullptr;
     return r && of.index - 1 < r->messages.size() && has_forgotten_recipient(r->messages[of.index - 1]);

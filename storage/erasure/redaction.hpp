@@ -8,29 +8,35 @@
 
 namespace crema::storage {
 
-/// One commit that removes a person from the records of a shard, and from all that is derived from them. So the data pass `verify` before
-/// and after it. Nothing else may change the reached aggregates, the views or the timers between its snapshot and the commit.
+/// One commit that removes a person's data from a shard's records, and from everything that is derived from those records. So the shard is
+/// consistent (passes `verify`) both before and after the commit. The commit is planned from a snapshot. Until it is written, nothing else
+/// may change the views, the timers, or any aggregate that holds the person's values.
 struct redaction {
-  /// A pending message, hold or timer that the commit changes.
+  /// A pending message, intent or timer that the commit changes.
   struct pending_entry {
     outbox_ref ref;
     bool is_timer = false, has_forgotten_recipient = false;
-    bool is_renamed = false;  ///< its key or name changes, and with the key the partition that must handle it
+    /// The entry's key or timer name changes. A new key also changes the partition that must handle the entry.
+    bool is_renamed = false;
   };
 
   commit_item changes;
   std::vector<pending_entry> pending;
-  std::map<aggregate_number, address> forgotten;  ///< the aggregates of the person alone whose events change, with their new keys
-  bool changes_chain_end = false;                 ///< see rewrite_records()
+  /// The aggregates that belong only to the person and whose events change, with their new keys.
+  std::map<aggregate_ref, address> forgotten;
+  /// Whether rewriting the records changes the checksum of the journal's last record, as rewrite_records() reports it.
+  bool changes_chain_end = false;
 };
 
-/// `data` covers all of `now`, and no build is unfinished. Throws storage_error or decode_error, and what `evolve` throws.
+/// Plans the commit that removes a person's data from the shard. `data` must have scanned the whole snapshot `now`, and no view or index
+/// may be in the middle of a build. Throws storage_error, decode_error, or any exception from `evolve`.
 redaction plan_redaction(const snapshot& now, const system_declaration& system, const personal_data& data);
 
-/// The named timers that wait for the person's aggregates, except in contexts that keep them.
+/// Returns the pending named timers of the person's aggregates, except in contexts that keep their timers after an erasure.
 std::vector<stored_message> timers_to_cancel(const snapshot& now, const system_declaration& system, const personal_data& data);
 
-/// Whether the store has the notification with this id, "SYSTEM-HISTORY-SEQUENCE-INDEX", and its recipient was forgotten. The store must
+/// Returns a function that checks whether a notification (a message to a person) was addressed to someone whose data have since been
+/// erased. Its argument is the notification's id, "SYSTEM-TIMELINE-SEQUENCE-INDEX". It returns false for an unknown id. The store must
 /// outlive the function.
 std::function<bool(std::string_view id)> forgotten_notifications(const store& s, const system_declaration& system);
 

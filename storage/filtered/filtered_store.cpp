@@ -19,7 +19,7 @@ namespace crema::storage {
 
 namespace {
 
-// One odd factor a word, each picks one of its 32 bits by the upper bits of the product (multiply-shift hashing).
+// One odd factor for each word of a block. The upper bits of hash × factor select one of the word's 32 bits (multiply-shift hashing).
 constexpr std::array<std::uint32_t, 8> factors{0x47b6137bU, 0x44974d91U, 0x8824ad5bU, 0xa2b7289dU,
                                                0x705495c7U, 0x2df1424bU, 0x9efc4947U, 0x5c6bfb31U};
 
@@ -29,11 +29,12 @@ std::uint32_t bit_of(std::uint64_t hash, std::size_t word) noexcept {
 
 std::uint64_t hash_of(std::string_view group) noexcept { return XXH3_64bits(group.data(), group.size()); }
 
-// Adds keys to the filter before it commits, so a reader that sees the commit finds them. Adds them together, since each touches a
-// different memory location.
+// Adds the transaction's index keys to the filter before it commits, so that a reader that sees the commit also finds them in the filter.
+// The keys are added in one batch, which allows prefetching: each key touches a different memory location.
 class feeding_transaction final : public wrapping_transaction {
  public:
-  feeding_transaction(std::unique_ptr<transaction> below, bloom_filter& groups) : wrapping_transaction(std::move(below)), groups_(groups) {}
+  feeding_transaction(std::unique_ptr<write_transaction> below, bloom_filter& groups)
+      : wrapping_transaction(std::move(below)), groups_(groups) {}
 
   void put(table t, std::string_view key, std::string_view value) override {
     if (t == table::index)
@@ -56,48 +57,52 @@ class feeding_transaction final : public wrapping_transaction {
 
 class filtered_store final : public wrapping_store {
  public:
-  filtered_store(std::shared_ptr<store> below, std::size_t bytes, learning how, std::function<void(const std::string&)> told)
+  filtered_store(std::shared_ptr<store> below, std::size_t bytes, filter_loading how, std::function<void(const std::string&)> on_loaded)
       : wrapping_store(std::move(below)), groups_(bytes) {
-    if (how == learning::at_opening)
-      learn_unless_damaged();
+    if (how == filter_loading::at_opening)
+      load_unless_damaged();
     else
-      learns_ = std::jthread([this, told = std::move(told)](const std::stop_token& stop) { learn_beside(stop, told); });
+      loader_ =
+          std::jthread([this, on_loaded = std::move(on_loaded)](const std::stop_token& stop) { load_in_background(stop, on_loaded); });
   }
 
-  std::unique_ptr<transaction> write() override { return std::make_unique<feeding_transaction>(below_->write(), groups_); }
+  std::unique_ptr<write_transaction> write() override { return std::make_unique<feeding_transaction>(below_->write(), groups_); }
   bool may_contain(table t, std::string_view prefix) const noexcept override {
-    if (t != table::index || !knows_all_.load(std::memory_order_acquire)) return true;
+    if (t != table::index || !is_loaded_.load(std::memory_order_acquire)) return true;
     const auto group = index_group(prefix);
     return group.empty() || groups_.may_contain(hash_of(group));
   }
 
  private:
-  void learn_unless_damaged() try { learn({}); } catch (const storage_error& e) {
-    if (e.code() != storage_errc::corrupt) throw;  // else the result stays "maybe", as after learn_beside()
+  void load_unless_damaged() try { load_existing_keys({}); } catch (const storage_error& e) {
+    // Corruption is tolerated here: the filter stays unloaded, so may_contain() always returns true and every lookup reads the table.
+    if (e.code() != storage_errc::corrupt) throw;
   }
 
-  void learn_beside(const std::stop_token& stop, const std::function<void(const std::string&)>& told) noexcept {
+  void load_in_background(const std::stop_token& stop, const std::function<void(const std::string&)>& on_loaded) noexcept {
     process::schedule_as_batch();
     std::string why;
     try {
-      learn(stop);
+      load_existing_keys(stop);
       below_->trim();
     } catch (const std::exception& e) { why = e.what(); }
-    if (told && !stop.stop_requested()) told(why);
+    if (on_loaded && !stop.stop_requested()) on_loaded(why);
   }
 
-  // Uses one snapshot per chunk, because a long snapshot would prevent page reuse. Concurrent transactions add their own keys.
-  void learn(const std::stop_token& stop) {
-    constexpr int pieces_kept = 500;  // half a million entries, which only this looks at
+  // Takes a new snapshot for each chunk, because a long-lived snapshot would prevent LMDB from reusing pages. No key is missed, because
+  // concurrent transactions add their own keys.
+  void load_existing_keys(const std::stop_token& stop) {
+    // The store's cached pages are released after every 500 chunks (half a million entries), because only this scan needs those pages.
+    constexpr int pieces_kept = 500;
     std::string from(index_groups_begin());
-    for (int pieces = 1; learn_piece(from); ++pieces) {
+    for (int pieces = 1; load_chunk(from); ++pieces) {
       if (stop.stop_requested()) return;
       if (pieces % pieces_kept == 0) below_->trim();
     }
-    knows_all_.store(true, std::memory_order_release);
+    is_loaded_.store(true, std::memory_order_release);
   }
-  // False: it was the last one.
-  bool learn_piece(std::string& from) {
+  // Loads the next chunk of keys, and advances `from`. Returns false after the last chunk.
+  bool load_chunk(std::string& from) {
     constexpr int entries = 1000;
     const auto now = below_->read();
     const auto at = now->open(table::index);
@@ -114,15 +119,15 @@ class filtered_store final : public wrapping_store {
   }
 
   bloom_filter groups_;
-  std::atomic<bool> knows_all_{false};
-  std::jthread learns_;  // last: it must stop before the members that it uses
+  std::atomic<bool> is_loaded_{false};
+  std::jthread loader_;  // declared last, so that the thread stops before the members that it uses are destroyed
 };
 
 }  // namespace
 
 bloom_filter::bloom_filter(std::size_t bytes) : blocks_(std::max<std::size_t>(1, (bytes + sizeof(block) - 1) / sizeof(block))) {}
 
-// By the hash's upper half, scaled; the bits come from the lower one.
+// The upper half of the hash selects the block. The lower half selects the bits within the block.
 std::size_t bloom_filter::block_of(std::uint64_t hash) const noexcept {
   return static_cast<std::size_t>(((hash >> 32U) * blocks_.size()) >> 32U);
 }
@@ -150,10 +155,10 @@ bool bloom_filter::may_contain(std::uint64_t hash) const noexcept {
   return true;
 }
 
-std::unique_ptr<store> make_filtered_store(std::shared_ptr<store> below, std::size_t bytes, learning how,
-                                           std::function<void(const std::string&)> told) {
+std::unique_ptr<store> make_filtered_store(std::shared_ptr<store> below, std::size_t bytes, filter_loading how,
+                                           std::function<void(const std::string&)> on_loaded) {
   if (bytes == 0) return std::make_unique<wrapping_store>(std::move(below));
-  return std::make_unique<filtered_store>(std::move(below), bytes, how, std::move(told));
+  return std::make_unique<filtered_store>(std::move(below), bytes, how, std::move(on_loaded));
 }
 
 }  // namespace crema::storage

@@ -17,7 +17,7 @@ void causal_merge::add(shard_id from, const std::vector<record_ptr>& records, st
   if (std::ranges::any_of(records, [](const record_ptr& r) { return !r->events.empty(); })) ++round_;
   for (const auto& r : records) s.buffer.push_back({r, round_});
   s.fetched = next;
-  s.is_silent = false;
+  s.is_unresponsive = false;
 }
 
 std::uint64_t causal_merge::position(shard_id from) const {
@@ -25,7 +25,7 @@ std::uint64_t causal_merge::position(shard_id from) const {
   return s.buffer.empty() ? s.fetched : s.buffer.front().record->sequence;
 }
 
-// Also notes which source to watch.
+// Whether a cause of the record has not been released yet. Also updates `first_missed` of the source that has to deliver that cause.
 bool causal_merge::lacks_cause(const journal_record& r) {
   const auto is_missing = [&](shard_id shard, std::uint64_t sequence) {
     if (sequence == 0 || shard >= sources_.size() || sources_[shard].is_ignored || (shard == r.shard && sequence >= r.sequence))
@@ -38,7 +38,7 @@ bool causal_merge::lacks_cause(const journal_record& r) {
   const auto is_missing_here = [&](const outbox_ref& ref) { return is_missing(r.shard, ref.id.sequence); };
   return std::ranges::any_of(r.causes, [&](const record_ref& c) { return is_missing(c.shard, c.sequence); }) ||
          is_missing(r.shard, r.previous) || is_missing(r.shard, r.causation) || std::ranges::any_of(r.consumed, is_missing_here) ||
-         (r.root && is_missing(r.root->shard, r.root->sequence)) ||
+         (r.coordinator && is_missing(r.coordinator->shard, r.coordinator->sequence)) ||
          std::ranges::any_of(r.fired, [&](const auto& timer) { return is_missing(r.shard, timer.second.sequence); });
 }
 
@@ -50,7 +50,7 @@ causal_merge::source* causal_merge::next_source() {
     if (first == nullptr || order_of(s) < order_of(*first)) first = &s;
   }
   const auto may_have_earlier = [&](const source& s) {
-    return s.buffer.empty() && !s.is_silent && !s.is_ignored && s.ended_in < first->buffer.front().round;
+    return s.buffer.empty() && !s.is_unresponsive && !s.is_ignored && s.ended_in < first->buffer.front().round;
   };
   return first == nullptr || std::ranges::any_of(sources_, may_have_earlier) ? nullptr : first;
 }
@@ -59,7 +59,8 @@ void causal_merge::release_deferred(std::vector<record_ptr>& released) {
   bool has_come = false;
   for (shard_id shard = 0; shard < sources_.size(); ++shard)
     has_come = has_come || (sources_[shard].first_missed && *sources_[shard].first_missed < position(shard));
-  // A restore that divides shards gives the parts of one record the same sequence, so one pass may not be enough.
+  // One pass in sequence order may not release everything, because a cause and its effect can have the same sequence. That happens after a
+  // restore has split a shard, and with it a record, into several parts.
   while (has_come) {
     for (auto& s : sources_) s.first_missed.reset();
     const auto before = released.size();
@@ -102,7 +103,7 @@ void causal_merge::decode(wire::reader& in, const type_catalog& types) {
     const auto r = read_foreign_record(in, types);
     deferred_.emplace(std::pair(r->sequence, r->shard), r);
   }
-  sources_.front().first_missed = 0;  // so that all are looked at
+  sources_.front().first_missed = 0;  // makes release_deferred() check all deferred records
 }
 
 }  // namespace crema::storage

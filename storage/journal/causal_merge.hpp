@@ -1,8 +1,12 @@
-// Merges the journals of all shards into one order, for a reader that gets them in pieces (docs/adr/0137). Pure; not thread-safe.
+// Merges the journals of all shards into one order, for a reader that fetches them in batches (docs/adr/0137). Each shard's journal is a
+// "source". The projector of a view that spans shards uses this class. It does no I/O, and is not thread-safe.
 //
-// Records are ordered by their times. One with events is released only when every other source has shown what it had recorded by then, so a
-// request that follows another one's response also follows it here. A silent source is not waited for. Whatever the clocks say, a record
-// comes after its causes: it is deferred until they have come, and so are its own effects, while all other records pass.
+// Records are ordered by their timestamps. A record with events is released to the reader only when every other source has delivered what
+// it had recorded by then. So if a client sends a request after the response to an earlier request, the two records are released in that
+// order. The merge does not wait for a source that is marked as unresponsive.
+//
+// Whatever the clocks say, a record is released after its causes. A record whose causes have not arrived is deferred, and so are the
+// records that it has caused. All other records pass it.
 #pragma once
 
 #include <cstdint>
@@ -17,37 +21,39 @@ namespace crema::storage {
 
 class causal_merge {
  public:
-  /// Beyond this, a source waits as a whole at its next record that would be deferred.
+  /// The maximum number of deferred records. At this limit, a source whose next record would have to be deferred is blocked entirely.
   static constexpr std::size_t deferred_max = 2000;
 
   explicit causal_merge(shard_id shards) : sources_(shards) {}
 
-  /// The reader needs nothing of this source. It is never awaited, and its records are no causes.
+  /// Declares that the reader needs nothing from this source. The merge never waits for the source, nor for causes that are in its journal.
   void ignore(shard_id from) { sources_[from].is_ignored = true; }
   bool is_ignored(shard_id from) const { return sources_[from].is_ignored; }
-  /// Counts the pieces that had events. A request to a source carries it, and add() gets it back.
+  /// Counts the added batches that contained events. The caller notes this count when it requests a batch from a source, and passes the
+  /// count to add() with the response. The merge then knows which buffered records had arrived before that request was sent.
   std::uint64_t round() const noexcept { return round_; }
-  /// Where the next piece of this source begins.
+  /// The sequence at which the next batch from this source must begin.
   std::uint64_t fetched(shard_id from) const { return sources_[from].fetched; }
   std::size_t buffered(shard_id from) const { return sources_[from].buffer.size(); }
-  /// Whether a record of another source waits for a piece of this one, even an empty one.
+  /// Whether a record of another source cannot be released until this source delivers a batch, even an empty batch.
   bool awaits(shard_id from) const;
-  /// The records from fetched() up to `next`, with their `shard` set, and the senders of arrived messages among their `causes`.
-  /// `ended_in`: if the source has no more, the round of the request.
+  /// Adds a batch: the source's records from fetched() up to `next`. Each record must have its `shard` set, and the senders of messages
+  /// that arrived from other shards must be among its `causes`. If the batch reaches the end of the source's journal, `ended_in` is the
+  /// value that round() had when the batch was requested.
   void add(shard_id from, const std::vector<record_ptr>& records, std::uint64_t next, std::optional<std::uint64_t> ended_in);
-  /// It holds until the next add().
-  void mark_silent(shard_id from) { sources_[from].is_silent = true; }
-  bool is_silent(shard_id from) const { return sources_[from].is_silent; }
+  /// Stops waiting for this source, until the next add() for it.
+  void mark_unresponsive(shard_id from) { sources_[from].is_unresponsive = true; }
+  bool is_unresponsive(shard_id from) const { return sources_[from].is_unresponsive; }
 
-  /// The next records that can be released; about `limit` at most.
+  /// Removes and returns the next records that can be released, at most about `limit`.
   std::vector<record_ptr> take(std::size_t limit);
-  /// All records of the source before this sequence are released or deferred.
+  /// The merge's position in this source's journal: every record with a lower sequence was either released to the reader or deferred.
   std::uint64_t position(shard_id from) const;
   std::size_t deferred() const noexcept { return deferred_.size(); }
 
-  /// The positions and the deferred records.
+  /// Encodes the position of each source and the deferred records, for a checkpoint.
   void encode(wire::writer& out, const type_catalog& types) const;
-  /// Throws decode_error.
+  /// Restores the state that encode() has written. Throws decode_error.
   void decode(wire::reader& in, const type_catalog& types);
 
  private:
@@ -58,8 +64,8 @@ class causal_merge {
   struct source {
     std::deque<buffered_record> buffer;
     std::uint64_t fetched = 1, ended_in = 0;
-    bool is_silent = false, is_ignored = false;
-    std::optional<std::uint64_t> first_missed;  // the least of its sequences that a deferred record waits for
+    bool is_unresponsive = false, is_ignored = false;
+    std::optional<std::uint64_t> first_missed;  // the lowest sequence of this source that a deferred record waits for
   };
 
   bool lacks_cause(const journal_record& r);
@@ -67,7 +73,7 @@ class causal_merge {
   void release_deferred(std::vector<record_ptr>& released);
 
   std::vector<source> sources_;
-  std::map<std::pair<std::uint64_t, shard_id>, record_ptr> deferred_;  // by sequence, so causes come first
+  std::map<std::pair<std::uint64_t, shard_id>, record_ptr> deferred_;  // ordered by sequence, so that causes come first
   std::uint64_t round_ = 0;
 };
 

@@ -23,7 +23,7 @@ bool journal_follower::scan(const snapshot& now, const std::function<bool(const 
     for (journal_reader log(now, position_);;) try {
         const auto raw = log.next();
         if (!raw) break;
-        if (!std::exchange(takes_earlier_, false) && raw->sequence < position_) continue;
+        if (!std::exchange(includes_earlier_record_, false) && raw->sequence < position_) continue;
         if (!visit(*raw)) return false;
         position_ = std::max(position_, raw->sequence + 1);
       } catch (const storage_error& e) {
@@ -49,7 +49,7 @@ committed_batch_ptr journal_follower::read(const snapshot& now, std::size_t limi
       return true;
     });
   } catch (...) {
-    position_ = batch->previous;  // nothing is returned
+    position_ = batch->previous;  // the caller gets no records, so the position must not advance
     throw;
   }
   return batch;
@@ -62,7 +62,8 @@ void journal_follower::for_each(const snapshot& now, const std::function<void(co
   });
 }
 
-// A commit that a read has missed is offered after that read, so nothing is lost while it is behind.
+// While the follower is behind, offered commits can be dropped safely: the next read either finds such a commit in the journal, or the
+// commit is offered after that read.
 void journal_follower::offer(committed_batch_ptr commit) {
   if (offered_.size() == offered_commits_max) seek(position_);
   if (!is_behind_) offered_.push_back(std::move(commit));

@@ -1,4 +1,5 @@
-// The one way to follow a journal: every record once, in log order, from a position that its owner stores with what it has derived.
+// Reads a shard's journal for a consumer such as a projector: every record exactly once, in journal order. The consumer stores the
+// follower's position together with the data that it has derived, and resumes from that position after a restart.
 #pragma once
 
 #include <algorithm>
@@ -12,61 +13,67 @@
 
 namespace crema::storage {
 
-/// Consecutive records. `previous` is the end sequence (exclusive) of the earlier ones, so readers can detect a gap.
+/// A batch of consecutive records, which covers the sequences in [previous, next). `previous` equals `next` of the preceding batch, so a
+/// reader can detect a gap.
 struct committed_batch {
   std::uint64_t previous = 0, next = 0;
   std::vector<record_ptr> records;
 };
 using committed_batch_ptr = std::shared_ptr<const committed_batch>;
 
-/// It reads the stored journal while it is behind. After that it takes the commits that are offered to it, which need no decoding. If too
-/// many of them wait, it drops them and reads again. Not thread-safe.
+/// Reads a journal in order for one consumer. While the follower is behind, it reads the stored journal. Once it has caught up, it uses the
+/// commits that are passed to offer(), which need no decoding. If too many offered commits are queued, it drops them and reads the stored
+/// journal again. Not thread-safe.
 class journal_follower {
  public:
   explicit journal_follower(const type_catalog& types, std::uint64_t position = 0) : types_(types), position_(position) {}
-  /// Begins with the record that has this offset, which may be any of its events; or with the one before it.
+  /// Returns a follower that begins with the record that contains `offset`, which may be the offset of any of the record's events. If no
+  /// record contains the offset, the follower may begin with the preceding record.
   static journal_follower containing(const type_catalog& types, std::uint64_t offset) {
     journal_follower log(types, offset);
-    log.takes_earlier_ = true;
+    log.includes_earlier_record_ = true;
     return log;
   }
 
   /// All records before this sequence have been returned.
   std::uint64_t position() const noexcept { return position_; }
-  /// The highest number lies beyond every record.
+  /// Moves to `position`, and drops the offered commits. The maximum integer is a position beyond every record.
   void seek(std::uint64_t position);
-  /// Whether the journal may have records that were neither returned nor offered.
+  /// Whether the stored journal may have records that this follower has neither returned nor received through offer().
   bool is_behind() const noexcept { return is_behind_; }
   /// How many offsets lie between a follower at `position` and the journal's end.
   static std::uint64_t lag(std::uint64_t position, std::uint64_t end) noexcept {
     return end - std::min(end, std::max<std::uint64_t>(position, 1));
   }
-  /// Whether a follower of several journals has come to `ends` in each. Both are by shard. `positions` is empty before it has begun.
+  /// Whether a consumer of several journals has reached `ends` in every journal. Both vectors are indexed by shard. `positions` is empty
+  /// before the consumer has started.
   static bool has_reached(const std::vector<std::uint64_t>& positions, const std::vector<std::uint64_t>& ends) {
     return std::ranges::equal(positions, ends, [](std::uint64_t position, std::uint64_t end) { return lag(position, end) == 0; });
   }
 
-  /// From now on, what is damaged is reported and skipped. By default, reading it throws storage_error (corrupt) or decode_error.
+  /// From now on, damaged records are passed to `report` and skipped. By default, reading a damaged record throws storage_error (corrupt)
+  /// or decode_error.
   void skip_damage(std::function<void(const std::exception&)> report) { report_damage_ = std::move(report); }
 
-  /// Shows the records from position() on, until `visit` returns false: it has not taken that one. Returns true at the end of the journal.
+  /// Calls `visit` for each record from position() on. If `visit` returns false, the scan stops and that record does not count as consumed.
+  /// Returns true if the scan reached the end of the journal.
   bool scan(const snapshot& now, const std::function<bool(const raw_record&)>& visit);
-  /// Decodes up to `limit` records. `on_read` sees each of them as it is stored.
+  /// Decodes and returns up to `limit` records. `on_read` is called with the stored form of each record.
   committed_batch_ptr read(const snapshot& now, std::size_t limit, const std::function<void(const raw_record&)>& on_read = {});
   /// Decodes all remaining records, one at a time.
   void for_each(const snapshot& now, const std::function<void(const record_ptr&)>& visit);
 
-  /// Call it with every commit, from before the first read on.
+  /// Queues a commit for next_offered(). Call it with every commit, starting before the first read.
   void offer(committed_batch_ptr commit);
-  /// The offsets in the commits that wait.
+  /// How many journal offsets (event positions) the commits span that offer() has queued and next_offered() has not returned yet.
   std::uint64_t offered() const noexcept { return offered_.empty() ? 0 : offered_.back()->next - offered_.front()->previous; }
-  /// The next commit that was offered. Null if there is none, or records before it must be read first.
+  /// Returns the next offered commit. Returns null if none is queued, or if earlier records must first be read from the stored journal.
   committed_batch_ptr next_offered();
 
  private:
   const type_catalog& types_;
   std::uint64_t position_;
-  bool is_behind_ = true, takes_earlier_ = false;
+  bool is_behind_ = true, includes_earlier_record_ = false;
   std::deque<committed_batch_ptr> offered_;
   std::function<void(const std::exception&)> report_damage_;
 };

@@ -20,28 +20,31 @@ namespace crema::storage {
 
 namespace {
 
-// How the records of a block are kept: its value's first byte. FROZEN.
+// The first byte of a block, which says how its records are compressed. FROZEN.
 constexpr char plain = 0;
 constexpr char zstd = 1;
 
-// A read of one record unpacks its whole block.
+// Blocks are small, because reading one record decompresses its whole block.
 constexpr std::size_t full_bytes = 32U << 10U;
-constexpr std::size_t packed_from_bytes = 512;  // also a single chain: its records share ids, trace context and most fields
+// Even a single transaction is worth compressing, because its records share ids, trace context and most fields.
+constexpr std::size_t packed_from_bytes = 512;
 constexpr std::size_t unpacked_bytes_max = 1U << 30U;
-constexpr int records_level = -1;  // the best without entropy coding of literals; faster ones pass over many repeated ids
-// Texts that do not repeat, such as the names and addresses of an import, shrink only by entropy coding. That takes too long for each
-// commit, so it is used for a large block that has kept more than 60 % of its size.
+// The best zstd level that does not entropy-code literals. Faster levels miss many repeated ids.
+constexpr int records_level = -1;
+// The zstd level that adds entropy coding. Text that does not repeat, such as imported names and addresses, shrinks only with entropy
+// coding. It is too slow for every commit, so it is used only for a large block that still has over 60 % of its size after fast
+// compression.
 constexpr int text_level = 1;
 constexpr std::size_t entropy_coded_from_bytes = 8U << 10U;
 
-[[noreturn]] void refuse(std::uint64_t first, const std::string& why) {
+[[noreturn]] void reject(std::uint64_t first, const std::string& why) {
   throw storage_error(storage_errc::corrupt, "the journal's entry at offset " + std::to_string(first) + " cannot be read: " + why +
                                                  with_program_name("; run: crema verify"));
 }
 
-// The value that begins with `zstd`; empty where `records` are better left as they are.
+// Returns the compressed block, beginning with the byte `zstd`. Returns an empty string if compression does not save space.
 std::string packed(std::string_view records) {
-  // One context per thread, reused: it is larger than the data that it compresses.
+  // Each thread reuses one zstd context, because a context is larger than the data that it compresses and would be costly to allocate.
   thread_local const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> packer(ZSTD_createCCtx(), &ZSTD_freeCCtx);
   std::string out(1 + ZSTD_compressBound(records.size()), zstd);
   const auto pack = [&](int level) {
@@ -57,14 +60,14 @@ std::string packed(std::string_view records) {
 std::string_view unpack(std::uint64_t first, std::string_view bytes, wire::writer& out) {
   thread_local const std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> unpacker(ZSTD_createDCtx(), &ZSTD_freeDCtx);
   const auto size = ZSTD_getFrameContentSize(bytes.data(), bytes.size());
-  if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN || size > unpacked_bytes_max) refuse(first, "it is damaged");
+  if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN || size > unpacked_bytes_max) reject(first, "it is damaged");
   const auto done = ZSTD_decompressDCtx(unpacker.get(), out.extend(size), size, bytes.data(), bytes.size());
-  if (ZSTD_isError(done) != 0U) refuse(first, std::string("it is damaged (") + ZSTD_getErrorName(done) + ")");
-  if (done != size) refuse(first, "it is damaged");
+  if (ZSTD_isError(done) != 0U) reject(first, std::string("it is damaged (") + ZSTD_getErrorName(done) + ")");
+  if (done != size) reject(first, "it is damaged");
   return out.view();
 }
 
-// To the block that holds the offset, or the next one; offsets inside a block have no key of their own.
+// Moves the cursor to the block that contains the offset, or to the next block. Only a block's first offset is a key of the table.
 bool seek_block(cursor& at, std::uint64_t offset) {
   const auto key = journal_key(offset);
   if (at.seek(key) && at.key() == key) return true;
@@ -77,19 +80,21 @@ void encode_subject_row(const commit_item& step, wire::writer& out) {
   encode_row(header, step.row.state, out);
 }
 
-// The last change of each key, in key order, which is fastest for the store. The changes' bytes must outlive this object.
+// Collects changes, and writes the last change of each key in key order, which is fastest for the store. The bytes of the changes must
+// outlive this object.
 class sorted_changes {
  public:
   explicit sorted_changes(std::size_t expected) { all_.reserve(expected); }
 
-  /// `row_of`: the step whose subject row is the value.
+  /// Adds a change. If `row_of` is set, the value is the row of the aggregate that this step changed. The row is encoded later, and only if
+  /// no later change replaces it.
   void add(const change& c, const commit_item* row_of = nullptr) {
     auto& places = by_table_[static_cast<std::size_t>(c.where)];
     if (places.empty()) places.reserve(all_.capacity() / 2);
     places.push_back({key_prefix::of(c.key), all_.size()});
     all_.push_back({c, row_of});
   }
-  void write_to(transaction& tx) {
+  void write_to(write_transaction& tx) {
     const auto is_before = [this](const place& a, const place& b) {
       return a.prefix != b.prefix ? a.prefix < b.prefix : all_[a.at].what.key < all_[b.at].what.key;
     };
@@ -161,15 +166,15 @@ std::string block_builder::finish() {
 
 block_reader::block_reader(std::uint64_t first, std::string_view value) : first_(first), sequence_(first), rest_({}) {
   const auto content = value.substr(value.empty() ? 0 : 1);
-  if (content.empty()) refuse(first, "it is empty");
+  if (content.empty()) reject(first, "it is empty");
   switch (value.front()) {
     case plain: rest_ = wire::reader(content); break;
     case zstd: rest_ = wire::reader(unpack(first, content, unpacked_)); break;
-    default: refuse(first, "it is of an unknown kind");
+    default: reject(first, "it is of an unknown kind");
   }
   try {
     checksum_ = rest_.fixed64();
-  } catch (const decode_error& e) { refuse(first, e.what()); }
+  } catch (const decode_error& e) { reject(first, e.what()); }
 }
 
 std::optional<raw_record> block_reader::next() try {
@@ -181,7 +186,7 @@ std::optional<raw_record> block_reader::next() try {
   r.previous_checksum = std::exchange(checksum_, r.checksum);
   r.body = rest_.bytes();
   return r;
-} catch (const decode_error& e) { refuse(first_, e.what()); }
+} catch (const decode_error& e) { reject(first_, e.what()); }
 
 void block_reader::seek(std::uint64_t offset) {
   const auto here = [this] { return std::tuple(sequence_, checksum_, rest_); };
@@ -209,7 +214,8 @@ std::optional<raw_record> journal_reader::next() try {
 
 void journal_reader::to_next_block() {
   block_.reset();
-  there_ = false;  // also where the cursor throws: a caller that skips what cannot be read comes to an end
+  // Cleared first in case the cursor throws, so that a caller that skips unreadable blocks does not loop forever.
+  there_ = false;
   there_ = at_->next();
 }
 
@@ -241,7 +247,8 @@ std::vector<std::shared_ptr<journal_record>> read_open_records(const snapshot& s
   for (bool there = at->seek(first_open_key); there; there = at->next()) {
     const auto ref = parse_open_key(at->key(), types);
     const auto& r = all.emplace_back(read_record(s, ref.id.sequence, types));
-    if (!r || !r->is_open()) refuse(ref.id.sequence, "the outbox names it as an open record");
+    if (!r || !r->is_open())
+      reject(ref.id.sequence, "the outbox lists it as an open intent or commit decision, but the journal has no such record");
   }
   std::ranges::sort(all, {}, &journal_record::sequence);
   return all;
@@ -264,12 +271,12 @@ chain_end read_chain_end(const snapshot& s) {
 bool rewrite_records(const snapshot& s, const std::set<std::uint64_t>& sequences, const std::function<std::string(const raw_record&)>& edit,
                      wire::writer& changes) {
   const auto at = s.open(table::journal);
-  std::optional<chain_end> resealed;  // the last record, if its checksum has changed
+  std::optional<chain_end> resealed;  // set while the checksum of the preceding record has changed
   for (auto next = sequences.begin(); resealed ? at->next() : next != sequences.end() && seek_block(*at, *next);) {
     block_builder rewritten;
     bool has_changed = resealed.has_value();
     for (block_reader block(tail_number(at->key()), at->value()); auto r = block.next();) {
-      if (!r->intact()) refuse(r->sequence, "it does not match its checksum");
+      if (!r->intact()) reject(r->sequence, "it does not match its checksum");
       std::string body;
       if (next != sequences.end() && *next == r->sequence) {
         r->body = body = edit(*r);
@@ -324,20 +331,20 @@ class journal_writer::batch {
     visit_changes(step.changes.view(), [this](const change& c) { sorted_.add(c); });
     if (step.record) add_record(step);
     for (const auto& [collection, more] : step.row_delta) rows_added_[collection] += more;
-    forgotten_.insert(forgotten_.end(), step.idempotency_erase.begin(), step.idempotency_erase.end());
+    expired_keys_.insert(expired_keys_.end(), step.idempotency_erase.begin(), step.idempotency_erase.end());
     for (const auto& [k, v] : step.meta) v.empty() ? erase(table::meta, k) : put(table::meta, k, v);
     if (step.before_commit) last_.push_back(&step);
   }
 
-  std::unique_ptr<transaction> finish() {
+  std::unique_ptr<write_transaction> finish() {
     if (!block_.empty()) close_block();
     for (const auto& [ref, m] : fresh_) put_waiting(ref, *m);
     for (const auto& [ref, r] : opened_) put_open(*r);
     put_counters();
     visit_changes(own_.view(), [this](const change& c) { sorted_.add(c); });
     sorted_.write_to(*tx_);
-    // A key that was used again meanwhile has a new entry, which stays.
-    for (const auto& [key, sequence] : forgotten_)
+    // An expired idempotency key that was used again meanwhile has a new entry, which must not be erased.
+    for (const auto& [key, sequence] : expired_keys_)
       if (const auto entry = tx_->get(table::idempotency, key);
           entry && decode_row_header(decode_idempotency(*entry).row_bytes).sequence == sequence)
         tx_->erase(table::idempotency, key);
@@ -368,7 +375,7 @@ class journal_writer::batch {
 
     for (const auto& m : r.messages) fresh_[m.ref] = &m;
     if (r.is_open()) opened_[r.open_ref()] = &r;
-    // Put and consumed within one batch, an entry never touches the disk.
+    // An outbox entry that is created and consumed within one batch is never written to disk.
     for (const auto& ref : r.consumed)
       if (ref.is_open_record() ? opened_.erase(ref) == 0 : fresh_.erase(ref) == 0)
         erase(table::outbox, ref.is_open_record() ? open_key(ref, r.subject.id, log_.types_) : outbox_key(ref, log_.types_));
@@ -392,9 +399,10 @@ class journal_writer::batch {
     if (r.dead_lettered) put(table::deadletters, number_key(r.sequence), encode_dead_letter(*r.dead_lettered, log_.types_));
     for (const auto id : r.dead_letters_removed) erase(table::deadletters, number_key(id));
     if (r.arrived_from) put(table::meta, arrivals_key(*r.arrived_from, context), arrivals_value(r.messages.back().first_id));
-    // The number of the aggregate that began the conversation counts as allocated, too: a failed chain may have left intents under it.
+    // Marks as used the id of the aggregate at which this chain of messages began (`correlation`). Even if its transaction failed, intents
+    // may still refer to that id, so the id must not be given out again.
     note_allocated(r.correlation);
-    if (r.proves_number()) note_allocated(r.subject);
+    if (r.proves_id()) note_allocated(r.subject);
     for (const auto& m : r.messages)
       if (log_.child_commands_.contains(&m.payload.type())) note_allocated(m.to);
   }
@@ -424,7 +432,7 @@ class journal_writer::batch {
     own_.delimited([&] { encode_open_entry(r, own_); });
   }
 
-  // Runs before the other writes to `meta`, so that a step's own value wins.
+  // Runs before the other writes to `meta`, so that a value that a step writes explicitly overrides these counters.
   void put_counters() {
     if (has_records_) {
       tx_->put(table::meta, next_sequence_key(), number_key(log_.next_sequence_));
@@ -442,22 +450,23 @@ class journal_writer::batch {
   }
 
   journal_writer& log_;
-  std::unique_ptr<transaction> tx_;
+  std::unique_ptr<write_transaction> tx_;
   sorted_changes sorted_;
-  std::vector<std::string> row_keys_;  // never reallocated: sorted_ refers to them
-  wire::writer own_;                   // changes that follow from the records
+  std::vector<std::string> row_keys_;  // must never reallocate, because sorted_ points to these keys
+  wire::writer own_;                   // the changes that are derived from the records
   block_builder& block_ = log_.block_;
   boost::unordered_flat_map<outbox_ref, const stored_message*> fresh_;
   boost::unordered_flat_map<outbox_ref, const journal_record*> opened_;
   const std::vector<std::uint64_t> counters_before_;
   std::map<collection_id, std::int64_t> rows_added_;
-  std::vector<std::pair<std::string, std::uint64_t>> forgotten_;  // idempotency keys, and the record that each answers for
+  // Expired idempotency keys, each with the sequence of the record that stored it.
+  std::vector<std::pair<std::string, std::uint64_t>> expired_keys_;
   std::vector<idempotency_key> imported_;
-  std::vector<const commit_item*> last_;  // those with before_commit
+  std::vector<const commit_item*> last_;  // the steps that have a before_commit callback
   bool has_records_ = false;
 };
 
-std::unique_ptr<transaction> journal_writer::prepare(std::span<const commit_item> steps) {
+std::unique_ptr<write_transaction> journal_writer::prepare(std::span<const commit_item> steps) {
   batch all(*this, steps.size());
   for (const auto& step : steps) all.add(step);
   return all.finish();

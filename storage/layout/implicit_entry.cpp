@@ -13,12 +13,12 @@ bool compares_one_integer(const finder_declaration& finder, const record_type& r
   return !finder.up_to && finder.fields.size() == 1 && row.fields[finder.fields.front()].kind == field_kind::integer;
 }
 
-std::optional<std::uint64_t> as_row_number(const scalar& s) noexcept {
+std::optional<std::uint64_t> as_row_id(const scalar& s) noexcept {
   const auto* const n = std::get_if<std::int64_t>(&s);
   return n != nullptr && *n > 0 ? std::optional(static_cast<std::uint64_t>(*n)) : std::nullopt;
 }
 
-// A table with one more key, which has no value.
+// A cursor over a table plus one extra key, which has an empty value.
 class cursor_with_entry final : public cursor {
  public:
   cursor_with_entry(std::unique_ptr<cursor> stored, std::string entry) : stored_(std::move(stored)), entry_(std::move(entry)) {}
@@ -56,12 +56,12 @@ class cursor_with_entry final : public cursor {
 }  // namespace
 
 bool has_implicit_entry(const finder_declaration& finder, std::uint64_t id, const value& row) {
-  return row && compares_one_integer(finder, row.type()) && as_row_number(row.type().fields[finder.fields.front()].get(row.data())) == id;
+  return row && compares_one_integer(finder, row.type()) && as_row_id(row.type().fields[finder.fields.front()].get(row.data())) == id;
 }
 
 std::optional<std::uint64_t> implicit_candidate(const finder_declaration& finder, const record_type& row,
                                                 const std::vector<scalar>& arguments) {
-  return compares_one_integer(finder, row) && !arguments.empty() ? as_row_number(arguments.front()) : std::nullopt;
+  return compares_one_integer(finder, row) && !arguments.empty() ? as_row_id(arguments.front()) : std::nullopt;
 }
 
 std::unique_ptr<cursor> open_index(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,

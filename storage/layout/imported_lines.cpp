@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view line_bits_prefix = "import/lines/", line_checksums_prefix = "import/checksums/";  // FROZEN
 
-// The import, and the first line of the block.
+// Identifies a block: the import's id, and the number of the block's first line.
 using line_block = std::pair<std::uint64_t, std::uint64_t>;
 
 std::uint64_t position_in_block(const idempotency_key& line) { return (line_id::of(line).number - 1) % imported_lines::per_block; }
@@ -34,7 +34,7 @@ bool imported_lines::contains(const snapshot& now, const idempotency_key& line) 
   return at / 8 < stored.size() && (static_cast<unsigned char>(stored[at / 8]) >> (at % 8) & 1U) != 0;
 }
 
-void imported_lines::add(transaction& tx, std::span<idempotency_key> lines) {
+void imported_lines::add(write_transaction& tx, std::span<idempotency_key> lines) {
   // Lines commit almost in the order of their file, so the lines of a block are nearly always adjacent.
   if (!std::ranges::is_sorted(lines, {}, block_of_line)) std::ranges::sort(lines, {}, block_of_line);
   for (auto line = lines.begin(); line != lines.end();) {

@@ -15,10 +15,10 @@ namespace crema::storage {
 
 namespace {
 
-// First byte of an index key: how its beginning reads. FROZEN.
-constexpr char index_by_text = 1;    // text, 0, [hash], owner, further values, number
-constexpr char index_by_number = 3;  // mark, [8 bytes, of a decimal 12], owner, further values, number
-constexpr char index_by_range = 4;   // owner, values, number
+// The first byte of an index key, which determines the layout of the rest. FROZEN.
+constexpr char index_by_text = 1;    // text, 0, [hash], owner, further values, id
+constexpr char index_by_number = 3;  // mark, [8 bytes, or 12 for a decimal], owner, further values, id
+constexpr char index_by_range = 4;   // owner, values, id
 
 // Marks before a value that is not a text. FROZEN.
 constexpr char index_null = 0;
@@ -31,7 +31,7 @@ void write_big_endian(char* to, Int v) {
   for (std::size_t i = 0; i < sizeof(Int); ++i) to[i] = static_cast<char>(v >> (8U * (sizeof(Int) - 1 - i)));
 }
 
-// The numbers one after the other, each as wide as its type.
+// Concatenates the numbers in big-endian order, each with the width of its type.
 template <class... Int>
 std::string key_from(Int... numbers) {
   char key[(sizeof(Int) + ...)];
@@ -61,7 +61,7 @@ char mark_of(const scalar& present) { return std::holds_alternative<decimal>(pre
 void put_index_value(wire::writer& out, const scalar& s) {
   if (const auto* text = std::get_if<std::string_view>(&s)) {
     out.raw(text->substr(0, index_text_max));
-    out.byte(0);  // texts hold no NUL (checked at the edge): "ab" sorts before "abc"
+    out.byte(0);  // input validation rejects NUL in texts, so this terminator sorts "ab" before "abc"
     if (text->size() >= index_text_max) put_big_endian(out, checksum(*text, 0));
     return;
   }
@@ -79,8 +79,8 @@ void put_owner(wire::writer& out, const index_owner& o) {
   write_big_endian(to + 3, to_number(o.finder));
 }
 
-// The value precedes the owner, so all collections' entries for one customer share a page. An order then touches one page of this table
-// instead of one per finder.
+// Writes the values of an index key. The first value comes before the id of the index, so the entries of all indexes for one value, such as
+// one customer, share a page. A transaction then touches one page of this table instead of one page for each index.
 template <class ValueAt>
 void put_index_values(wire::writer& out, const resource_declaration& resource, const finder_declaration& finder, std::size_t count,
                       ValueAt value_at) {
@@ -92,22 +92,23 @@ void put_index_values(wire::writer& out, const resource_declaration& resource, c
   }
   for (std::size_t i = 0; i < count; ++i) {
     scalar s = value_at(i);
-    // A literal is indexed by its id. Only as an upper bound it keeps its position, which then is part of the finder's fingerprint.
+    // A literal (an enum value) is indexed by its permanent stored id. The exception is a field that is searched with an upper bound: there
+    // the order matters, so the literal's position in its enum is used. If those positions change, the index is rebuilt.
     if (const auto* const position = std::get_if<std::int64_t>(&s); position != nullptr && !(range && i + 1 == finder.fields.size()))
       if (const auto& f = finder.parameter(*resource.row, i); f.kind == field_kind::literal)
         s = std::int64_t{to_number(stored_id_of(f, *position))};
     if (i == 0 && !range) out.byte(std::holds_alternative<std::string_view>(s) ? index_by_text : index_by_number);
-    // Without a mark, null would have the bytes of the empty text.
+    // A text in this position is preceded by a "not null" byte, because null and the empty text would otherwise have the same bytes.
     if (finder.is_index && i + 1 == finder.fields.size() && std::holds_alternative<std::string_view>(s)) out.byte(index_present);
     put_index_value(out, s);
     if (i == 0 && !range) put_owner(out, owner);
   }
 }
 
-// Bytes of a text in a key, with what ends it: `cut` of it are kept.
+// The size of a text in an index key, including its terminator and hash. `cut` is the number of the text's bytes that are stored.
 constexpr std::size_t text_length(std::size_t cut) noexcept { return cut + 1 + (cut == index_text_max ? 8 : 0); }
 
-// Bytes of the first value of a key, behind its first byte.
+// The size of the first value of an index key, which follows the key's first byte.
 std::size_t first_value_length(std::string_view key) {
   if (key.front() == index_by_range) return 0;
   if (key.front() == index_by_number) {
@@ -119,11 +120,11 @@ std::size_t first_value_length(std::string_view key) {
   return text_length(end - 1);
 }
 
-// What follows a row's first varint, which has these bits below the row's version. FROZEN.
+// Flags in the low bits of a row's first varint, below the row's version. They say which header fields follow. FROZEN.
 constexpr unsigned row_has_sequence = 1, row_has_creation_time = 2, row_has_versions = 4, row_flag_bits = 3;
-constexpr unsigned type_version_bits = 16;  // the context's version, minus 1, is above them
+constexpr unsigned type_version_bits = 16;  // the higher bits hold the context's version minus 1
 
-// Reads up to the fields. Returns the version of their type.
+// Reads the row's header, up to its fields. Returns the version of the row's type.
 std::uint16_t read_row_header(wire::reader& in, row_header& header) {
   const auto first = in.varint();
   header.version = first >> row_flag_bits;
@@ -139,22 +140,22 @@ constexpr std::string_view leaders_prefix = "leader/";
 std::string meta_key(std::string_view name, std::uint64_t n) { return std::string(name) + "/" + std::to_string(n); }
 std::string meta_key(std::string_view name, stored_id id) { return meta_key(name, to_number(id)); }
 
-std::uint16_t id_of_lane(lane l, const type_catalog& types) { return to_number(types.contexts.at(l.context)); }
+std::uint16_t id_of_queue(outbox_queue l, const type_catalog& types) { return to_number(types.contexts.at(l.context)); }
 
 }  // namespace
 
 std::string number_key(std::uint64_t n) { return key_from(n); }
 std::string collection_prefix(collection_id c) { return key_from(to_number(c.id)); }
 std::string row_key(collection_id c, std::uint64_t id) { return key_from(to_number(c.id), id); }
-std::string lane_prefix(lane l, const type_catalog& types) { return key_from(id_of_lane(l, types), l.partition); }
+std::string queue_prefix(outbox_queue l, const type_catalog& types) { return key_from(id_of_queue(l, types), l.partition); }
 
-std::unique_ptr<cursor> open_lane(const snapshot& s, const std::string& prefix) {
+std::unique_ptr<cursor> open_queue(const snapshot& s, const std::string& prefix) {
   auto at = s.open(table::outbox);
   at->stop_at(after_prefix(prefix));
   return at;
 }
 std::string outbox_key(const outbox_ref& r, const type_catalog& types) {
-  return key_from(id_of_lane(r.where, types), r.where.partition, r.id.sequence, r.id.index);
+  return key_from(id_of_queue(r.where, types), r.where.partition, r.id.sequence, r.id.index);
 }
 std::string timer_key(std::int64_t due_ms, message_id id) { return key_from(static_cast<std::uint64_t>(due_ms), id.sequence, id.index); }
 
@@ -295,7 +296,7 @@ std::string counter_key(stored_id context) { return meta_key("counter", context)
 std::string_view chain_key() noexcept { return "chain"; }
 std::string allocated_before_key(stored_id context) { return meta_key("dealtBefore", context); }
 std::string row_count_key(collection_id c) { return meta_key(c.view ? "rows/view" : "rows/state", c.id); }
-std::string view_number_key(stored_id view) { return meta_key("viewnumber", view); }
+std::string view_counter_key(stored_id view) { return meta_key("viewcounter", view); }
 std::string checkpoint_key(stored_id view) { return meta_key("checkpoint", view); }
 
 std::string arrivals_key(shard_id from, stored_id context) { return meta_key(meta_key("arrived", from), context); }
@@ -312,12 +313,12 @@ std::string read_leader_at(const snapshot& s, std::uint64_t sequence) {
   return at->seek_before(leader_key(sequence + 1)) && at->key().starts_with(leaders_prefix) ? std::string(at->value()) : std::string();
 }
 
-std::string books_key() { return "books"; }
+std::string invariants_key() { return "invariants"; }
 std::string record_ages_key() { return "ages"; }
 std::string stopped_key(const context_declaration& context) { return "stopped:" + context.stored_name; }
-std::string forgotten_key() { return "idempotency/forgottenUpTo"; }
-bool key_may_be_forgotten(const snapshot& s, std::uint64_t sequence) {
-  return sequence <= read_number(s, table::meta, forgotten_key()).value_or(0);
+std::string idempotency_horizon_key() { return "idempotency/forgottenUpTo"; }
+bool key_may_have_expired(const snapshot& s, std::uint64_t sequence) {
+  return sequence <= read_number(s, table::meta, idempotency_horizon_key()).value_or(0);
 }
 
 std::string after_prefix(std::string prefix) {
@@ -333,8 +334,8 @@ std::string describe_entry(table t, std::string_view key) {
   const auto in_table = " in '" + std::string(name_of(t)) + "'";
   switch (t) {
     case table::journal: return "the block at offset " + number(0, 8) + in_table;
-    case table::state: return "the row of context " + number(0, 2) + ", number " + number(2, 8) + in_table;
-    case table::views: return "the row of view " + number(0, 2) + ", number " + number(2, 8) + in_table;
+    case table::state: return "the row of context " + number(0, 2) + ", id " + number(2, 8) + in_table;
+    case table::views: return "the row of view " + number(0, 2) + ", id " + number(2, 8) + in_table;
     case table::index: return "the block whose key has the hash " + to_hex(number_key(checksum(key, 0))) + in_table;
     case table::outbox:
       if (key >= first_open_key) return "the entry of the open record " + number(std::max<std::size_t>(key.size(), 13) - 12, 8) + in_table;
@@ -436,7 +437,8 @@ void fold(const context_declaration& context, void* state, const std::vector<val
   for (const auto& event : events) {
     if (event.type().is_removed) continue;
     const auto* evolver = context.evolver_of(event.type());
-    if (evolver == nullptr) throw std::logic_error("'" + context.name + "' cannot fold " + std::string(event.type().name));
+    if (evolver == nullptr)
+      throw std::logic_error("'" + context.name + "' has no evolve function for the event " + std::string(event.type().name));
     evolver->evolve(state, event.data());
   }
 }

@@ -19,7 +19,7 @@ enum part : std::uint8_t {
   part_event = 1,
   part_message = 2,
   part_consumed = 3,
-  part_partner = 4,
+  part_participant_step = 4,
   part_fired = 5,
   part_intent = 6,
   part_idempotency = 7,
@@ -29,9 +29,9 @@ enum part : std::uint8_t {
   part_cancelled = 11,
   part_scheduled = 12,
   part_cause = 13,
-  part_verdict = 14,
-  part_root = 15,
-  part_asker_span = 16,
+  part_commit_decision = 14,
+  part_coordinator = 15,
+  part_caller_span = 16,
   part_answer = 17,
   part_participants = 18,
   part_import_line = 19,
@@ -39,8 +39,8 @@ enum part : std::uint8_t {
 
 void put_context(wire::writer& out, std::uint16_t context, const type_catalog& types) { out.varint(to_number(types.contexts.at(context))); }
 
-// A reader that skips new types takes a new context for the first one. It skips the events of that context, and needs only the record's
-// place in the order of causes.
+// Reads a context's stored id and returns its index. If the caller has chosen to skip unknown types, an unknown context is returned as
+// context 0. That is harmless: the caller skips that context's events, and needs the record only for the causal order.
 std::uint16_t read_context(wire::reader& in, const type_catalog& types) {
   const auto id = in.varint();
   const auto has_id = [id](stored_id known) { return to_number(known) == id; };
@@ -76,7 +76,7 @@ void put_message_id(wire::writer& out, const message_id& id) {
   out.varint(id.index);
 }
 
-// Braces, unlike the arguments of a call, are evaluated from left to right.
+// Relies on braced initializers being evaluated from left to right, unlike the arguments of a call.
 message_id read_message_id(wire::reader& in) { return {.sequence = in.varint(), .index = static_cast<std::uint32_t>(in.varint())}; }
 
 void put_ref(wire::writer& out, const outbox_ref& r, const type_catalog& types) {
@@ -86,7 +86,7 @@ void put_ref(wire::writer& out, const outbox_ref& r, const type_catalog& types) 
 }
 
 outbox_ref read_ref(wire::reader& in, const type_catalog& types) {
-  const lane where{.context = read_context(in, types), .partition = static_cast<std::uint16_t>(in.varint())};
+  const outbox_queue where{.context = read_context(in, types), .partition = static_cast<std::uint16_t>(in.varint())};
   return {where, read_message_id(in)};
 }
 
@@ -124,14 +124,14 @@ void put_request(wire::writer& out, const dead_letter& d) {
 void read_request(wire::reader& in, dead_letter& d) {
   const unsigned flags = in.byte();
   if (flags > (request_creates | request_has_version | request_has_key | request_has_owners))
-    throw decode_error("a dead request has an unknown flag");
+    throw decode_error("a dead-lettered request has an unknown flag");
   d.creates = (flags & request_creates) != 0;
   if ((flags & request_has_version) != 0) d.expected_version = in.varint();
   if ((flags & request_has_key) != 0) d.idempotency = read_key(in);
   if ((flags & request_has_owners) != 0) d.owners = read_owner_claims(in);
 }
 
-// The record that carries a message. What they have in common is not written again.
+// The fields of the record that carries a message. A message stores only the fields in which it differs from these.
 struct bearer {
   const address& subject;
   const address& correlation;
@@ -145,27 +145,29 @@ const address no_address;
 const trace_context no_trace;
 const principal no_principal{};
 constexpr bearer nobody{no_address, no_address, no_trace, no_principal};
-// For writing. No address equals this one, so each is written: an implied context would be whichever is declared first.
+// A message normally omits the addresses that equal those of its record. A message that is encoded outside a record is compared with this
+// impossible address instead, so that all its addresses are written.
 const address unlike_any{0xFFFF, 0, {}};
 constexpr bearer alone{unlike_any, unlike_any, no_trace, no_principal};
 
-// How something differs from its bearer. A varint, so a byte in most cases: what is rare has the high numbers. FROZEN.
+// Flags that say which fields are stored explicitly. A message omits the fields that equal those of its record, and a record omits those
+// that have default values. The flags are stored as a varint, and the rare flags have the high bits, so one byte is usually enough. FROZEN.
 enum difference_flag : std::uint32_t {
   is_sampled = 2,
   other_trace_id = 4,
   other_span_id = 8,
-  other_subject = 16,  // of a message: its sender
+  other_subject = 16,  // for a message: its sender is not the record's subject
   other_correlation = 32,
   is_timer = 64,
-  other_lane_context = 128,
+  other_queue_context = 128,
   other_trace_state = 256,
   has_first_id = 512,
-  has_first_history = 1024,
+  has_first_timeline = 1024,
   has_call = 2048,
   is_external_fact = 4096,
   has_timer_name = 8192,
   cancels_timer = 16384,
-  is_sweep = 32768,
+  is_fan_out = 32768,
   other_principal = 65536,
   is_due_at_instant = 131072,
   is_from_request = 262144,
@@ -180,7 +182,7 @@ void read_id(wire::reader& in, std::array<std::uint8_t, N>& id) {
   std::memcpy(id.data(), in.take(N).data(), N);
 }
 
-// With a constant size, this is inlined, unlike operator==.
+// Compares two ids with memcmp, which the compiler inlines for a constant size. It does not inline std::array's operator==.
 template <std::size_t N>
 bool differ(const std::array<std::uint8_t, N>& a, const std::array<std::uint8_t, N>& b) {
   return std::memcmp(a.data(), b.data(), N) != 0;
@@ -217,7 +219,7 @@ void read_trace(wire::reader& in, unsigned flags, trace_context& trace) {
   trace.sampled = (flags & is_sampled) != 0;
 }
 
-// Reads the output of put_differences, and takes the other fields from the bearer.
+// Reads the fields that put_differences has written, and copies the other fields from `by`, the record that carries the message.
 void read_differences(wire::reader& in, unsigned flags, stored_message& own, const bearer& by, const type_catalog& types) {
   read_address_or(in, (flags & other_subject) != 0, own.from, by.subject, types);
   read_address_or(in, (flags & other_correlation) != 0, own.correlation, by.correlation, types);
@@ -256,47 +258,47 @@ stored_call read_call(wire::reader& in) {
   return c;
 }
 
-// A message without its number: that is its record's, or stands before it.
+// Encodes a message without its id. Inside a record the id is implicit; elsewhere the caller writes it before the message.
 void put_message(wire::writer& out, const stored_message& m, const bearer& by, const type_catalog& types) {
   const bearer own{m.from, m.correlation, m.trace, m.principal};
   unsigned flags = differences(own, by);
   if (m.due_ms > 0) flags |= m.is_due_at_instant ? is_timer | is_due_at_instant : is_timer;
-  if (m.ref.where.context != m.to.context) flags |= other_lane_context;
+  if (m.ref.where.context != m.to.context) flags |= other_queue_context;
   if (m.first_id.sequence != 0) flags |= has_first_id;
-  if (m.first_history != 0) flags |= has_first_history;
+  if (m.first_timeline != 0) flags |= has_first_timeline;
   if (m.call) flags |= has_call;
   if (m.is_external_fact) flags |= is_external_fact;
   if (m.is_from_request) flags |= is_from_request;
   if (!m.timer_name.empty()) flags |= m.payload ? has_timer_name : has_timer_name | cancels_timer;
-  if (m.sweep_cursor) flags |= is_sweep;
+  if (m.fan_out_cursor) flags |= is_fan_out;
   out.varint(flags);
   put_differences(out, flags, own, types);
   if ((flags & is_timer) != 0) out.varint(static_cast<std::uint64_t>(m.due_ms));
-  if ((flags & other_lane_context) != 0) put_context(out, m.ref.where.context, types);
+  if ((flags & other_queue_context) != 0) put_context(out, m.ref.where.context, types);
   if ((flags & has_first_id) != 0) put_message_id(out, m.first_id);
-  if ((flags & has_first_history) != 0) out.fixed64(m.first_history);
+  if ((flags & has_first_timeline) != 0) out.fixed64(m.first_timeline);
   out.varint(m.ref.where.partition);
   put_address(out, m.to, types);
   out.varint(m.causation);
   if ((flags & cancels_timer) == 0) encode_value(m.payload, out);
   if (m.call) put_call(out, *m.call);
   if ((flags & has_timer_name) != 0) out.bytes(m.timer_name);
-  if (m.sweep_cursor) out.bytes(*m.sweep_cursor);
+  if (m.fan_out_cursor) out.bytes(*m.fan_out_cursor);
 }
 
 stored_message read_message(wire::reader& in, const bearer& by, const type_catalog& types) {
   const auto flags =
-      read_flags(in, conversation_flags | other_subject | is_timer | other_lane_context | has_first_id | has_first_history | has_call |
-                         is_external_fact | has_timer_name | cancels_timer | is_sweep | is_due_at_instant | is_from_request);
+      read_flags(in, conversation_flags | other_subject | is_timer | other_queue_context | has_first_id | has_first_timeline | has_call |
+                         is_external_fact | has_timer_name | cancels_timer | is_fan_out | is_due_at_instant | is_from_request);
   stored_message m;
   read_differences(in, flags, m, by, types);
   if ((flags & is_timer) != 0) m.due_ms = static_cast<std::int64_t>(in.varint());
-  if ((flags & other_lane_context) != 0) m.ref.where.context = read_context(in, types);
+  if ((flags & other_queue_context) != 0) m.ref.where.context = read_context(in, types);
   if ((flags & has_first_id) != 0) m.first_id = read_message_id(in);
-  if ((flags & has_first_history) != 0) m.first_history = in.fixed64();
+  if ((flags & has_first_timeline) != 0) m.first_timeline = in.fixed64();
   m.ref.where.partition = static_cast<std::uint16_t>(in.varint());
   read_address(in, m.to, types);
-  if ((flags & other_lane_context) == 0) m.ref.where.context = m.to.context;
+  if ((flags & other_queue_context) == 0) m.ref.where.context = m.to.context;
   m.causation = in.varint();
   if ((flags & cancels_timer) == 0) m.payload = decode_value(in, types);
   m.is_due_at_instant = (flags & is_due_at_instant) != 0;
@@ -304,11 +306,11 @@ stored_message read_message(wire::reader& in, const bearer& by, const type_catal
   m.is_external_fact = (flags & is_external_fact) != 0;
   if ((flags & has_call) != 0) m.call = std::make_shared<const stored_call>(read_call(in));
   if ((flags & has_timer_name) != 0) m.timer_name = in.bytes();
-  if ((flags & is_sweep) != 0) m.sweep_cursor = std::make_shared<const std::string>(in.bytes());
+  if ((flags & is_fan_out) != 0) m.fan_out_cursor = std::make_shared<const std::string>(in.bytes());
   return m;
 }
 
-// Only an intent has messages without a payload.
+// Reads a message that must have a payload. Only messages in an intent may lack one.
 stored_message read_whole_message(wire::reader& in, const bearer& by, const type_catalog& types) {
   auto m = read_message(in, by, types);
   if (!m.payload) throw decode_error("a message has no payload");
@@ -316,9 +318,9 @@ stored_message read_whole_message(wire::reader& in, const bearer& by, const type
 }
 
 void put_intent(wire::writer& out, const intent& i, const bearer& by, const type_catalog& types) {
-  out.byte(i.chain.has_value());
-  if (i.chain) put_chain_id(out, *i.chain);
-  put_address(out, i.root, types);
+  out.byte(i.transaction.has_value());
+  if (i.transaction) put_transaction_id(out, *i.transaction);
+  put_address(out, i.coordinator, types);
   put_record_ref(out, i.reservation);
   out.byte(static_cast<bool>(i.command));
   if (i.command) encode_value(i.command, out);
@@ -330,8 +332,8 @@ void put_intent(wire::writer& out, const intent& i, const bearer& by, const type
 
 intent read_intent(wire::reader& in, const bearer& by, const type_catalog& types) {
   intent i;
-  if (in.byte() != 0) i.chain = read_chain_id(in);
-  read_address(in, i.root, types);
+  if (in.byte() != 0) i.transaction = read_transaction_id(in);
+  read_address(in, i.coordinator, types);
   i.reservation = read_record_ref(in);
   if (in.byte() != 0) i.command = decode_value(in, types);
   for (auto n = in.varint(); n > 0; --n) i.events.push_back(decode_value(in, types));
@@ -339,12 +341,12 @@ intent read_intent(wire::reader& in, const bearer& by, const type_catalog& types
   return i;
 }
 
-// `Head`: a journal_record, or what has these members of it.
+// Reads the fields that precede a record's parts. `Head` is journal_record, or a lighter struct with the same members.
 template <class Head>
 void read_before_parts(Head& r, wire::reader& in, const type_catalog& types) {
   const auto flags = read_flags(in, conversation_flags);
   r.at.ms = static_cast<std::int64_t>(in.varint());
-  if constexpr (!std::is_same_v<Head, journal_record>)  // event streams show the subject, so it must be the right one
+  if constexpr (!std::is_same_v<Head, journal_record>)  // event streams show the subject, so an unknown context must throw here
     if (types.newer == newer_data::skip_fields_and_types) (void)index_of_context(types, wire::reader(in.rest()).varint());
   read_address(in, r.subject, types);
   read_address_or(in, (flags & other_correlation) != 0, r.correlation, r.subject, types);
@@ -360,7 +362,7 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
     case part_event: r.events.push_back(decode_value(in, types)); break;
     case part_message: r.messages.push_back(read_whole_message(in, by, types)); break;
     case part_consumed: r.consumed.push_back(read_ref(in, types)); break;
-    case part_partner: r.partners.push_back(read_record_ref(in)); break;
+    case part_participant_step: r.participant_steps.push_back(read_record_ref(in)); break;
     case part_fired: {
       const auto due = static_cast<std::int64_t>(in.varint());
       r.fired.emplace_back(due, read_message_id(in));
@@ -375,9 +377,9 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
     case part_cancelled: r.cancelled.push_back({static_cast<std::int64_t>(in.varint()), read_ref(in, types)}); break;
     case part_scheduled: r.scheduled = scheduled_time{std::string(in.bytes()), {static_cast<std::int64_t>(in.varint())}}; break;
     case part_cause: r.causes.push_back(read_record_ref(in)); break;
-    case part_verdict: r.verdict = read_chain_id(in); break;
-    case part_root: r.root = read_record_ref(in); break;
-    case part_asker_span: r.asker_span = in.fixed64(); break;
+    case part_commit_decision: r.commit_decision = read_transaction_id(in); break;
+    case part_coordinator: r.coordinator = read_record_ref(in); break;
+    case part_caller_span: r.caller_span = in.fixed64(); break;
     case part_answer: r.answer = in.bytes(); break;
     case part_participants: r.participants = read_participants(in); break;
     default: throw decode_error("a record has an unknown part " + std::to_string(which));
@@ -386,11 +388,11 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
 
 }  // namespace
 
-void put_chain_id(wire::writer& out, const chain_id& id) {
+void put_transaction_id(wire::writer& out, const transaction_id& id) {
   for (const auto n : {std::uint64_t{id.shard}, id.epoch, id.number}) out.varint(n);
 }
 
-chain_id read_chain_id(wire::reader& in) { return {static_cast<shard_id>(in.varint()), in.varint(), in.varint()}; }
+transaction_id read_transaction_id(wire::reader& in) { return {static_cast<shard_id>(in.varint()), in.varint(), in.varint()}; }
 
 void put_participants(wire::writer& out, const std::vector<participant>& all) {
   out.varint(all.size());
@@ -470,7 +472,7 @@ void encode_body(const journal_record& r, wire::writer& out, const type_catalog&
   for (const auto& e : r.events) encode_value(e, tagged(part_event));
   for (const auto& m : r.messages) put_message(tagged(part_message), m, own, types);
   for (const auto& c : r.consumed) put_ref(tagged(part_consumed), c, types);
-  for (const auto& p : r.partners) put_record_ref(tagged(part_partner), p);
+  for (const auto& p : r.participant_steps) put_record_ref(tagged(part_participant_step), p);
   for (const auto& [due, id] : r.fired) {
     tagged(part_fired).varint(static_cast<std::uint64_t>(due));
     put_message_id(out, id);
@@ -489,9 +491,9 @@ void encode_body(const journal_record& r, wire::writer& out, const type_catalog&
     out.varint(static_cast<std::uint64_t>(r.scheduled->due.ms));
   }
   for (const auto& cause : r.causes) put_record_ref(tagged(part_cause), cause);
-  if (r.verdict) put_chain_id(tagged(part_verdict), *r.verdict);
-  if (r.root) put_record_ref(tagged(part_root), *r.root);
-  if (r.is_asked()) tagged(part_asker_span).fixed64(r.asker_span);
+  if (r.commit_decision) put_transaction_id(tagged(part_commit_decision), *r.commit_decision);
+  if (r.coordinator) put_record_ref(tagged(part_coordinator), *r.coordinator);
+  if (r.is_asked()) tagged(part_caller_span).fixed64(r.caller_span);
   if (!r.answer.empty()) tagged(part_answer).bytes(r.answer);
   if (!r.participants.empty()) put_participants(tagged(part_participants), r.participants);
   tagged(part_end);
@@ -510,7 +512,8 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
   r.partition = partition;
   read_before_parts(r, in, types);
   for (auto which = in.byte(); which != part_end; which = in.byte()) read_part(r, which, in, bearer_of(r), types);
-  // The sequence is allocated when the record is appended, after its body was encoded: messages get theirs here.
+  // The ids of the messages are not in the body, because the body is encoded before the record's sequence is allocated. So they are set
+  // here.
   std::uint32_t index = 0;
   for (auto& m : r.messages) {
     m.ref.id = {sequence, ++index};
@@ -535,7 +538,7 @@ record_ptr read_foreign_record(wire::reader& in, const type_catalog& types) {
   return r;
 }
 
-// Events are a record's first parts.
+// Events are the first parts of a record, so decoding can stop at the first part of another kind.
 [[gnu::flatten]] record_head decode_head(std::uint64_t sequence, std::string_view body, const type_catalog& types) {
   wire::reader in(body);
   struct {
@@ -563,7 +566,7 @@ record_ptr read_foreign_record(wire::reader& in, const type_catalog& types) {
 
 value decode_next_event(std::string_view& encoded, const type_catalog& types) {
   wire::reader in(encoded);
-  if (in.byte() != part_event) throw decode_error("a record has no further event");
+  if (in.byte() != part_event) throw decode_error("a journal record is damaged: it contains fewer events than expected");
   auto decoded = decode_value(in, types);
   encoded = in.rest();
   return decoded;
@@ -572,9 +575,10 @@ value decode_next_event(std::string_view& encoded, const type_catalog& types) {
 std::vector<record_ref> dependencies_of(const journal_record& r) {
   auto all = r.causes;
   if (r.arrived_from) all.push_back({*r.arrived_from, r.messages.back().first_id.sequence});
-  if (r.root) all.push_back(*r.root);
-  if (r.verdict) all.insert(all.end(), r.partners.begin(), r.partners.end());
-  if (r.intent && r.intent->chain) all.insert(all.end(), {r.intent->reservation, {r.intent->chain->shard, r.intent->chain->epoch}});
+  if (r.coordinator) all.push_back(*r.coordinator);
+  if (r.commit_decision) all.insert(all.end(), r.participant_steps.begin(), r.participant_steps.end());
+  if (r.intent && r.intent->transaction)
+    all.insert(all.end(), {r.intent->reservation, {r.intent->transaction->shard, r.intent->transaction->epoch}});
   return all;
 }
 

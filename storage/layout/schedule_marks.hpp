@@ -11,10 +11,11 @@
 
 namespace crema::storage {
 
-/// No due time up to `at` fires any more.
+/// The progress of a schedule: due times up to and including `at` will not fire any more.
 struct schedule_mark {
   timestamp at;
-  bool was_sent = false;  ///< a journal record has it, with its command. Else the schedule began then, or had no command for it
+  /// True if the journal has the command for the due time `at`. False if the schedule began at that time, or had no command for it.
+  bool was_sent = false;
 
   std::string encode() const { return (was_sent ? '\1' : '\0') + number_key(static_cast<std::uint64_t>(at.ms)); }
   friend bool operator==(const schedule_mark&, const schedule_mark&) = default;
@@ -25,7 +26,7 @@ inline std::string schedule_key(std::string_view name) { return std::string("sch
 inline std::optional<schedule_mark> read_schedule_mark(const snapshot& s, std::string_view name) {
   const auto bytes = s.get(table::meta, schedule_key(name));
   if (!bytes) return std::nullopt;
-  if (bytes->size() != 9) throw decode_error("the mark of a schedule is not 9 bytes long");
+  if (bytes->size() != 9) throw decode_error("the stored progress of a schedule is not 9 bytes long");
   return schedule_mark{{static_cast<std::int64_t>(tail_number(*bytes))}, bytes->front() != 0};
 }
 

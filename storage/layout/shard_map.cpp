@@ -13,25 +13,25 @@ namespace crema::storage {
 namespace {
 
 constexpr std::string_view shard_map_notes_prefix = "home/", shard_map_keys_prefix = "home/key/", shard_map_list_key = "home/all";
-constexpr std::uint64_t numbers_in_note = 4096;
+constexpr std::uint64_t ids_in_note = 4096;
 
 std::string shard_map_notes_of(stored_id context) { return std::string(shard_map_notes_prefix) + std::to_string(to_number(context)) + "/"; }
 std::string shard_map_note_key(stored_id context, std::uint64_t id) {
-  return shard_map_notes_of(context) + std::to_string(id / numbers_in_note);
+  return shard_map_notes_of(context) + std::to_string(id / ids_in_note);
 }
 
 std::string shard_map_note_key(std::string_view idempotency_key) { return std::string(shard_map_keys_prefix) + to_hex(idempotency_key); }
 
 bool has_bit(std::string_view bits, std::uint64_t n) noexcept { return n / 8 < bits.size() && (bits[n / 8] >> n % 8 & 1) != 0; }
 
-// For each bit of (shard + 1), a bitmap of the numbers up to `highest`.
+// Encodes the shard of each id up to `highest` as concatenated bitmaps: bitmap k holds bit k of (shard + 1) for every id.
 std::string shard_map_bitmaps(std::span<store* const> shards, stored_id context, std::uint64_t highest) {
   const auto bytes = highest / 8 + 1;
   std::string all(static_cast<std::size_t>(std::bit_width(shards.size())) * bytes, '\0');
   for (std::size_t shard = 0; shard < shards.size(); ++shard) {
     const auto now = shards[shard]->read();
     std::string own;
-    for (std::uint64_t first = 0; first <= highest; first += numbers_in_note)
+    for (std::uint64_t first = 0; first <= highest; first += ids_in_note)
       own.append(now->get(table::meta, shard_map_note_key(context, first)).value_or(""));
     own.resize(bytes);
     for (std::size_t at = 0; at < all.size(); ++at)
@@ -46,24 +46,24 @@ std::uint64_t shard_map::allocated_before(std::uint16_t context) const {
   auto& known = allocated_before_[context];
   if (const auto n = known.load(std::memory_order_relaxed); n != 0) return n - 1;
   const auto now = state_of_(0).read();
-  if (!now->get(table::meta, "format")) return 0;  // this node has no copy yet
-  record_highest_old(*now);
+  if (!now->get(table::meta, "format")) return 0;  // this node has no data of the shard yet
+  cache_highest_old_ids(*now);
   return known - 1;
 }
 
-void shard_map::record_highest_old(const snapshot& now) const {
+void shard_map::cache_highest_old_ids(const snapshot& now) const {
   for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(allocated_before_.size()); ++context)
     allocated_before_[context] = read_number(now, table::meta, allocated_before_key(contexts_[context])).value_or(0) + 1;
 }
 
 shard_id shard_map::of(std::uint16_t context, std::uint64_t id) const {
-  const auto by_number = ranges_[context].of(id);
-  if (!is_old(context, id)) return by_number;
-  if (has_loaded_) return loaded_.numbers[context][id] == 0 ? by_number : loaded_.numbers[context][id] - 1U;
+  const auto by_id = ranges_[context].of(id);
+  if (!is_old(context, id)) return by_id;
+  if (has_loaded_) return loaded_.ids[context][id] == 0 ? by_id : loaded_.ids[context][id] - 1U;
   for (shard_id shard = 0; shard < shards_; ++shard)
-    if (has_bit(state_of_(shard).read()->get(table::meta, shard_map_note_key(contexts_[context], id)).value_or(""), id % numbers_in_note))
+    if (has_bit(state_of_(shard).read()->get(table::meta, shard_map_note_key(contexts_[context], id)).value_or(""), id % ids_in_note))
       return shard;
-  return by_number;
+  return by_id;
 }
 
 shard_id shard_map::of_request(std::uint16_t context, const idempotency_key& key) const {
@@ -78,14 +78,14 @@ shard_id shard_map::of_request(std::uint16_t context, const idempotency_key& key
   return by_key;
 }
 
-void shard_map::write(transaction& tx, const restored_placement& all, shard_id shard, const system_declaration& system) {
-  for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(all.numbers.size()); ++context) {
-    const auto& numbers = all.numbers[context];
-    if (numbers.size() > 1) tx.put(table::meta, allocated_before_key(system.contexts[context].id), number_key(numbers.size() - 1));
-    for (std::uint64_t first = 0; first < numbers.size(); first += numbers_in_note) {
-      std::string bits(numbers_in_note / 8, '\0');
-      for (std::uint64_t n = 0; n < numbers_in_note && first + n < numbers.size(); ++n)
-        if (numbers[first + n] == shard + 1) bits[n / 8] = static_cast<char>(bits[n / 8] | 1 << n % 8);
+void shard_map::write(write_transaction& tx, const restored_placement& all, shard_id shard, const system_declaration& system) {
+  for (std::uint16_t context = 0; context < static_cast<std::uint16_t>(all.ids.size()); ++context) {
+    const auto& ids = all.ids[context];
+    if (ids.size() > 1) tx.put(table::meta, allocated_before_key(system.contexts[context].id), number_key(ids.size() - 1));
+    for (std::uint64_t first = 0; first < ids.size(); first += ids_in_note) {
+      std::string bits(ids_in_note / 8, '\0');
+      for (std::uint64_t n = 0; n < ids_in_note && first + n < ids.size(); ++n)
+        if (ids[first + n] == shard + 1) bits[n / 8] = static_cast<char>(bits[n / 8] | 1 << n % 8);
       tx.put(table::meta, shard_map_note_key(system.contexts[context].id, first), bits);
     }
   }
@@ -93,7 +93,7 @@ void shard_map::write(transaction& tx, const restored_placement& all, shard_id s
     if (home == shard) tx.put(table::meta, shard_map_note_key(key), key);
 }
 
-void shard_map::copy(const snapshot& from, const type_catalog& of_from, transaction& to, const system_declaration& system) {
+void shard_map::copy(const snapshot& from, const type_catalog& of_from, write_transaction& to, const system_declaration& system) {
   const auto at = from.open(table::meta);
   const auto copy_notes = [&](std::string_view prefix, std::string_view new_prefix) {
     for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
@@ -108,17 +108,17 @@ void shard_map::copy(const snapshot& from, const type_catalog& of_from, transact
 }
 
 void shard_map::write_list(std::span<store* const> shards, const system_declaration& system) {
-  std::string numbers;
+  std::string ids;
   for (const auto& c : system.contexts) {
     const auto highest = read_number(*shards.front()->read(), table::meta, allocated_before_key(c.id));
     if (!highest) continue;
-    wire::put_varint(numbers, to_number(c.id));
-    wire::put_varint(numbers, *highest);
-    numbers.append(shard_map_bitmaps(shards, c.id, *highest));
+    wire::put_varint(ids, to_number(c.id));
+    wire::put_varint(ids, *highest);
+    ids.append(shard_map_bitmaps(shards, c.id, *highest));
   }
-  if (numbers.empty()) return;
+  if (ids.empty()) return;
   std::string list;
-  wire::put_bytes(list, numbers);
+  wire::put_bytes(list, ids);
   for (std::size_t shard = 0; shard < shards.size(); ++shard) {
     const auto now = shards[shard]->read();
     const auto at = now->open(table::meta);
@@ -132,41 +132,42 @@ void shard_map::write_list(std::span<store* const> shards, const system_declarat
   }
 }
 
-void shard_map::put_list(transaction& tx, std::string_view listed) {
+void shard_map::put_list(write_transaction& tx, std::string_view listed) {
   if (!listed.empty()) tx.put(table::meta, shard_map_list_key, listed);
 }
 
 std::string shard_map::list_old(const snapshot& now, const system_declaration& system) {
   if (const auto list = now.get(table::meta, shard_map_list_key)) return std::string(*list);
   if (std::ranges::any_of(system.contexts, [&](const auto& c) { return now.get(table::meta, allocated_before_key(c.id)).has_value(); }))
-    throw storage_error(storage_errc::format, with_program_name("the list of old numbers is missing; 'crema restore' writes it"));
+    throw storage_error(storage_errc::format, with_program_name("the data lack the list that locates aggregates from before the number of "
+                                                                "shards changed; run 'crema restore' to write that list"));
   return {};
 }
 
-void shard_map::learn(std::string_view listed) {
+void shard_map::load_list(std::string_view listed) {
   restored_placement found;
-  found.numbers.assign(contexts_.size(), {0});
+  found.ids.assign(contexts_.size(), {0});
   wire::reader in(listed);
-  for (wire::reader numbers(in.done() ? listed : in.bytes()); !numbers.done();) {
-    const auto context = std::ranges::find(contexts_, static_cast<stored_id>(numbers.varint()));
-    const auto highest = numbers.varint();
+  for (wire::reader ids(in.done() ? listed : in.bytes()); !ids.done();) {
+    const auto context = std::ranges::find(contexts_, static_cast<stored_id>(ids.varint()));
+    const auto highest = ids.varint();
     std::vector<std::uint8_t> of_context;
     for (shard_id bit = 1; bit <= shards_; bit *= 2) {
-      const auto bitmap = numbers.take(highest / 8 + 1);
+      const auto bitmap = ids.take(highest / 8 + 1);
       of_context.resize(highest + 1);
       for (std::uint64_t id = 1; id <= highest; ++id)
         if (has_bit(bitmap, id)) of_context[id] = static_cast<std::uint8_t>(of_context[id] | bit);
     }
-    if (std::ranges::max(of_context) > shards_) throw decode_error("an old number is in a shard that does not exist");
-    if (context == contexts_.end()) continue;  // of a newer version
-    found.numbers[static_cast<std::size_t>(context - contexts_.begin())] = std::move(of_context);
+    if (std::ranges::max(of_context) > shards_) throw decode_error("the shard map assigns an aggregate to a shard that does not exist");
+    if (context == contexts_.end()) continue;  // a context that only a newer version declares
+    found.ids[static_cast<std::size_t>(context - contexts_.begin())] = std::move(of_context);
   }
   while (!in.done()) {
     const auto key = in.take(sizeof idempotency_key::key);
     found.keys.emplace(key, static_cast<shard_id>(in.varint()));
   }
   loaded_ = std::move(found);
-  for (std::size_t context = 0; context < loaded_.numbers.size(); ++context) allocated_before_[context] = loaded_.numbers[context].size();
+  for (std::size_t context = 0; context < loaded_.ids.size(); ++context) allocated_before_[context] = loaded_.ids[context].size();
   has_loaded_ = true;
 }
 

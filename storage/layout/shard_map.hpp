@@ -1,7 +1,7 @@
-// The shard map: finds the shard of an aggregate. The aggregate's number gives the shard, unless it was allocated under a different shard
-// count (recovery/restore/redistribution.hpp). The restore has then recorded in each shard which old numbers belong to it, including
-// those of aggregates not yet created. Each shard also stores the combined list, so one shard is enough to locate any aggregate. These
-// entries never change.
+// The shard map finds the shard of an aggregate. Normally the aggregate's id determines the shard. The exception is an "old" id, which was
+// allocated before a restore changed the number of shards (recovery/restore/redistribution.hpp). That restore records in each shard which
+// old ids belong to it, including the ids of aggregates that are not created yet. Each shard also stores the combined list, so one shard is
+// enough to locate any aggregate. These entries never change.
 //
 // Thread-safe.
 #pragma once
@@ -23,19 +23,21 @@
 
 namespace crema::storage {
 
-/// Routes a request that creates an unplaced aggregate by its idempotency key, so that a retry finds the stored response. FROZEN.
+/// The shard for a request that creates an aggregate whose context has no placement rule. The idempotency key chooses the shard, so that a
+/// retry finds the stored response. FROZEN.
 constexpr shard_id shard_of_key(const idempotency_key& k, shard_range shards) noexcept { return shards.of(k.key[0]); }
 
 /// The shard assignments that a restore has made.
 struct restored_placement {
-  std::vector<std::vector<std::uint8_t>> numbers;     ///< by context and number: the shard, + 1; 0: where the number says
-  std::map<std::string, shard_id, std::less<>> keys;  ///< idempotency keys whose answers are not where shard_of_key says
+  std::vector<std::vector<std::uint8_t>> ids;  ///< indexed by context and id: the shard + 1, or 0 if the id determines the shard
+  /// The shards of the idempotency keys whose stored responses are not in the shard that shard_of_key() gives.
+  std::map<std::string, shard_id, std::less<>> keys;
 };
 
 class shard_map {
  public:
   using states = std::function<const store&(shard_id)>;
-  /// `state_of`: each shard's state. It may be empty at first.
+  /// `state_of` returns the store of a shard. That store may still be empty.
   shard_map(states state_of, shard_id shards, const system_declaration& system)
       : state_of_(std::move(state_of)), shards_(shards), contexts_(system.catalog().contexts), allocated_before_(contexts_.size()) {
     for (const auto& c : system.contexts) ranges_.push_back(c.microservice.shards(shards));
@@ -43,37 +45,42 @@ class shard_map {
 
   const store& state_of(shard_id shard) const { return state_of_(shard); }
   shard_id of(std::uint16_t context, std::uint64_t id) const;
-  /// The shard for a request that creates an unplaced aggregate.
+  /// The shard for a request that creates an aggregate whose context has no placement rule. The idempotency key chooses the shard.
   shard_id of_request(std::uint16_t context, const idempotency_key& key) const;
-  /// Whether the number predates resharding, and so does not give the shard.
+  /// Whether the id was allocated before the number of shards changed, so that it does not determine the shard.
   bool is_old(std::uint16_t context, std::uint64_t id) const { return id <= allocated_before(context); }
 
-  /// Writes one shard's notes. FROZEN: docs/formats/tables.md.
-  static void write(transaction& tx, const restored_placement& all, shard_id shard, const system_declaration& system);
-  /// The same, for a restore that leaves everything in its shard.
-  static void copy(const snapshot& from, const type_catalog& of_from, transaction& to, const system_declaration& system);
-  /// Once all shards have their notes: gives each the list of all. FROZEN: docs/formats/tables.md.
+  /// Stores in one shard which ids and idempotency keys a restore has assigned to it when the number of shards changed. FROZEN:
+  /// docs/formats/tables.md.
+  static void write(write_transaction& tx, const restored_placement& all, shard_id shard, const system_declaration& system);
+  /// Copies the entries that write() has stored, for a restore that moves nothing between shards.
+  static void copy(const snapshot& from, const type_catalog& of_from, write_transaction& to, const system_declaration& system);
+  /// Stores in each shard the complete list of the ids and keys that a restore has assigned to any shard. Call it after write() or copy()
+  /// for every shard. FROZEN: docs/formats/tables.md.
   static void write_list(std::span<store* const> shards, const system_declaration& system);
 
-  /// The old numbers and keys of all shards. Empty: there are none. Throws storage_error (format) if the list is missing.
+  /// Returns the encoded list that gives the shard of each id and idempotency key from before the number of shards changed. The list is
+  /// empty if there are none. Throws storage_error (format) if the list is missing.
   static std::string list_old(const snapshot& now, const system_declaration& system);
-  /// Gives that list to a shard that begins empty.
-  static void put_list(transaction& tx, std::string_view listed);
-  /// For a node on which reading a shard may mean waiting: afterwards, of(), of_request() and is_old() read none. `listed`: list_old() of
-  /// any shard. One thread. Throws decode_error.
-  void learn(std::string_view listed);
+  /// Stores a result of list_old() in a shard that starts without data.
+  static void put_list(write_transaction& tx, std::string_view listed);
+  /// Loads `listed`, the result of list_old() for any shard, into memory. Afterwards of(), of_request() and is_old() read no shard, which
+  /// matters on a node where reading a shard may block. Only one thread may call it. Throws decode_error.
+  void load_list(std::string_view listed);
   bool has_loaded() const noexcept { return has_loaded_; }
 
  private:
-  /// Reads from any complete shard which numbers are old. Afterwards is_old() reads no shard.
-  void record_highest_old(const snapshot& now) const;
+  /// Caches, for each context, the highest id that was allocated before the number of shards changed. `now` may be any shard that has data.
+  /// Afterwards is_old() reads no shard.
+  void cache_highest_old_ids(const snapshot& now) const;
   std::uint64_t allocated_before(std::uint16_t context) const;
 
   const states state_of_;
   const shard_id shards_;
-  const std::vector<stored_id> contexts_;                             // by index
-  mutable std::vector<std::atomic<std::uint64_t>> allocated_before_;  // by context: the highest number that is old, + 1; 0: not known yet
-  std::vector<shard_range> ranges_;                                   // by context
+  const std::vector<stored_id> contexts_;  // the stored id of each context, by context index
+  // For each context: 1 + the highest id from before the number of shards changed, or 0 if not loaded yet.
+  mutable std::vector<std::atomic<std::uint64_t>> allocated_before_;
+  std::vector<shard_range> ranges_;  // for each context: the shards of its microservice
   restored_placement loaded_;
   std::atomic<bool> has_loaded_{false};
 };

@@ -18,12 +18,13 @@ bool may_be_log(const std::filesystem::path& directory, std::uint64_t id) try {
   return true;
 }
 
-// The entries of one stream after a position, as live_entries keeps them.
-class stream_remains {
+// Collects the log entries of one stream after a position. As in Raft, an entry that repeats an index replaces the entries from that index
+// on.
+class surviving_entries {
  public:
-  explicit stream_remains(const state_position& place) : place_(place) {}
+  explicit surviving_entries(const state_position& place) : place_(place) {}
 
-  void take(bool follows_damage, const log_entry& e) {
+  void handle(bool follows_damage, const log_entry& e) {
     if (e.stream != place_.stream) return;
     if (e.kind == entry_kind::end) return found_.clear();
     if (!e.is_copy) found_.erase(found_.lower_bound(e.index), found_.end());
@@ -31,7 +32,8 @@ class stream_remains {
       found_.try_emplace(e.index, remain{{{e.stream, e.term, e.index, {}, e.kind}, std::string(e.payload)}, follows_damage});
   }
 
-  // The damaged entry may have replaced earlier ones. So after it, only an entry of the same leader is known to continue them.
+  // A damaged entry may have replaced earlier entries. So an entry after the damage is known to continue the earlier entries only if it has
+  // the same term.
   void move_to(intact_log& log) {
     for (auto& [index, r] : found_) {
       const bool is_known = !r.follows_damage || log.entries.empty() || log.entries.back().head.term == r.entry.head.term;
@@ -67,9 +69,9 @@ intact_log read_intact_log(const state_position& place, const std::filesystem::p
   intact_log log;
   const auto directory = find_log_directory(data);
   if (may_be_log(directory, place.log_id)) {
-    stream_remains remains(place);
-    log.damage = find_damage(directory, {{place.stream, place.index}}, std::bind_front(&stream_remains::take, &remains, false),
-                             std::bind_front(&stream_remains::take, &remains, true))
+    surviving_entries remains(place);
+    log.damage = find_damage(directory, {{place.stream, place.index}}, std::bind_front(&surviving_entries::handle, &remains, false),
+                             std::bind_front(&surviving_entries::handle, &remains, true))
                      .what;
     remains.move_to(log);
   } else {

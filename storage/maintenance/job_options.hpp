@@ -9,11 +9,11 @@
 
 namespace crema::storage {
 
-/// Gets the name of a pass over the journal, and how many thousandths of it are done, beginning with 0. Called on the thread that began the
-/// job; what it throws ends the job.
+/// Receives the name of a pass over the journal, and how many thousandths of the pass are done, beginning with 0. It is called on the
+/// thread that began the job. An exception from the handler ends the job.
 using progress_handler = std::function<void(const std::string& what, std::uint64_t per_mille)>;
 
-/// A line on standard error every two seconds, with the time left.
+/// A progress_handler that prints a line on standard error every two seconds, with the estimated time left.
 void progress_to_stderr(const std::string& what, std::uint64_t per_mille);
 
 struct job_options {
@@ -22,7 +22,8 @@ struct job_options {
       : progress(std::move(handler)), cores(cores_to_use) {}
 
   progress_handler progress;
-  unsigned cores;  ///< 1: no thread is started, and every run takes the same steps, as a simulation needs
+  /// With 1, no thread is started and the job is deterministic, as a simulation requires.
+  unsigned cores;
 };
 
 }  // namespace crema::storage

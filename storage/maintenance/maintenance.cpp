@@ -25,13 +25,13 @@ merged_log::merged_log(const data_source& from, std::uint64_t first) {
 }
 
 std::optional<merged_log::entry> merged_log::next() {
-  if (given_) shards_[*given_].front = shards_[*given_].log->next();
-  given_.reset();
+  if (returned_) shards_[*returned_].front = shards_[*returned_].log->next();
+  returned_.reset();
   for (shard_id s = 0; s < shards_.size(); ++s) {
     const auto& front = shards_[s].front;
-    if (front && front->sequence < shards_[s].end && (!given_ || front->sequence < shards_[*given_].front->sequence)) given_ = s;
+    if (front && front->sequence < shards_[s].end && (!returned_ || front->sequence < shards_[*returned_].front->sequence)) returned_ = s;
   }
-  return given_ ? std::optional(entry{*given_, *shards_[*given_].front}) : std::nullopt;
+  return returned_ ? std::optional(entry{*returned_, *shards_[*returned_].front}) : std::nullopt;
 }
 
 }  // namespace crema::storage

@@ -7,13 +7,14 @@ namespace crema::storage {
 
 namespace {
 
-// These say how to read the journal, and what of it is in the log.
+// Whether a restore can begin at all. It needs the metadata tables, which say how to decode the journal and which part of it is still in
+// the log.
 bool can_begin(const page_report& pages) {
   return !pages.is_damaged(table::meta) && !pages.is_damaged(table::schemas) && !pages.is_damaged(table::applied);
 }
 
-// The last offset of a damaged journal that can be restored; 0: there is none. Reading ends at the first record behind a target, so that
-// must lie in a sound block, too.
+// Returns the last offset of a damaged journal that can be restored, or 0 if there is none. A restore also reads the first record after its
+// target, so that record must be in an intact block, too.
 std::uint64_t last_before_damage(const page_report& pages) {
   return can_begin(pages) && pages.journal_intact_to > 1 ? pages.journal_intact_to - 1 : 0;
 }
@@ -29,12 +30,12 @@ verify_report report_of(const page_report& pages) {
   if (can_begin(pages) && !pages.is_damaged(table::journal))
     report.advice += with_program_name("the journal is readable: 'crema restore' from this directory rebuilds everything else");
   else if (const auto last = last_before_damage(pages); last > 0)
-    report.advice +=
-        with_program_name(
-            "take a backup's data with 'crema recover', or the data before the damage with 'crema restore' from this directory --to ") +
-        std::to_string(last);
+    report.advice += with_program_name(
+                         "recover from a backup with 'crema recover', or restore the data before the damage with 'crema restore' from this "
+                         "directory --to ") +
+                     std::to_string(last);
   else
-    report.advice += with_program_name("take a backup's data with 'crema recover'");
+    report.advice += with_program_name("recover from a backup with 'crema recover'");
   return report;
 }
 

@@ -13,21 +13,22 @@
 
 namespace crema::storage {
 
-/// Runs tasks in their order: on its own thread, or at once if the job has one core. One thread posts and waits.
-/// After a task has thrown, no other runs, and post() and wait() throw its exception.
+/// One stage of an offline job's pipeline. It runs tasks in the order in which they are posted: on a separate thread, or immediately if the
+/// job has one core. Only one thread may post and wait. After a task has thrown, no further task runs, and post() and wait() rethrow the
+/// exception.
 class pipeline_stage {
  public:
   static constexpr std::size_t tasks_max = 16;
 
   explicit pipeline_stage(const job_options& job);
-  /// Waits for the running task and drops the others. So declare a stage after everything that its tasks use.
+  /// Waits for the running task, and drops the other tasks. So declare a stage after everything that its tasks use.
   ~pipeline_stage();
 
-  /// Blocks while tasks_max are unfinished, which bounds the memory of a pipeline.
+  /// Adds a task. Blocks while tasks_max tasks are unfinished, which bounds the memory of a pipeline.
   void post(std::function<void()> task);
   /// Blocks until at most `unfinished` tasks remain.
   void wait(std::size_t unfinished = 0);
-  /// False: after this time, wait() would still block.
+  /// Waits up to `time` for all tasks. Returns false on a timeout, when wait() would still block.
   bool wait_for(std::chrono::milliseconds time);
 
  private:
@@ -35,7 +36,7 @@ class pipeline_stage {
 
   mutex mutex_;
   std::condition_variable changed_;
-  std::deque<std::function<void()>> tasks_ GUARDED_BY(mutex_);  // the first one is running
+  std::deque<std::function<void()>> tasks_ GUARDED_BY(mutex_);  // the first task is the running task
   std::exception_ptr failure_ GUARDED_BY(mutex_);
   bool ending_ GUARDED_BY(mutex_) = false;
   std::thread thread_;

@@ -8,7 +8,7 @@
 
 namespace crema::storage {
 
-/// Reports one pass over the offsets before `end`, each thousandth at most once.
+/// Reports the progress of one pass over the offsets before `end` to the job's handler, at most once for each thousandth.
 class progress_meter {
  public:
   progress_meter(const job_options& job, std::string what, std::uint64_t end) : job_(job), what_(std::move(what)), end_(end) {

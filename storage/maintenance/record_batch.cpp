@@ -17,7 +17,7 @@ void decode_batch(record_batch& batch, const type_catalog& types) {
 }  // namespace
 
 void decode_records(const type_catalog& types, const job_options& job, const std::function<std::optional<merged_log::entry>()>& next,
-                    const std::function<void(const std::shared_ptr<record_batch>&)>& take) {
+                    const std::function<void(const std::shared_ptr<record_batch>&)>& handle) {
   std::deque<pipeline_stage> decoders;
   while (decoders.size() < job.cores) decoders.emplace_back(job);
   std::deque<std::shared_ptr<record_batch>> decoding;
@@ -29,12 +29,13 @@ void decode_records(const type_catalog& types, const job_options& job, const std
     auto& decoder = decoders[turn % decoders.size()];
     decoder.post([batch, &types] { decode_batch(*batch, types); });
     if (decoding.size() <= decoders.size()) continue;
-    decoder.wait(1);  // it also had the oldest batch
-    take(decoding.front());
+    // Waits until this decoder has only its newest batch left. Its earlier batch, the oldest in `decoding`, is then complete.
+    decoder.wait(1);
+    handle(decoding.front());
     decoding.pop_front();
   }
   for (auto& decoder : decoders) decoder.wait();
-  for (const auto& batch : decoding) take(batch);
+  for (const auto& batch : decoding) handle(batch);
 }
 
 }  // namespace crema::storage

@@ -18,14 +18,14 @@ bool lacks_replica(const std::filesystem::path& shard) {
   return no_replica_marker.exists(shard) || (std::filesystem::is_directory(shard) && !is_used);
 }
 
-void refuse_shard_directory(const std::filesystem::path& directory) {
+void reject_shard_directory(const std::filesystem::path& directory) {
   if (std::filesystem::exists(directory / data_file_name))
     throw_format_error(directory.string() + " is the directory of a single shard; give the data directory, which has shard-0, shard-1, …");
 }
 
 shard_set::shard_set(const std::filesystem::path& directory) {
   require_one_system(directory);
-  refuse_shard_directory(directory);
+  reject_shard_directory(directory);
   for (const auto count = shards_in(directory); directories_.size() < count;) {
     const auto& shard = directories_.emplace_back(directory / name_of_shard(directories_.size()));
     if (!std::filesystem::exists(shard / data_file_name) && !lacks_replica(shard))
@@ -48,7 +48,8 @@ std::unique_ptr<store> shard_set::open_source(std::size_t shard, node_store_opti
 }
 
 void require_shard_position(const snapshot& data, shard_position expected, const std::string& name) {
-  if (!data.get(table::meta, "format")) return;  // check_format says so
+  // Data without a format version are skipped here, because check_format() reports them.
+  if (!data.get(table::meta, "format")) return;
   const auto in = read_shard_position(data);
   const auto is = name + " is shard " + std::to_string(in.shard) + " of " + std::to_string(in.shards);
   if (in.shards > expected.shards) throw_format_error(is + ", and " + name_of_shard(expected.shards) + " is missing" + copy_again);

@@ -1,4 +1,4 @@
-// The shards of a directory, and whether they are all there. Each stores its number and the shard count.
+// Finds the shards of a data directory, and checks that none is missing. Each shard stores its own number and the number of shards.
 #pragma once
 
 #include <cstddef>
@@ -13,20 +13,20 @@
 
 namespace crema::storage {
 
-/// Whether the directory of a shard says that its data are on other nodes, or has yet to get any.
+/// Whether a shard's directory has no replica: it is marked as having its data on other nodes, or it has not received any data yet.
 bool lacks_replica(const std::filesystem::path& shard);
 
-/// Throws storage_error (format) if `directory` is that of a single shard, instead of the data directory above it.
-void refuse_shard_directory(const std::filesystem::path& directory);
+/// Throws storage_error (format) if `directory` is the directory of a single shard, instead of the data directory above it.
+void reject_shard_directory(const std::filesystem::path& directory);
 
 class shard_set {
  public:
   /// Opens no data file. Throws storage_error (format) if the directory has no shards, or a shard is missing before another.
   explicit shard_set(const std::filesystem::path& directory);
 
-  /// Of its shards, in order.
+  /// The directories of the shards, in order.
   const std::vector<std::filesystem::path>& directories() const noexcept { return directories_; }
-  /// Throws storage_error (format) where the data of directories()[shard] belong elsewhere, or name shards that are missing.
+  /// Throws storage_error (format) if `data`, from directories()[shard], belong to another shard, or show that shards are missing.
   void check(std::size_t shard, const snapshot& data) const;
   /// Opens a shard to read, and checks it.
   std::unique_ptr<store> open_source(std::size_t shard, node_store_options options) const;
@@ -35,7 +35,8 @@ class shard_set {
   std::vector<std::filesystem::path> directories_;
 };
 
-/// Throws storage_error (format) unless `data` are this shard of so many. `name` is what the message calls them.
+/// Throws storage_error (format) unless `data` have the expected shard number and number of shards. The error message refers to the data as
+/// `name`.
 void require_shard_position(const snapshot& data, shard_position expected, const std::string& name);
 
 }  // namespace crema::storage

@@ -12,7 +12,7 @@ namespace crema::storage {
 /// are unlinked at once, so a crash leaves none. Allocation throws storage_error (full, io). Not thread-safe.
 class spill_memory final : private std::pmr::memory_resource {
  public:
-  /// Chunks grow by half each time, so the heap holds at most three times `heap_chunk_bytes_max`.
+  /// Each chunk is 50 % larger than the previous chunk, so the heap holds at most three times `heap_chunk_bytes_max`.
   explicit spill_memory(std::size_t heap_chunk_bytes_max = std::size_t{16} << 20U, std::filesystem::path directory = default_directory());
 
   std::pmr::memory_resource* resource() noexcept { return &pool_; }

@@ -5,20 +5,20 @@
 #include <memory>
 #include <vector>
 
-#include "core/queries/book_sums.hpp"
+#include "core/queries/invariant_sums.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/states/state_check.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/global_view.hpp"
-#include "storage/tables/stored_books.hpp"
+#include "storage/tables/stored_invariants.hpp"
 
 namespace crema::storage {
 
 namespace {
 
-std::string refusal_to_start(const data_source& from, const system_declaration& system) try {
+std::string why_cannot_start(const data_source& from, const system_declaration& system) try {
   for (const auto* const shard : from) check_format(*shard->read(), system);
   return "";
 } catch (const storage_error& e) {
@@ -38,7 +38,7 @@ class shard_upgrade_check {
     list_builds();
     for (const auto& c : system_.contexts)
       if (c.resource) compare_states(c);
-    compare_views_and_books();
+    compare_views_and_invariants();
   }
 
  private:
@@ -48,7 +48,7 @@ class shard_upgrade_check {
     for (const auto& [what, b] : planned) {
       if (!b || b->phase == build_phase::complete) continue;
       built_.insert(what);
-      const auto action = what.is_states()                    ? " is folded again, as version " + std::to_string(b->fingerprint)
+      const auto action = what.is_states()                    ? " is rebuilt from its events, as version " + std::to_string(b->fingerprint)
                           : b->phase == build_phase::removing ? " is deleted"
                           : b->phase == build_phase::clearing ? " is built again"
                                                               : " is built";
@@ -66,13 +66,14 @@ class shard_upgrade_check {
   void compare_states(const context_declaration& c) {
     constexpr std::uint64_t records_per_step = 100000;
     auto& found = differences_of(*c.resource, "the context '" + c.name + "'", c.version);
-    progress_meter progress(job_, "folding " + c.resource->collection,
+    progress_meter progress(job_, "checking the states of " + c.resource->collection,
                             read_number(*now_, table::meta, row_count_key(c.resource->id)).value_or(0));
     for (state_check check(*now_, c, types_); !check.finished(); progress.reach(check.examined()))
       check.step(*now_, records_per_step, found);
   }
 
-  // A view is compared at its checkpoint. One that is new or unfinished gets the whole journal, so that all of its errors show.
+  // A view is compared at its checkpoint. A new or unfinished view is given the whole journal, so that all errors of its projection are
+  // found.
   std::unique_ptr<rows_check> check_of(const view_declaration& v) {
     auto position = next_sequence(*now_);
     if (const auto stored = read_build_state(*now_, {v.resource.id}); stored && stored->phase == build_phase::complete) {
@@ -83,30 +84,31 @@ class shard_upgrade_check {
                            &differences_of(v.resource, "the view '" + v.name + "'", v.version));
   }
 
-  // Returns the sequence before which they were counted, or 0 if a node would count them anew.
-  std::uint64_t read_books(book_sums& into) {
-    const auto stored = stored_books::read(*now_, system_);
+  // Loads the stored sums. Returns the sequence before which the sums were counted, or 0 if a node would count them again.
+  std::uint64_t read_invariants(invariant_sums& into) {
+    const auto stored = stored_invariants::read(*now_, system_);
     if (!stored) return 0;
     if (into.decode(stored->sums)) return stored->position;
-    report_.builds.insert("the books are counted again");
+    report_.builds.insert("the invariants are counted again");
     return 0;
   }
 
-  // With the records that it has shown so far, so a new one has nothing to be tried on.
+  // Compares a global view (one built from all shards), using only the records that the view has applied so far. A new global view has
+  // applied no records, so its projection is not tested.
   void compare_global_view(const view_declaration& v) {
     std::vector<std::unique_ptr<snapshot>> snapshots;
     std::vector<const snapshot*> shards;
     for (const auto* const s : all_) shards.push_back(snapshots.emplace_back(s->read()).get());
     const auto rows = make_view_check(in_, v, std::numeric_limits<std::uint64_t>::max(), verify_aggregates_max / 10,
                                       &differences_of(v.resource, "the view '" + v.name + "'", v.version));
-    const auto seen = shown_order::visit(shards, v, types_, 0, [&](const record_ptr& r) {
-      rows->take(r);
+    const auto seen = applied_order::visit(shards, v, types_, 0, [&](const record_ptr& r) {
+      rows->handle(r);
       return true;
     });
-    if (seen == shown_order::read(*now_, v).count) rows->finish();
+    if (seen == applied_order::read(*now_, v).count) rows->finish();
   }
 
-  void compare_views_and_books() {
+  void compare_views_and_invariants() {
     std::vector<std::unique_ptr<rows_check>> views;
     const auto in = read_shard_position(*now_);
     for (const auto& v : system_.views)
@@ -114,21 +116,22 @@ class shard_upgrade_check {
         views.push_back(check_of(v));
       else if (follows_all_shards(v, in))
         compare_global_view(v);
-    book_sums stored(system_, verify_aggregates_max), counted(system_, verify_aggregates_max);
-    const auto books_end = read_books(stored);
+    invariant_sums stored(system_, verify_aggregates_max), counted(system_, verify_aggregates_max);
+    const auto invariants_end = read_invariants(stored);
     progress_meter progress(job_, "projecting the views", next_sequence(*now_));
     journal_follower(types_).for_each(*now_, [&](const record_ptr& r) {
       progress.reach(r->sequence);
-      for (const auto& view : views) view->take(r);
-      if (r->sequence < books_end)
+      for (const auto& view : views) view->handle(r);
+      if (r->sequence < invariants_end)
         for (const auto& e : r->events) counted.count(e, r->subject.id, r->at);
     });
-    faults_ = {};  // the errors of projections are in the report
+    // Discards the faults so far. They are errors of projections, which the upgrade report already lists.
+    faults_ = {};
     for (const auto& view : views) view->finish();
     if (!faults_.clean()) throw storage_error(storage_errc::corrupt, faults_.faults.front());
-    for (std::size_t i = 0; i < system_.books.size(); ++i)
-      if ((in.shards == 1 || !system_.books[i].may_cross_shards()) && stored.fingerprint(i) != counted.fingerprint(i))
-        report_.differing_books.insert(system_.books[i].name);
+    for (std::size_t i = 0; i < system_.invariants.size(); ++i)
+      if ((in.shards == 1 || !system_.invariants[i].may_cross_shards()) && stored.fingerprint(i) != counted.fingerprint(i))
+        report_.differing_invariants.insert(system_.invariants[i].name);
   }
 
   const data_source& all_;
@@ -157,27 +160,28 @@ std::string describe_collection(const std::string& name, const upgrade_report::c
 
 bool upgrade_report::passed() const {
   const auto is_fine = [](const auto& c) { return c.second.errors == 0 && !c.second.keeps_old_rows(); };
-  return refusal.empty() && differing_books.empty() && std::ranges::all_of(collections, is_fine);
+  return startup_error.empty() && differing_invariants.empty() && std::ranges::all_of(collections, is_fine);
 }
 
 upgrade_report check_upgrade(const data_source& from, const system_declaration& system, const job_options& job) {
   upgrade_report report;
-  report.refusal = refusal_to_start(from, system);
-  if (report.refusal.empty())
+  report.startup_error = why_cannot_start(from, system);
+  if (report.startup_error.empty())
     for (const auto* const shard : from) shard_upgrade_check(from, *shard, system, job, report).run();
-  if (report.refusal.empty() && from.size() > 1) report.differing_books.merge(books_differing_across_shards(from, system, job));
+  if (report.startup_error.empty() && from.size() > 1)
+    report.differing_invariants.merge(invariants_differing_across_shards(from, system, job));
   return report;
 }
 
 std::string to_text(const upgrade_report& report) {
-  if (!report.refusal.empty()) return "failed: a node would refuse to start, because " + report.refusal + "\n";
+  if (!report.startup_error.empty()) return "failed: a node would not start, because " + report.startup_error + "\n";
   std::string out = report.builds.empty() ? "A node would start, and rebuild nothing.\n" : "A node would start. While it serves:\n";
   for (const auto& build : report.builds) out += "  " + build + "\n";
   for (const auto& [name, found] : report.collections) out += describe_collection(name, found);
-  for (const auto& book : report.differing_books)
-    out += "PROBLEM: the book '" + book + "' would keep totals that its events no longer produce. Rename it to count it again.\n";
-  return out +
-         (report.passed() ? "passed: all states, views and books would follow from the journal\n" : "failed: see each PROBLEM above\n");
+  for (const auto& invariant : report.differing_invariants)
+    out += "PROBLEM: the invariant '" + invariant + "' would keep totals that its events no longer produce. Rename it to count it again.\n";
+  return out + (report.passed() ? "passed: all states, views and invariants would follow from the journal\n"
+                                : "failed: see each PROBLEM above\n");
 }
 
 }  // namespace crema::storage

@@ -1,4 +1,4 @@
-// What a system would do with data that another version of it has written: `crema check-upgrade`. It only reads.
+// `crema check-upgrade`: reports what this version of a system would do with data that another version has written. It only reads the data.
 #pragma once
 
 #include <map>
@@ -12,18 +12,22 @@ namespace crema::storage {
 
 struct upgrade_report {
   struct collection : row_differences {
-    bool is_built = false;  ///< a node would compute its rows again
-    std::string advice;     ///< how to make it do so
+    bool is_built = false;  ///< a node would rebuild the collection's rows
+    std::string advice;     ///< how to make a node rebuild the rows
 
     bool keeps_old_rows() const noexcept { return (is_built ? not_outdated : differing) > 0; }
   };
 
-  std::string refusal;                            ///< why a node would not start; then nothing else is reported
-  std::set<std::string> builds;                   ///< what a node would do after its start: one sentence each
-  std::map<std::string, collection> collections;  ///< of each context and stored view, by name; the counts of all shards
-  std::set<std::string> differing_books;          ///< that a node would not count again
+  /// Why a node would not start. If this is set, nothing else is reported.
+  std::string startup_error;
+  /// One sentence for each view, index or other derived data that a node would build or remove after its start.
+  std::set<std::string> builds;
+  /// The result for each context and each stored view, by name, summed over all shards.
+  std::map<std::string, collection> collections;
+  /// The invariants whose stored sums differ from the journal, and that a node would not count again.
+  std::set<std::string> differing_invariants;
 
-  /// Whether a node would start, and its data would then follow from the journal.
+  /// Whether a node would start, and all derived data would then match the journal.
   bool passed() const;
 };
 

@@ -1,5 +1,5 @@
-// `verify`: one walk through the journal feeds all checks. Those of rows, views and indexes (verify_*.cpp) run on threads of their own.
-// Also the reports of `verify` and `restore` as text.
+// `crema verify`. One pass through the journal feeds all checks. The checks of rows, views and indexes (verify_*.cpp) run on separate
+// threads. This file also formats the report as text and as JSON.
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -12,7 +12,7 @@
 #include "core/base/text/program_name.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/book_sums.hpp"
+#include "core/queries/invariant_sums.hpp"
 #include "recovery/tables/open_items.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/open_records.hpp"
@@ -24,24 +24,24 @@
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/projection.hpp"
-#include "storage/tables/stored_books.hpp"
+#include "storage/tables/stored_invariants.hpp"
 
 namespace crema::storage {
 
 namespace {
 
-// The chain of checksums.
+// Checks each record's checksum, and that each record names the checksum of the previous record.
 class chain_check {
  public:
   explicit chain_check(const verify_context& in) : in_(in) {}
 
-  void take(const raw_record& r) {
+  void handle(const raw_record& r) {
     ++in_.report.records;
     if (r.partition >= in_.partitions) in_.fault(place_of(r) + " belongs to an unknown partition.");
     if (!r.intact())
       in_.fault(place_of(r) + " does not match its checksum.");
     else if (r.previous_checksum != end_.checksum)
-      in_.fault(place_of(r) + " does not follow the record before it: one is missing or was replaced.");
+      in_.fault(place_of(r) + " does not follow the record before it: a record is missing or was replaced.");
     end_ = {r.sequence, r.checksum};
   }
 
@@ -64,8 +64,8 @@ class clock_check {
  public:
   explicit clock_check(const verify_context& in) : in_(in) {}
 
-  void take(const journal_record& r) {
-    constexpr std::int64_t minute_ms = 60'000;  // what is set back by less is no mistake
+  void handle(const journal_record& r) {
+    constexpr std::int64_t minute_ms = 60'000;  // a step back of less than a minute is not reported
     if (!rises_.empty() && rises_.back().ms > r.at.ms + minute_ms) {
       const auto wrong =
           std::upper_bound(rises_.begin(), rises_.end(), r.at.ms + minute_ms, [](auto ms, const rise& x) { return ms < x.ms; });
@@ -85,7 +85,8 @@ class clock_check {
     std::int64_t ms = 0;
   };
   const verify_context& in_;
-  std::vector<rise> rises_;  // first records of each minute that are later than all before them, and than none behind them
+  // The first record of each minute of the journal, in order of time. When the clock goes back, the entries after the new time are removed.
+  std::vector<rise> rises_;
   std::uint64_t last_ = 0;
 };
 
@@ -94,8 +95,8 @@ std::string name_of(const outbox_ref& r) {
   return r.is_open_record() ? "record " + std::to_string(r.id.sequence) : "message " + name_of(r.id);
 }
 
-// Whether an entry of the outbox or the timers (a flag, then a message unless it stands for an open record) is what its record has. It is
-// read and written again, so that what an older crema wrote compares equal when it says the same.
+// Whether an entry of the outbox or the timers matches its journal record. An entry is a flag byte, followed by a message unless the entry
+// stands for an open record. The message is decoded and encoded again, so that an equal message in an older encoding still matches.
 bool is_as_recorded(const verify_context& in, const message_id& id, std::string_view entry) {
   const auto r = read_record(in.now, id.sequence, in.types);
   if (!r) return false;
@@ -111,14 +112,16 @@ bool is_as_recorded(const verify_context& in, const message_id& id, std::string_
   return stored == recorded;
 }
 
-// Walks a table beside what is expected in it. `key_of` and `same` see an expected entry.
-template <class Map, class KeyOf, class Same, class Missing, class Strange>
-void compare_table(const verify_context& in, table t, const Map& expected, KeyOf key_of, Same same, Missing missing, Strange strange) {
+// Compares a table with the sorted `expected` entries. It calls `same` for an entry that is in both, `missing` for an expected entry that
+// is not stored, and `unexpected` for a stored key that is not expected. `key_of` returns the key of an expected entry.
+template <class Map, class KeyOf, class Same, class Missing, class Unexpected>
+void compare_table(const verify_context& in, table t, const Map& expected, KeyOf key_of, Same same, Missing missing,
+                   Unexpected unexpected) {
   const auto c = in.now.open(t);
   bool there = c->seek({});
   for (const auto& e : expected) {
     const auto key = key_of(e);
-    for (; there && c->key() < key; there = c->next()) strange(c->key());
+    for (; there && c->key() < key; there = c->next()) unexpected(c->key());
     if (there && c->key() == key) {
       in.guarded([&] { same(e, c->value()); });
       there = c->next();
@@ -126,20 +129,20 @@ void compare_table(const verify_context& in, table t, const Map& expected, KeyOf
       missing(e);
     }
   }
-  for (; there; there = c->next()) strange(c->key());
+  for (; there; there = c->next()) unexpected(c->key());
 }
 
-// The order of the records, and what they leave over: messages, timers, dead letters, counters.
+// Checks the order of the records, and the state that they leave behind: messages, timers, dead letters and id counters.
 class log_check {
  public:
   explicit log_check(const verify_context& in) : in_(in), place_(read_shard_position(in.now)) {}
 
-  void take(const journal_record& r) {
+  void handle(const journal_record& r) {
     if (r.sequence != next_ && !(r.sequence > next_ && (place_.shards > 1 || r.skips())))
-      in_.fault(place_of(r) + (r.sequence > next_ ? " comes after a gap: the record at offset " + std::to_string(next_) + " is missing."
+      in_.fault(place_of(r) + (r.sequence > next_ ? " comes after a gap: record " + std::to_string(next_) + " is missing."
                                                   : " begins within the record before it."));
     next_ = std::max(next_, r.sequence + r.width());
-    for (const auto* a : {r.proves_number() ? &r.subject : &r.correlation, &r.correlation})
+    for (const auto* a : {r.proves_id() ? &r.subject : &r.correlation, &r.correlation})
       highest_[a->context] = std::max(highest_[a->context], a->id);
     put(r);
     consume(r);
@@ -174,14 +177,14 @@ class log_check {
     }
     if (r.scheduled) last_due_[r.scheduled->name] = r.scheduled->due;
     if (r.is_open()) outbox_.insert(r.open_ref());
-    check_chain(r);
+    check_transaction(r);
     if (r.dead_lettered) dead_letters_.insert(r.sequence);
   }
 
-  void check_chain(const journal_record& r) {
-    owed_.erase(r.sequence);
-    for (const auto& partner : r.partners)
-      if (partner.shard == place_.shard) owed_.emplace(partner.sequence, r.sequence);
+  void check_transaction(const journal_record& r) {
+    expected_steps_.erase(r.sequence);
+    for (const auto& participant : r.participant_steps)
+      if (participant.shard == place_.shard) expected_steps_.emplace(participant.sequence, r.sequence);
   }
 
   void consume(const journal_record& r) {
@@ -198,11 +201,12 @@ class log_check {
   }
 
   void check_end() const {
-    for (const auto& [partner, root] : owed_)
-      in_.fault("The chain of record " + std::to_string(root) + " lacks its step at offset " + std::to_string(partner) + ".");
+    for (const auto& [participant, coordinator] : expected_steps_)
+      in_.fault("The transaction of record " + std::to_string(coordinator) + " lacks its step at offset " + std::to_string(participant) +
+                ".");
     const auto end = next_sequence(in_.now);
     if (end != next_)
-      in_.fault("The next offset should be " + std::to_string(end) + ", but the journal ends before " + std::to_string(next_) + ".");
+      in_.fault("The next sequence should be " + std::to_string(end) + ", but the journal ends before " + std::to_string(next_) + ".");
   }
 
   void compare_outbox() const {
@@ -229,9 +233,9 @@ class log_check {
         [&](const auto& e, std::string_view stored) {
           if (!is_as_recorded(in_, e.second, stored)) in_.fault("The stored timer " + name_of(e.second) + " differs from the journal.");
         },
-        [&](const auto& e) { in_.fault("The timers lack timer " + name_of(e.second) + ", which has not fired."); },
+        [&](const auto& e) { in_.fault("The table of timers lacks timer " + name_of(e.second) + ", which has not fired."); },
         [&](std::string_view key) {
-          in_.fault("The timers hold one of record " + std::to_string(key.size() == 20 ? tail_number(key.substr(8, 8)) : 0) +
+          in_.fault("The table of timers has a timer from record " + std::to_string(key.size() == 20 ? tail_number(key.substr(8, 8)) : 0) +
                     ", which is not pending in the journal.");
         });
   }
@@ -253,15 +257,15 @@ class log_check {
     for (const auto& [context, highest] : highest_) {
       const auto allocated = read_number(in_.now, table::meta, counter_key(in_.types.contexts[context])).value_or(0);
       if (allocated < highest)
-        in_.fault("The counter of " + in_.name_of(context, highest) + " is at " + std::to_string(allocated) +
-                  ": that number would be allocated again.");
+        in_.fault("The id counter for " + in_.name_of(context, highest) + " is at " + std::to_string(allocated) +
+                  ": that id would be allocated again.");
     }
   }
 
   void check_arrivals() const {
-    for (const auto& [lane, last] : arrived_)
-      if (read_arrivals(in_.now, lane.first, in_.types.contexts[lane.second]) != last)
-        in_.fault("The stored position of messages from shard " + std::to_string(lane.first) +
+    for (const auto& [route, last] : arrived_)
+      if (read_arrivals(in_.now, route.first, in_.types.contexts[route.second]) != last)
+        in_.fault("The stored position of messages from shard " + std::to_string(route.first) +
                   " differs from the journal: a message would be consumed twice, or not at all.");
   }
 
@@ -272,49 +276,54 @@ class log_check {
   }
 
   const verify_context& in_;
-  const shard_position place_;  // other shards may have what lies between two records
-  // What is outstanding.
+  // With several shards, sequences may have gaps.
+  const shard_position place_;
+  // The messages, timers and dead letters that are outstanding according to the records so far.
   boost::unordered_flat_set<outbox_ref> outbox_;
-  std::set<std::pair<std::int64_t, message_id>> timers_;  // due, and name
+  std::set<std::pair<std::int64_t, message_id>> timers_;  // due time and message id
   std::set<std::uint64_t> dead_letters_;
-  std::map<std::uint16_t, std::uint64_t> highest_;                    // number seen, by context
-  std::map<std::pair<shard_id, std::uint16_t>, message_id> arrived_;  // the last from a shard for a context
-  std::map<std::uint64_t, std::uint64_t> owed_;                       // steps that must follow, with their roots
-  std::map<std::string, timestamp> last_due_;                         // by schedule
+  std::map<std::uint16_t, std::uint64_t> highest_;  // the highest id seen, by context
+  // The last message that arrived, by sending shard and context.
+  std::map<std::pair<shard_id, std::uint16_t>, message_id> arrived_;
+  // The sequences of steps that must still follow, each with its coordinator's sequence.
+  std::map<std::uint64_t, std::uint64_t> expected_steps_;
+  std::map<std::string, timestamp> last_due_;  // by schedule
   std::uint64_t next_ = 1;
 };
 
-// Both sides are in one context, which receives the results of calls. Such a difference is a fact about the outside world, not damage.
-bool compares_with_service(const system_declaration& system, const book_declaration& book) {
-  const auto& context = system.contexts[book.context];
-  const auto is_own = [&](const book_entry& e) { return context.evolver_of(*e.event) != nullptr; };
+// Whether the invariant compares the system with an external service: both of its sides are in one context, which receives the results of
+// calls. A violation of such an invariant is a fact about the outside world, and not damage.
+bool compares_with_service(const system_declaration& system, const invariant_declaration& invariant) {
+  const auto& context = system.contexts[invariant.context];
+  const auto is_own = [&](const invariant_entry& e) { return context.evolver_of(*e.event) != nullptr; };
   const auto ends_here = [&](const call_declaration& c) {
     return c.unknown_type != nullptr && context.handler_of(*c.unknown_type) != nullptr;
   };
   const auto is_called = [&](const context_declaration& c) { return c.service && std::ranges::any_of(c.service->calls, ends_here); };
-  return std::ranges::all_of(book.entries, is_own) && std::ranges::any_of(system.contexts, is_called);
+  return std::ranges::all_of(invariant.entries, is_own) && std::ranges::any_of(system.contexts, is_called);
 }
 
-// Checks that the books balance, unless messages are in flight or were abandoned, and that the node's stored totals match.
-class books_check {
+// Checks that the invariants hold, and that the node's stored totals match the journal. The first check is skipped while messages are in
+// flight or have become dead letters.
+class invariants_check {
  public:
-  explicit books_check(const verify_context& in) : in_(in), sums_(in.system, numbers_max) {
+  explicit invariants_check(const verify_context& in) : in_(in), sums_(in.system, ids_max) {
     in_.guarded([&] {
       load_accepted_differences(in_.now, in_.system, sums_);
-      if (const auto stored = stored_books::read(in_.now, in_.system)) {
+      if (const auto stored = stored_invariants::read(in_.now, in_.system)) {
         stored_ = stored->sums;
         stored_up_to_ = stored->position;
       }
     });
   }
 
-  void take(const journal_record& r) {
+  void handle(const journal_record& r) {
     if (stored_up_to_ != 0 && r.sequence >= stored_up_to_) compare_stored();
-    given_up_ = given_up_ || r.dead_lettered;
+    has_dead_letter_ = has_dead_letter_ || r.dead_lettered;
     for (const auto& e : r.events) sums_.count(e, r.subject.id, r.at);
   }
 
-  // After all others: where they found damage, a difference proves nothing.
+  // Call this after all other checks. If they have found damage, a violated invariant proves nothing, and is not reported.
   void finish() {
     if (stored_up_to_ != 0) compare_stored();
     in_.report.has_open_items = has_open_items(in_.now);
@@ -322,51 +331,54 @@ class books_check {
       if (in_.report.clean()) in_.report.advice = "start the nodes and settle the open items; see docs/operate/recover.md";
       in_.fault(describe_open_items());
     }
-    if (!in_.report.clean() || given_up_ || in_.now.count(table::outbox) > 0 || in_.now.count(table::timers) > 0) return;
-    for (std::size_t i = 0; i < in_.system.books.size(); ++i)
-      if (is_within_shard(i)) report_imbalance(in_, sums_, i);
+    if (!in_.report.clean() || has_dead_letter_ || in_.now.count(table::outbox) > 0 || in_.now.count(table::timers) > 0) return;
+    for (std::size_t i = 0; i < in_.system.invariants.size(); ++i)
+      if (is_within_shard(i)) report_violations(in_, sums_, i);
   }
 
  private:
-  static constexpr std::size_t numbers_max = 1'000'000;  // of one book at one time
+  static constexpr std::size_t ids_max = 1'000'000;  // the most ids that one invariant tracks at one time
 
-  // The others are checked by verify_across_shards().
-  bool is_within_shard(std::size_t book) const { return is_only_shard_ || !in_.system.books[book].may_cross_shards(); }
+  // Whether this shard alone can check the invariant. verify_across_shards() checks the other invariants.
+  bool is_within_shard(std::size_t invariant) const { return is_only_shard_ || !in_.system.invariants[invariant].may_cross_shards(); }
 
   void compare_stored() {
     stored_up_to_ = 0;
     in_.guarded([&] {
-      book_sums kept(in_.system, numbers_max);
-      if (!kept.decode(stored_)) return;  // of other books than these: the node counts anew
-      for (std::size_t i = 0; i < in_.system.books.size(); ++i)
+      invariant_sums kept(in_.system, ids_max);
+      // If the stored sums were counted for a different set of invariants, they are not compared, because a node will count them again.
+      if (!kept.decode(stored_)) return;
+      for (std::size_t i = 0; i < in_.system.invariants.size(); ++i)
         if (is_within_shard(i) && kept.fingerprint(i) != sums_.fingerprint(i))
-          in_.fault("The book '" + in_.system.books[i].name + "' does not match the journal.");
+          in_.fault("The invariant '" + in_.system.invariants[i].name + "' does not match the journal.");
     });
   }
 
   const verify_context& in_;
   const bool is_only_shard_ = read_shard_position(in_.now).shards == 1;
-  book_sums sums_;
-  std::string stored_;              // as the node has written it; empty: it has not
-  std::uint64_t stored_up_to_ = 0;  // (exclusive); 0: compared
-  bool given_up_ = false;           // some message
+  invariant_sums sums_;
+  std::string stored_;  // the sums as the node has stored them; empty if it has stored none
+  // The stored sums cover the records before this sequence. It is 0 once they have been compared.
+  std::uint64_t stored_up_to_ = 0;
+  bool has_dead_letter_ = false;  // whether any message has become a dead letter
 };
 
-// Passes readable records to `take`. `chain` is set only in the first pass, which alone reports unreadable ones.
-void walk_journal(const verify_context& in, const job_options& job, const std::string& doing, chain_check* chain,
-                  const std::function<void(const std::shared_ptr<const record_batch>&)>& take) {
+// Passes each readable journal record to `handle`. `chain` is set only in the first pass over the journal, and only that pass reports
+// unreadable records.
+void walk_journal(const verify_context& in, const job_options& job, const std::string& progress_label, chain_check* chain,
+                  const std::function<void(const std::shared_ptr<const record_batch>&)>& handle) {
   std::uint64_t end = 0;
   try {
     end = next_sequence(in.now);
-  } catch (const std::runtime_error&) {}  // log_check reports it
-  progress_meter progress(job, doing, end);
+  } catch (const std::runtime_error&) {}  // log_check reports an unreadable end of the journal
+  progress_meter progress(job, progress_label, end);
   journal_reader log(in.now, 0);
   const auto next_readable = [&]() -> std::optional<merged_log::entry> {
     for (;;) try {
         const auto raw = log.next();
         if (!raw) return std::nullopt;
         progress.reach(raw->sequence);
-        if (chain != nullptr) chain->take(*raw);
+        if (chain != nullptr) chain->handle(*raw);
         return merged_log::entry{0, *raw};
       } catch (const storage_error& e) {
         if (e.code() != storage_errc::corrupt) throw;
@@ -380,11 +392,11 @@ void walk_journal(const verify_context& in, const job_options& job, const std::s
         if (chain != nullptr) in.fault(place_of(r) + " cannot be decoded: " + e.what() + ".");
       }
     std::erase_if(*batch, [](const batched_record& r) { return !r.record; });
-    take(batch);
+    handle(batch);
   });
 }
 
-// For a view whose rows one shard cannot tell: only its index is compared with them.
+// For a view whose rows cannot be derived from one shard: counts the stored rows, so that at least the view's index is compared with them.
 void count_stored_rows(const verify_context& in, const view_declaration& view) {
   for_each_row(in, view.resource, [&](std::uint64_t id, const cursor& at) {
     ++in.report.view_rows;
@@ -424,15 +436,15 @@ class parallel_checks {
     return false;
   }
 
-  void take(const std::shared_ptr<const record_batch>& batch) {
-    // Converted once: threads that copy the same pointers contend for their counts.
+  void handle(const std::shared_ptr<const record_batch>& batch) {
+    // The batch is converted only once, because threads that copy the same shared pointers would contend for the reference counts.
     const auto records = std::make_shared<std::vector<std::shared_ptr<const journal_record>>>();
     for (const auto& r : *batch) records->push_back(r.record);
     for (auto& p : parts_)
       if (!p.checks.empty())
         p.stage.post([&p, records] {
           for (const auto& r : *records)
-            for (const auto& check : p.checks) check->take(r);
+            for (const auto& check : p.checks) check->handle(r);
         });
   }
 
@@ -475,31 +487,31 @@ class parallel_checks {
 
   const verify_context& in_;
   std::vector<std::pair<const view_declaration*, std::uint64_t>> positions_;
-  std::optional<stored_index> index_;  // nothing: it cannot be read
+  std::optional<stored_index> index_;  // nullopt if the index cannot be read
   std::deque<part> parts_;
 };
 
-void first_walk(const verify_context& in, const job_options& job, parallel_checks& rows, books_check& books) {
+void first_walk(const verify_context& in, const job_options& job, parallel_checks& rows, invariants_check& invariants) {
   chain_check chain(in);
   log_check messages(in);
   clock_check times(in);
   walk_journal(in, job, "verifying", &chain, [&](const std::shared_ptr<const record_batch>& batch) {
-    rows.take(batch);
+    rows.handle(batch);
     for (const auto& one : *batch) {
       const auto& r = *one.record;
       in.report.events += r.events.size();
       in.report.last_offset = r.sequence + r.width() - 1;
       if (rows.is_ahead_of_a_view(r)) ++in.report.view_records_behind;
-      messages.take(r);
-      books.take(r);
-      times.take(r);
+      messages.handle(r);
+      invariants.handle(r);
+      times.handle(r);
     }
   });
   chain.finish();
   messages.finish();
 }
 
-// Of tables that nothing else reads to the end.
+// Verifies the checksums in the tables that no other check reads completely.
 void check_every_value(const verify_context& in) {
   for (const auto t : {table::meta, table::schemas, table::applied})
     in.guarded([&] {
@@ -513,7 +525,7 @@ struct figure {
   std::uint64_t verify_report::*member;
 };
 
-// The names are part of what `crema verify --json` promises.
+// The counts in the report. Their names appear in the output of `crema verify --json`, so they must not change.
 constexpr std::array figures{
     figure{"records", "records", &verify_report::records},
     figure{"events", "events", &verify_report::events},
@@ -541,20 +553,19 @@ void append_list(std::string& out, std::string_view name, const std::vector<std:
 std::string advice_on(const verify_report& report) {
   if (report.clean() || !report.advice.empty()) return report.advice;
   return with_program_name(
-      "views are repaired by 'crema verify --rebuild-views', states of an earlier evolve by raising their context's version, anything else "
-      "by 'crema restore --replay' from a backup or from this "
-      "directory");
+      "to repair views, run 'crema verify --rebuild-views'. To repair states that an earlier version of evolve computed, raise their "
+      "context's version. To repair anything else, run 'crema restore --replay' from a backup or from this directory");
 }
 
 }  // namespace
 
-void report_imbalance(const verify_context& in, const book_sums& sums, std::size_t place) {
-  constexpr std::size_t faults_of_a_book_max = 10;
-  const auto& book = in.system.books[place];
-  if (compares_with_service(in.system, book)) return;
-  for (const auto& d : sums.of(place, {}, faults_of_a_book_max).oldest)
-    in.fault("The book '" + book.name + "' does not balance, and nothing is in progress: " + in.name_of(book.context, d.number) + " has " +
-             std::to_string(d.left) + " " + book.left + " and " + std::to_string(d.right) + " " + book.right + ".");
+void report_violations(const verify_context& in, const invariant_sums& sums, std::size_t place) {
+  constexpr std::size_t faults_per_invariant_max = 10;
+  const auto& invariant = in.system.invariants[place];
+  if (compares_with_service(in.system, invariant)) return;
+  for (const auto& d : sums.of(place, {}, faults_per_invariant_max).oldest)
+    in.fault("The invariant '" + invariant.name + "' is violated, and nothing is in progress: " + in.name_of(invariant.context, d.id) +
+             " has " + std::to_string(d.left) + " " + invariant.left + " and " + std::to_string(d.right) + " " + invariant.right + ".");
 }
 
 verify_report verify(const store& s, const system_declaration& system, const job_options& job, std::size_t aggregates_max) {
@@ -571,12 +582,12 @@ verify_report verify(const store& s, const system_declaration& system, const job
     in.fault(with_program_name("A rebuild of the views was not finished; run 'crema verify --rebuild-views'."));
   check_every_value(in);
   parallel_checks rows(s, in, job, aggregates_max);
-  books_check books(in);
-  in.guarded([&] { first_walk(in, job, rows, books); });
+  invariants_check invariants(in);
+  in.guarded([&] { first_walk(in, job, rows, invariants); });
   while (rows.finish_walk())
-    in.guarded([&] { walk_journal(in, job, "verifying more aggregates", nullptr, [&](const auto& batch) { rows.take(batch); }); });
+    in.guarded([&] { walk_journal(in, job, "verifying more aggregates", nullptr, [&](const auto& batch) { rows.handle(batch); }); });
   rows.finish();
-  in.guarded([&] { books.finish(); });
+  in.guarded([&] { invariants.finish(); });
   for (const auto& [what, build] : in.builds) {
     if (!build.failed) continue;
     if (report.clean()) report.advice = "the node's log has the error; see docs/errors/node/view-incomplete.md";
@@ -594,10 +605,11 @@ verify_report rebuild_and_verify(store& s, const system_declaration& system, con
 }
 
 void throw_integrity_error(const std::string& integrity_warning, const verify_report& report) {
-  throw storage_error(storage_errc::corrupt, integrity_warning + ", and it is incomplete. The first of " +
-                                                 std::to_string(report.faults_total) + " faults: " + report.faults.front() +
-                                                 with_program_name(" 'crema verify' lists them. Take a backup's data with 'crema recover', "
-                                                                   "or the readable part of the journal with 'crema restore'."));
+  throw storage_error(storage_errc::corrupt,
+                      integrity_warning + ", and it is incomplete. The first of " + std::to_string(report.faults_total) +
+                          " faults: " + report.faults.front() +
+                          with_program_name(" 'crema verify' lists all faults. Recover from a backup with 'crema recover', or restore the "
+                                            "readable part of the journal with 'crema restore'."));
 }
 
 void check_integrity(store& s, const system_declaration& system, const job_options& job) {

@@ -1,7 +1,7 @@
-// The check of `verify` that compares the finders' indexes with the rows.
+// The check of `verify` that compares the indexes of the finders (declared queries) with the rows.
 //
-// Problem: looking up each entry takes a third of the time. Solution: the checks of rows add up the hashes of the entries that they expect,
-// and one scan adds up those that are stored. Entries are looked up only if the sums differ.
+// Looking up each entry would take a third of the total time. So the checks of rows add up the hashes of the entries that they expect, and
+// one scan adds up the hashes of the stored entries. Single entries are looked up only if the two sums differ.
 #include <algorithm>
 
 #include "storage/layout/layout.hpp"
@@ -20,14 +20,14 @@ std::map<collection_id, std::pair<std::string, const resource_declaration*>> com
   return all;
 }
 
-// Nothing if the row cannot be read, which its own check reports.
+// Returns the index keys of a stored row, or nullopt if the row cannot be read. The check of that row reports the damage.
 std::optional<std::vector<std::string>> keys_of_stored_row(const verify_context& in, const resource_declaration& resource,
                                                            std::uint64_t id) try {
   const auto row = read_row(in.now, *resource.row, resource.id, id);
   return row ? index_keys(resource, id, row->row) : std::vector<std::string>();
 } catch (const std::runtime_error&) { return std::nullopt; }
 
-void name_missing_entries(const verify_context& in, const std::string& name, const resource_declaration& resource) {
+void report_missing_entries(const verify_context& in, const std::string& name, const resource_declaration& resource) {
   for_each_row(in, resource, [&](std::uint64_t id, const cursor&) {
     for (const auto& key : keys_of_stored_row(in, resource, id).value_or(std::vector<std::string>()))
       if (const auto owner = owner_of(key); in.is_indexed(finder_of(owner), id) && !in.now.get(table::index, key))
@@ -36,7 +36,7 @@ void name_missing_entries(const verify_context& in, const std::string& name, con
   });
 }
 
-void name_strange_entries(const verify_context& in) {
+void report_unexpected_entries(const verify_context& in) {
   const auto collections = compared_collections(in);
   const auto at = in.now.open(table::index);
   for (bool there = at->seek({}); there; there = at->next()) {
@@ -76,8 +76,8 @@ void check_index(const verify_context& in, const stored_index& stored) {
     in.fault("The index has " + std::to_string(stored.aggregate_keys) + " keys of aggregates, but the journal implies " +
              std::to_string(in.totals.aggregate_keys) + ".");
   if (stored.digest == in.totals.index_digest) return;
-  for (const auto& [id, collection] : compared_collections(in)) name_missing_entries(in, collection.first, *collection.second);
-  name_strange_entries(in);
+  for (const auto& [id, collection] : compared_collections(in)) report_missing_entries(in, collection.first, *collection.second);
+  report_unexpected_entries(in);
 }
 
 }  // namespace crema::storage

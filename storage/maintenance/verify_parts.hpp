@@ -1,4 +1,5 @@
-// What the checks of `verify` share. Checks on different threads have different scopes, whose reports and totals are added up at the end.
+// The declarations that the checks of `verify` share. Each thread has its own verify_context, and their reports and totals are added up at
+// the end.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +10,7 @@
 #include <string>
 
 #include "core/encoding/codec.hpp"
-#include "core/queries/book_sums.hpp"
+#include "core/queries/invariant_sums.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/states/row_differences.hpp"
 #include "storage/tables/derived_catalog.hpp"
@@ -30,10 +31,11 @@ struct verify_context {
   std::uint16_t partitions;
   verify_report& report;
   derived_totals& totals;
-  /// Of views and finders. What an earlier declaration made counts as `clearing`: it is not compared.
+  /// The build states of views and indexes. If one was built for an earlier version of its declaration, it counts as being in the phase
+  /// `clearing`, and is not compared.
   std::map<derived_ref, build_state> builds{};
 
-  /// Nothing: the data have never had it.
+  /// Returns the build phase of a view or index, or nullopt if it has never been built in these data.
   std::optional<build_phase> phase_of(const derived_ref& what) const {
     const auto at = builds.find(what);
     return at == builds.end() ? std::nullopt : std::optional(at->second.phase);
@@ -42,23 +44,23 @@ struct verify_context {
     return phase_of(what) == build_phase::clearing || phase_of(what) == build_phase::removing;
   }
   bool is_compared(const view_declaration& v) const { return phase_of({v.resource.id}) && !is_obsolete({v.resource.id}); }
-  /// Whether the finder's index must have the entries of this row by now.
+  /// Whether this index must already have the entries of this row. An index that is still being built need not have them.
   bool is_indexed(const derived_ref& finder, std::uint64_t id) const {
     if (phase_of(finder) != build_phase::filling) return phase_of(finder) == build_phase::complete;
     const auto& b = builds.at(finder);
     return !b.next.empty() && (id < tail_number(b.next) || id > b.last_id);
   }
-  /// "order/12".
+  /// Returns an aggregate's name, such as "order/12".
   std::string name_of(std::uint16_t context, std::uint64_t id) const { return context_name(system, context) + "/" + std::to_string(id); }
   void fault(std::string text) const {
     ++report.faults_total;
     if (report.faults.size() < verify_report::faults_max) report.faults.push_back(std::move(text));
   }
   /// Reports unreadable data as a fault, so that verification can continue.
-  template <class Look>
-  void guarded(Look look) const {
+  template <class Check>
+  void guarded(Check check) const {
     try {
-      look();
+      check();
     } catch (const storage_error& e) {
       if (e.code() != storage_errc::corrupt) throw;
       fault(std::string(e.what()) + ".");
@@ -66,13 +68,13 @@ struct verify_context {
   }
 };
 
-/// "record 4711 (partition 3)", of a raw or a decoded one.
+/// Describes a raw or decoded record for a fault, such as "record 4711 (partition 3)".
 template <class Record>
 std::string place_of(const Record& r) {
   return "record " + std::to_string(r.sequence) + " (partition " + std::to_string(r.partition) + ")";
 }
 
-/// Calls visit(number, cursor) for each stored row of the collection, guarded.
+/// Calls visit(id, cursor) for each stored row of the collection. A row that cannot be read is reported as a fault.
 template <class Visit>
 void for_each_row(const verify_context& in, const resource_declaration& resource, Visit visit) {
   const auto prefix = collection_prefix(resource.id);
@@ -85,29 +87,30 @@ void for_each_row(const verify_context& in, const resource_declaration& resource
 class rows_check {
  public:
   virtual ~rows_check() = default;
-  virtual void take(const std::shared_ptr<const journal_record>& r) = 0;
-  /// Compares what is left. True: it needs another walk through the journal.
+  virtual void handle(const std::shared_ptr<const journal_record>& r) = 0;
+  /// Compares the remaining rows. Returns true if the check needs another pass through the journal.
   virtual bool finish() = 0;
 };
-/// Of one of 2 ^ `share_bits` shares of the aggregates.
+/// Makes the check of aggregates. The aggregates are divided by hash into 2 ^ `share_bits` shares, and the check covers one share.
 std::unique_ptr<rows_check> make_aggregates_check(const verify_context& in, std::size_t aggregates_max, unsigned share_bits,
                                                   std::size_t share);
-/// Records from `position` on are not in the view's rows yet. Beyond `rows_max` decoded rows, it uses spill_memory.
-/// A view that spans shards takes only the records that it has shown, in that order (shown_order). If `differences` is set, it gets the
-/// rows that differ, and an error of the projection.
+/// Makes the check of one view. The records from `position` on are ignored, because the view has not applied them yet. Beyond `rows_max`
+/// decoded rows, the check uses spill_memory. For a view that spans shards, pass only the records that the view has applied, in the same
+/// order (applied_order). If `differences` is set, it receives the rows that differ, and any error of the projection.
 std::unique_ptr<rows_check> make_view_check(const verify_context& in, const view_declaration& view, std::uint64_t position,
                                             std::size_t rows_max, row_differences* differences = nullptr);
 
-/// A fault for each of the first numbers that do not balance in this book. Only when nothing is in progress.
-void report_imbalance(const verify_context& in, const book_sums& sums, std::size_t place);
+/// Reports a fault for each of the first ids that violate the invariant with the index `place`. Call this only if nothing is in progress.
+void report_violations(const verify_context& in, const invariant_sums& sums, std::size_t place);
 
-/// The names of the books that may cross shards, and whose stored sums do not follow from the journals.
-std::set<std::string> books_differing_across_shards(const data_source& shards, const system_declaration& system, const job_options& job);
+/// The names of the invariants that may cross shards, and whose stored sums do not follow from the journals.
+std::set<std::string> invariants_differing_across_shards(const data_source& shards, const system_declaration& system,
+                                                         const job_options& job);
 
-/// Fills `builds`, and notes in the report what is not built yet. Before all other checks.
+/// Fills `in.builds`, and adds a note to the report for everything that is not built yet. Call this before all other checks.
 void inspect_builds(verify_context& in);
 
-/// Rows and idempotency keys that no record accounts for, and the counts of rows. After the checks of rows.
+/// Checks the row counts, and finds rows and idempotency keys that no record accounts for. Call this after the checks of rows.
 void check_totals(const verify_context& in);
 
 /// The sum of the hashes of the row's index keys.
@@ -116,7 +119,7 @@ struct stored_index {
   std::uint64_t digest = 0, aggregate_keys = 0;
 };
 stored_index scan_index(const verify_context& in);
-/// After check_totals().
+/// Compares the stored index with the expected totals, and reports the entries that differ. Call this after check_totals().
 void check_index(const verify_context& in, const stored_index& stored);
 
 }  // namespace crema::storage

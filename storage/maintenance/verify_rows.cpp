@@ -1,4 +1,5 @@
-// The check of `verify` that folds the aggregates again, and compares them with their rows, keys and kept answers.
+// The check of `verify` that rebuilds each aggregate's state from its events, and compares the result with the aggregate's stored row, its
+// key, and the responses that are stored for idempotency keys.
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -6,23 +7,24 @@
 #include "storage/layout/imported_lines.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/maintenance/verify_parts.hpp"
-#include "storage/states/refold.hpp"
+#include "storage/states/state_rebuild.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::storage {
 
 namespace {
 
-// An aggregate stays in memory from its first record to the last one that its row names; then it is compared and dropped. If more than
-// `aggregates_max` are in memory, half of them, chosen by hash, are deferred to another pass.
+// An aggregate stays in memory from its first record to the record that its stored row names as the last. It is then compared and dropped.
+// If more than `aggregates_max` aggregates are in memory, half of them, chosen by hash, are deferred to another pass.
 class aggregates_check final : public rows_check {
  public:
   aggregates_check(const verify_context& in, std::size_t aggregates_max, unsigned share_bits, std::size_t ending)
       : in_(in), aggregates_max_(aggregates_max), now_{share_bits, ending} {}
 
-  void take(const std::shared_ptr<const journal_record>& record) override {
+  void handle(const std::shared_ptr<const journal_record>& record) override {
     const auto& r = *record;
-    if (r.events.empty() && !r.idempotency) return;  // bookkeeping: it leaves the row as it is
+    // A record with neither events nor an idempotency key does not change the row.
+    if (r.events.empty() && !r.idempotency) return;
     if (const auto& context = in_.system.contexts[r.subject.context]; context.state == nullptr) {
       if (first_walk_ && now_.ending == 0 && !context.is_removed)
         in_.fault(place_of(r) + " names context '" + context.name + "', which has no aggregates in this system.");
@@ -36,18 +38,18 @@ class aggregates_check final : public rows_check {
     try {
       fold(in_.system.contexts[r.subject.context], a->state.get(), r.events);
     } catch (const std::exception& e) {
-      if (!seen_before) in_.fault(place_of(r) + " cannot be folded: " + e.what() + ".");
+      if (!seen_before) in_.fault(place_of(r) + " cannot be applied to its aggregate's state: " + e.what() + ".");
     }
     if (a->version == 0 && keeps_times_) a->created = r.at;
     a->version = r.version;
     a->last = r.sequence;
     if (r.idempotency && !seen_before) in_.guarded([&] { check_idempotency(*a, r); });
     const name who{r.subject.context, r.subject.id};
-    if (a->last == a->row_names) {
+    if (a->last == a->stored_last) {
       if (!seen_before) complete(who, *a);
       aggregates_.erase(who);
     } else if (aggregates_.size() > aggregates_max_ && now_.bits < share::bits_max) {
-      put_half_off(r.sequence);
+      defer_half(r.sequence);
     }
   }
 
@@ -66,18 +68,20 @@ class aggregates_check final : public rows_check {
     object_ptr state;
     std::string key;
     std::uint64_t version = 0;
-    std::uint64_t last = 0;       // sequence of the record that wrote its row
-    std::uint64_t row_names = 0;  // the one that its row names as the last; 0: none that can be read
-    timestamp created{};          // as its row has it
+    std::uint64_t last = 0;  // the sequence of the last record read so far that writes the row
+    // The sequence that the stored row names as its last record, or 0 if there is no readable row.
+    std::uint64_t stored_last = 0;
+    timestamp created{};  // the creation time that the row should have
   };
-  using name = std::pair<std::uint16_t, std::uint64_t>;  // context, number
+  using name = std::pair<std::uint16_t, std::uint64_t>;  // context, id
   struct name_hash {
     std::size_t operator()(const name& n) const noexcept {
       const auto mixed = (n.second ^ (static_cast<std::uint64_t>(n.first) << 48U)) * 0x9E3779B97F4A7C15ULL;
       return static_cast<std::size_t>(mixed ^ mixed >> 32U);
     }
   };
-  // Those whose hash ends with these bits. What was complete before `from` has been compared by an earlier walk.
+  // The subset of aggregates that one pass checks: those whose hash has the value `ending` in its lowest `bits` bits. Aggregates whose last
+  // record is before the sequence `from` were already compared in an earlier pass.
   struct share {
     unsigned bits = 0;
     std::size_t ending = 0;
@@ -86,23 +90,24 @@ class aggregates_check final : public rows_check {
     bool has(std::size_t hash) const noexcept { return (hash & ((std::size_t{1} << bits) - 1)) == ending; }
   };
 
-  // Nothing where another walk sees to it, or where the row names an earlier record as its last.
+  // Returns the record's aggregate. Returns null if another pass checks the aggregate, or if its stored row names an earlier record as its
+  // last.
   aggregate* find(const journal_record& r) {
     const name who{r.subject.context, r.subject.id};
     if (!now_.has(name_hash{}(who))) return nullptr;
     if (const auto known = aggregates_.find(who); known != aggregates_.end()) return &known->second;
     const auto& context = in_.system.contexts[who.first];
-    const auto row_names = last_in_row(context, who.second);
-    if (row_names != 0 && row_names < r.sequence && r.previous != 0) {
+    const auto stored_last = last_in_row(context, who.second);
+    if (stored_last != 0 && stored_last < r.sequence && r.previous != 0) {
       if (r.sequence >= now_.from)
-        in_.fault("The state row of " + in_.name_of(who.first, who.second) + " names record " + std::to_string(row_names) +
-                  " as its last, the journal has " + place_of(r) + ".");
+        in_.fault("The state row of " + in_.name_of(who.first, who.second) + " names record " + std::to_string(stored_last) +
+                  " as its last record, but the journal also has " + place_of(r) + ".");
       return nullptr;
     }
-    return &aggregates_.emplace(who, aggregate{context.state->make(), r.subject.key, 0, 0, row_names}).first->second;
+    return &aggregates_.emplace(who, aggregate{context.state->make(), r.subject.key, 0, 0, stored_last}).first->second;
   }
 
-  void put_half_off(std::uint64_t at) {
+  void defer_half(std::uint64_t at) {
     share other{now_.bits + 1, now_.ending | std::size_t{1} << now_.bits, std::max(now_.from, at + 1)};
     ++now_.bits;
     erase_if(aggregates_, [&](const auto& a) { return other.has(name_hash{}(a.first)); });
@@ -118,9 +123,8 @@ class aggregates_check final : public rows_check {
     auto row = in_.now.get(table::state, row_key(context.resource->id, id));
     if (!row && context.archived) row = in_.now.get(table::state, row_key(archive_of(context.id), id));
     return row ? decode_row_header(*row).sequence : 0;
-  } catch (const std::exception&) {  // reported when it is compared
-    return 0;
-  }
+    // An unreadable row is ignored here, and is reported later, when the row is compared.
+  } catch (const std::exception&) { return 0; }
 
   void check_order(const aggregate& a, const journal_record& r) const {
     if (r.previous == a.last && r.version == a.version + r.events.size()) return;
@@ -134,31 +138,33 @@ class aggregates_check final : public rows_check {
   }
 
   void check_key_without_row(const journal_record& r) {
-    if (!now_.has(name_hash{}({r.subject.context, r.subject.id})) || r.sequence < now_.from) return;  // another walk checks it
+    if (!now_.has(name_hash{}({r.subject.context, r.subject.id})) || r.sequence < now_.from) return;  // another pass checks this key
     in_.guarded([&] { check_idempotency({in_.system.contexts[r.subject.context].state->make(), {}}, r); });
   }
 
   void check_idempotency(const aggregate& a, const journal_record& r) {
     if (r.idempotency->is_of_import) {
-      if (!imported_lines::contains(in_.now, *r.idempotency)) in_.fault("The line of " + place_of(r) + " is not marked as imported.");
+      if (!imported_lines::contains(in_.now, *r.idempotency))
+        in_.fault("The imported line of " + place_of(r) + " is not marked as imported.");
       return;
     }
     const auto stored = in_.now.get(table::idempotency, as_bytes(r.idempotency->key));
     const auto of = "The idempotency key of " + place_of(r);
     if (!stored) {
-      if (!key_may_be_forgotten(in_.now, r.sequence)) in_.fault(of + " is missing.");
+      if (!key_may_have_expired(in_.now, r.sequence)) in_.fault(of + " is missing.");
       return;
     }
     try {
       const auto entry = decode_idempotency(*stored);
       const auto sequence = decode_row_header(entry.row_bytes).sequence;
-      if (sequence > r.sequence) return;  // the key was used again when it had grown too old: that record has its own check
+      // The key expired and was used again. The later record is checked separately.
+      if (sequence > r.sequence) return;
       ++in_.totals.idempotency_keys;
       const auto& context = in_.system.contexts[r.subject.context];
       const auto& type = *context.state;
       const bool same_answer =
           entry.context == in_.types.contexts[r.subject.context] && entry.id == r.subject.id && sequence == r.sequence &&
-          (is_outdated(context, entry.row_bytes) ||  // a retry gets the response that was first given
+          (is_outdated(context, entry.row_bytes) ||  // a response from an older version of the context stays as it was first given
            encode_row({0, decode_row_header(entry.row_bytes).version}, decode_row(type, entry.id, entry.row_bytes).row) ==
                encode_row({0, a.version}, value(type, a.state)));
       if (!same_answer || entry.fingerprint != r.idempotency->fingerprint || entry.at != r.at)
@@ -166,7 +172,8 @@ class aggregates_check final : public rows_check {
     } catch (const decode_error& e) { in_.fault(of + " cannot be read: " + e.what() + "."); }
   }
 
-  // With whether it is archived. This program cannot produce the states of another version, so these count as they are stored.
+  // Returns the expected state, and whether it is archived. This program cannot reproduce a state from another version of the context, so
+  // such a state is accepted as it is stored.
   std::pair<value, bool> expected_state(const context_declaration& context, std::uint64_t id, const aggregate& a) const {
     if (in_.phase_of({context.resource->id}) == build_phase::filling)
       for (const auto where : {context.resource->id, archive_of(context.id)})
@@ -202,12 +209,12 @@ class aggregates_check final : public rows_check {
       if (header.version != a.version)
         in_.fault(of + " has version " + std::to_string(header.version) + ", but the journal implies " + std::to_string(a.version) + ".");
       else if (header.sequence != a.last)
-        in_.fault(of + " names record " + std::to_string(header.sequence) + " as its last, the journal has record " +
+        in_.fault(of + " names record " + std::to_string(header.sequence) + " as its last record, but in the journal the last is record " +
                   std::to_string(a.last) + ".");
       else if (header.created.ms != 0 && header.created != a.created)
         in_.fault(of + " has a different creation time than its first record.");
-      // Written before a field was added, the bytes may differ while every field is the same. Values are not reported: they may be
-      // personal.
+      // If the row was written before a field was added, the bytes may differ although every field is the same. Values are not reported,
+      // because they may be personal data.
       const auto row = decode_row(*context.state, who.second, bytes).row;
       for (const auto& f : context.state->fields)
         if (f.get(row.data()) != f.get(state.data()))
@@ -215,7 +222,7 @@ class aggregates_check final : public rows_check {
     } catch (const decode_error& e) { in_.fault(of + " cannot be read: " + e.what() + "."); }
   }
 
-  // Not by get(), whose results stay in memory as long as the snapshot.
+  // Uses a cursor instead of get(), because the results of get() stay in memory as long as the snapshot.
   void compare_key(const name& who, const std::string& key) {
     ++in_.totals.aggregate_keys;
     const auto at = in_.now.open(table::index);
@@ -232,13 +239,13 @@ class aggregates_check final : public rows_check {
   boost::unordered_flat_map<name, aggregate, name_hash> aggregates_;
 };
 
-// The row's last record is there and is about it.
+// Whether the record that the row names as its last exists, and belongs to the row's aggregate.
 bool has_history(const verify_context& in, std::uint16_t context, std::uint64_t id, std::string_view row_bytes) {
   const auto r = read_record(in.now, decode_row_header(row_bytes).sequence, in.types);
   return r && r->subject.context == context && r->subject.id == id;
 }
 
-void name_strange_rows(const verify_context& in) {
+void report_unexpected_rows(const verify_context& in) {
   const auto at = in.now.open(table::state);
   for (bool there = at->seek({}); there; there = at->next()) {
     const auto id = tail_number(at->key());
@@ -252,7 +259,8 @@ void name_strange_rows(const verify_context& in) {
   }
 }
 
-// Nothing reads the rows, keys and answers of a removed context. They stay until a replay, and are not compared.
+// Counts the rows, keys and stored responses of contexts that were removed from the system. Nothing reads them, so they are not compared.
+// They stay on disk until a restore replays the journal.
 void count_leftovers(const verify_context& in) {
   const auto count = [&](table t, std::uint64_t& total, const auto& context_of) {
     const auto at = in.now.open(t);
@@ -291,7 +299,7 @@ void inspect_builds(verify_context& in) {
   const auto note = [&](const std::string& name, const std::string& what) { in.report.notes.push_back("/" + name + " " + what); };
   for (const auto& [what, planned] : changed_builds(in.now, in.system)) {
     if (!what.is_states() || planned->phase == build_phase::complete) continue;
-    note(planned->name, "has another version, and its old states were not compared; a node folds them again");
+    note(planned->name, "has another version, and its old states were not compared; a node rebuilds them from their events");
     in.builds.emplace(what, *planned);
   }
   for (auto& state : read_build_states(in.now)) {
@@ -323,7 +331,7 @@ void check_totals(const verify_context& in) {
     return there;
   };
   in.guarded([&] {
-    if (count(table::state, totals.state_rows, "state rows") != totals.state_rows) name_strange_rows(in);
+    if (count(table::state, totals.state_rows, "state rows") != totals.state_rows) report_unexpected_rows(in);
   });
   in.guarded([&] { in.report.idempotency_keys = count(table::idempotency, totals.idempotency_keys, "idempotency keys"); });
 }

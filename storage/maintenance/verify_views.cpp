@@ -15,11 +15,11 @@ namespace crema::storage {
 
 namespace {
 
-// The rows that the journal has led to so far.
+// The rows that the view should have, according to the records so far.
 //
-// Problem: a projection reads its earlier rows, and a copy of the view does not fit in memory. Solution: a row that equals the stored one
-// is *matched*. It takes one bit, and is read from the store when it is needed again. Rows that later records change stay in memory,
-// or are spilled.
+// A projection reads its earlier rows, but a full copy of the view may not fit in memory. So a row that equals the stored row is marked as
+// *matched*. A matched row takes one bit, and is read from the store when it is needed again. Rows that later records change stay in
+// memory, or are spilled to a temporary file.
 class expected_rows final : public row_store {
  public:
   expected_rows(const verify_context& in, const view_declaration& view) : in_(in), view_(view), resource_(view.resource) {}
@@ -49,7 +49,7 @@ class expected_rows final : public row_store {
   }
 
   void erase(std::uint64_t id) override { put(id, {}); }
-  std::uint64_t next_id() override { return last_number_ = view_.next_row_number(last_number_, place_); }
+  std::uint64_t next_id() override { return last_id_ = view_.next_row_id(last_id_, place_); }
 
   reference_row last(std::string_view name, const std::vector<scalar>& arguments) override {
     const auto declared = std::ranges::find(resource_.finders, name, &finder_declaration::name);
@@ -57,11 +57,12 @@ class expected_rows final : public row_store {
     const auto finder = static_cast<std::size_t>(declared - resource_.finders.begin());
     const auto prefix = index_prefix(resource_, finder, arguments), end = after_prefix(prefix);
     auto& index = searched(finder);
-    const bool by_number = arguments.size() == declared->fields.size();
+    const bool by_id = arguments.size() == declared->fields.size();
     std::string key;
     if (auto at = index.keys.lower_bound(std::string_view(end)); at != index.keys.begin() && (--at)->starts_with(prefix)) key = *at;
-    // A row that changes often is usually newer than every matched row. Then the stored index has no later one.
-    if (const auto matched_end = by_number ? prefix + number_key(highest_matched_) + '\0' : end; !index.has_all && key < matched_end)
+    // The stored index supplies the keys of "matched" rows, which already equal their stored form. It is searched only if a matched row
+    // could come after the key found so far. That is rare, because a row that changes often is usually the newest.
+    if (const auto matched_end = by_id ? prefix + number_key(highest_matched_) + '\0' : end; !index.has_all && key < matched_end)
       key = std::max(key, last_matched(finder, prefix, matched_end));
     if (const auto id = implicit_candidate(*declared, *resource_.row, arguments); id && has_implicit_entry(*declared, *id, get(*id)))
       key = std::max(key, prefix + number_key(*id));
@@ -70,7 +71,8 @@ class expected_rows final : public row_store {
 
   std::size_t changes() const noexcept { return changed_.size(); }
 
-  // Spills the unmatched rows if more than `rows_max` remain.
+  // Drops from memory each changed row that now equals its stored row, and marks it as matched. If more than `rows_max` rows remain in
+  // memory, they are encoded and moved to spill_memory.
   void match_changed_rows(std::size_t rows_max) {
     std::ranges::sort(changed_);
     changed_.erase(std::unique(changed_.begin(), changed_.end()), changed_.end());
@@ -91,7 +93,7 @@ class expected_rows final : public row_store {
     unmatched_.clear();
   }
 
-  // These two follow the last record.
+  // Call add_differences() or report_differences() after the last record.
   void add_differences(row_differences& to) {
     match_changed_rows(0);
     for_each_row(in_, resource_, [&](std::uint64_t id, const cursor&) {
@@ -114,20 +116,22 @@ class expected_rows final : public row_store {
       ++in_.report.view_rows;
       if (is_matched(id)) return;
       const bool is_expected = spilled_.erase(id) > 0;
-      (void)at.value();  // a wrong checksum is the better message
+      // Throws if the checksum is wrong, which is the more useful fault to report.
+      (void)at.value();
       in_.fault(of(id) + " does not match the journal" + (is_expected ? "." : ": there should be none."));
     });
     for (const auto& [id, row] : spilled_) in_.fault(of(id) + " is missing.");
-    for (const auto& [key, number] : {std::pair(row_count_key(resource_.id), rows), {view_number_key(resource_.id.id), last_number_}})
+    for (const auto& [key, number] : {std::pair(row_count_key(resource_.id), rows), {view_counter_key(resource_.id.id), last_id_}})
       if (read_number(in_.now, table::meta, key).value_or(0) != number)
-        in_.fault("The number '" + key + "' of view '" + view_.name + "' does not match the journal.");
+        in_.fault("The counter '" + key + "' of view '" + view_.name + "' does not match the journal.");
   }
 
  private:
   static constexpr std::size_t page_bits = 128;
-  static constexpr std::uint64_t skipped_per_search_max = 64;  // on average
+  static constexpr std::uint64_t skipped_per_search_max = 64;  // the most stored index keys that a search may skip, on average
 
-  // Of a finder that the projection searches: the keys of the unmatched rows. The stored index has those of the others.
+  // An in-memory index for a query that the projection runs. It holds the keys of the rows that still differ from their stored form
+  // ("unmatched" rows). The stored index has the keys of the other rows.
   struct searched_index {
     explicit searched_index(spill_memory& memory) : keys(memory.resource()) {}
     void erase(std::string_view key) {
@@ -135,7 +139,9 @@ class expected_rows final : public row_store {
     }
 
     std::pmr::set<std::pmr::string, std::less<>> keys;
-    bool has_all = false;  // also those of matched rows: the stored index is unfinished, or slow to search
+    // Whether `keys` covers all rows, including those that equal their stored form. That is needed if the stored index is unfinished or
+    // slow to search.
+    bool has_all = false;
     std::uint64_t searches = 0, skipped = 0;
   };
 
@@ -146,13 +152,13 @@ class expected_rows final : public row_store {
 
   value stored(std::uint64_t id) const { return read_row(in_.now, *resource_.row, resource_.id, id).value().row; }
 
-  // Only the fields count: a row's version depends on how its changes were gathered into commits.
+  // Whether the row equals the stored row. Only the fields are compared, because a row's version depends on how its changes were grouped
+  // into commits.
   bool is_stored(std::uint64_t id, const value& row) const try {
     const auto bytes = in_.now.get(table::views, row_key(resource_.id, id));
     return bytes && (encode_row(decode_row_header(*bytes), row) == *bytes || encode_row({}, stored(id)) == encode_row({}, row));
-  } catch (const std::runtime_error&) {  // reported at the end
-    return false;
-  }
+    // An unreadable row counts as different here, and is reported as damage after the last record.
+  } catch (const std::runtime_error&) { return false; }
 
   std::vector<std::string> keys_of(std::size_t finder, std::uint64_t id, const value& row) const {
     if (resource_.finders[finder].has_nested_path(*resource_.row)) return inner_index_keys(resource_, finder, id, row);
@@ -181,7 +187,8 @@ class expected_rows final : public row_store {
     return index;
   }
 
-  // The stored index also has the rows of later records.
+  // Returns the last key in the stored index whose row is "matched", that is, already reproduced in its stored form. Other keys are
+  // skipped, because they belong to rows from records that this check has not reached yet.
   std::string last_matched(std::size_t finder, const std::string& prefix, const std::string& before) {
     if (!stored_index_) stored_index_ = in_.now.open(table::index);
     auto& at = *stored_index_;
@@ -201,18 +208,18 @@ class expected_rows final : public row_store {
   std::vector<std::uint64_t> changed_;
   std::map<std::size_t, searched_index> searched_;  // by finder
   std::unique_ptr<cursor> stored_index_;
-  std::uint64_t highest_matched_ = 0, last_number_ = 0;
+  std::uint64_t highest_matched_ = 0, last_id_ = 0;
 };
 
 class view_check final : public rows_check {
  public:
   view_check(const verify_context& in, const view_declaration& view, std::uint64_t position, std::size_t rows_max,
              row_differences* differences)
-      : in_(in), view_(view), position_(position), rows_max_(rows_max), differences_(differences), shown_({&view}), rows_(in, view) {}
+      : in_(in), view_(view), position_(position), rows_max_(rows_max), differences_(differences), group_({&view}), rows_(in, view) {}
 
-  void take(const std::shared_ptr<const journal_record>& record) override try {
+  void handle(const std::shared_ptr<const journal_record>& record) override try {
     if (has_ended_ || record->sequence >= position_) return;
-    shown_.show(*record, [this](const view_declaration&) -> row_store& { return rows_; });
+    group_.apply_events(*record, [this](const view_declaration&) -> row_store& { return rows_; });
     if (rows_.changes() >= std::min(changes_per_match, rows_max_)) rows_.match_changed_rows(rows_max_);
   } catch (const std::exception& e) {
     in_.fault("The view '" + view_.name + "' cannot apply " + place_of(*record) + " and was not compared: " + e.what() + ".");
@@ -236,7 +243,7 @@ class view_check final : public rows_check {
   const std::uint64_t position_;
   const std::size_t rows_max_;
   row_differences* const differences_;
-  view_group shown_;
+  view_group group_;
   expected_rows rows_;
   bool has_ended_ = false;
 };

@@ -32,21 +32,22 @@ void erase_all(store& s, table t, bool (*wanted)(std::string_view key)) {
   }
 }
 
-// Also of views that are no longer declared.
+// Whether a key of the table `meta` belongs to a view, including a view that is no longer declared.
 bool is_key_of_a_view(std::string_view meta_key) {
-  for (auto key : {checkpoint_key({}), view_number_key({}), row_count_key({true}), derived_ref{{true}}.key()}) {
-    key.pop_back();  // the view's number
+  for (auto key : {checkpoint_key({}), view_counter_key({}), row_count_key({true}), derived_ref{{true}}.key()}) {
+    key.pop_back();  // removes the view's id, which leaves the common prefix
     if (meta_key.starts_with(key)) return true;
   }
   return meta_key.starts_with(global_views_prefix);
 }
 
-void forget_views(store& s, const system_declaration& system) {
+void delete_views(store& s, const system_declaration& system) {
   erase_all(s, table::views, [](std::string_view) { return true; });
   erase_all(s, table::index, [](std::string_view key) { return owner_of(key).kind == 'v'; });
   erase_all(s, table::meta, is_key_of_a_view);
   const auto tx = s.write();
-  tx->erase(table::meta, books_key());  // counted anew at the next start
+  // The invariants are counted again at the next start.
+  tx->erase(table::meta, invariants_key());
   plan_builds(*tx, system);
   tx->commit();
 }
@@ -63,7 +64,7 @@ view_writer::view_writer(store& s, mutex& writing, const system_declaration& sys
       views_.emplace_back(*this, v, job);
 }
 
-void view_writer::take(const std::shared_ptr<const record_batch>& batch) {
+void view_writer::handle(const std::shared_ptr<const record_batch>& batch) {
   for (auto& view : views_) view.stage.post([this, &view, batch] { apply(view, *batch); });
 }
 
@@ -79,7 +80,8 @@ void view_writer::apply(view_build& view, const record_batch& batch) try {
 void view_writer::write(view_build& view) {
   view.unwritten = 0;
   if (view.failure) return;
-  auto item = view.made.take_with_checkpoint();  // also without new rows, or a node would read these records again
+  // The checkpoint is written even without new rows. Otherwise a node would read these records again.
+  auto item = view.made.take_with_checkpoint();
   const lock_guard lock(writing_);
   journal_.write({&item, 1});
 }
@@ -103,18 +105,19 @@ std::optional<std::string> view_writer::finish() {
   }
   tx->commit();
   if (failures.empty()) return std::nullopt;
-  return failures + "the other views are complete. Fix the projection, and a node completes the view";
+  return failures + "the other views are complete. Fix the projection, then start a node, which completes the failed view";
 }
 
 void rebuild_views(store& s, const system_declaration& system, const job_options& job) {
-  constexpr std::uint64_t records_per_snapshot = 2000;  // a snapshot keeps in memory what is written meanwhile
+  // Snapshots are kept short, because an open snapshot keeps all later writes in memory.
+  constexpr std::uint64_t records_per_snapshot = 2000;
   begin_initialization(s, initialization::views);
-  forget_views(s, system);
+  delete_views(s, system);
   mutex writing;
   view_writer views(s, writing, system, job);
   progress_meter progress(job, "building the views", next_sequence(*s.read()));
   const auto types = system.catalog();
-  std::deque<std::pair<raw_record, std::string>> piece;  // with their bodies
+  std::deque<std::pair<raw_record, std::string>> piece;  // records that were read ahead, each with a copy of its body
   journal_follower log(types);
   std::string body;
   const auto next = [&]() -> std::optional<merged_log::entry> {
@@ -131,9 +134,10 @@ void rebuild_views(store& s, const system_declaration& system, const job_options
     progress.reach(raw.sequence);
     return merged_log::entry{0, raw};
   };
-  decode_records(types, job, next, [&](const auto& batch) { views.take(batch); });
+  decode_records(types, job, next, [&](const auto& batch) { views.handle(batch); });
   const auto failure = views.finish();
-  end_initialization(s);  // also after a failure: every commit had the rows and the checkpoint up to which they reach
+  // This is safe after a failure too, because every commit contained the rows together with their checkpoint.
+  end_initialization(s);
   if (failure) throw std::runtime_error(*failure);
 }
 

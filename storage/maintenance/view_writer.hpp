@@ -12,14 +12,16 @@
 
 namespace crema::storage {
 
-/// Builds all views of a store from one pass over its records: a pipeline stage for each view. One that spans shards is left to a node.
+/// Builds all views of a store offline, in one pass over its records, with one pipeline stage for each view. A view that spans shards is
+/// left for a running node to build.
 class view_writer {
  public:
-  /// The store has no views yet. Whoever else writes to it meanwhile holds `writing`.
+  /// The store must have no views yet. Any other code that writes to the store meanwhile must hold `writing`.
   view_writer(store& s, mutex& writing, const system_declaration& system, const job_options& job);
 
-  void take(const std::shared_ptr<const record_batch>& batch);
-  /// Writes the rest. If a view has thrown, returns what to tell the operator: that view is incomplete, and left to a node to build.
+  void handle(const std::shared_ptr<const record_batch>& batch);
+  /// Writes the remaining rows. If a projection has thrown, returns a message for the operator. That view is then incomplete, and is left
+  /// for a running node to build.
   std::optional<std::string> finish();
 
  private:
@@ -29,7 +31,7 @@ class view_writer {
 
     const view_declaration& declared;
     projection made;
-    std::size_t unwritten = 0;  // records
+    std::size_t unwritten = 0;  // the number of records applied since the last commit
     std::optional<view_failure> failure;
     pipeline_stage stage;
   };

@@ -15,7 +15,7 @@ std::string prefix_of_values(const access_path& path, const std::vector<scalar>&
 std::string prefix_of_next(const access_path& path, std::vector<scalar> leading, const scalar& next) {
   leading.push_back(next);
   auto prefix = prefix_of_values(path, leading);
-  if (is_cut_in_index(next)) prefix.resize(prefix.size() - sizeof(std::uint64_t));  // without its hash
+  if (is_cut_in_index(next)) prefix.resize(prefix.size() - sizeof(std::uint64_t));  // removes the hash that follows a truncated text
   return prefix;
 }
 
@@ -65,8 +65,9 @@ std::optional<access_path> access_path::of_index(const resource_declaration& res
     const bool is_empty = operand == scalar() || operand == scalar(std::string_view());
     if (!is_empty || !confuses_null(finder, finder.parameter(*resource.row, i), i)) ++path.conditions_met;
   }
-  if (i == 0 && !finder.up_to) return std::nullopt;          // its keys begin with a value, so they are not side by side
-  if (i == 0 && !finder.among.empty()) return std::nullopt;  // it lacks the rows with other values
+  // Without a first value there is no range to scan, because the keys of all indexes are sorted by that value first.
+  if (i == 0 && !finder.up_to) return std::nullopt;
+  if (i == 0 && !finder.among.empty()) return std::nullopt;  // the index omits rows whose value is not in `among`
   path.range.first = prefix_of_values(path, path.range.leading);
   path.range.end = after_prefix(path.range.first);
   path.open_fields = finder.fields.size() - i;

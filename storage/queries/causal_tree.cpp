@@ -17,10 +17,11 @@ namespace crema::storage {
 
 namespace {
 
-// Actors that belong to no partition write into the first: the call dispatchers, and arrivals from other shards.
+// Actors that belong to no partition write their records into partition 0. That applies to the results of calls, and to messages that
+// arrive from other shards.
 constexpr std::uint16_t calls_partition = 0, arrivals_partition = 0;
 
-// The bytes of a name within a record's body. Where they do not occur, the record need not be decoded.
+// The encoding of a sequence or message id within a record's body. A search need not decode a record whose body lacks these bytes.
 std::string bytes_of(std::uint64_t sequence) {
   std::string out;
   wire::put_varint(out, sequence);
@@ -29,16 +30,16 @@ std::string bytes_of(std::uint64_t sequence) {
 std::string bytes_of(const message_id& id) { return bytes_of(id.sequence) + bytes_of(id.index); }
 
 template <class T>
-bool holds(const std::vector<T>& all, const T& one) {
+bool contains_item(const std::vector<T>& all, const T& one) {
   return std::find(all.begin(), all.end(), one) != all.end();
 }
 
-using record_place = std::pair<std::uint64_t, shard_id>;  // by sequence first, which is roughly by time
+using record_place = std::pair<std::uint64_t, shard_id>;  // ordered by sequence first, which is roughly the order of time
 using message_place = std::pair<message_id, shard_id>;
 
 bool fires_timer(const journal_record& r) { return !r.fired.empty() && !r.messages.empty(); }
 
-// What the readers of all shards share.
+// The state of one search, which the readers of all shards share.
 struct search {
   std::span<const snapshot* const> shards;
   std::uint16_t partitions;
@@ -47,10 +48,11 @@ struct search {
   std::uint16_t context;
   std::uint64_t id;
   std::size_t records_left = limits.records_max, timer_records_left = limits.records_max;
-  std::size_t steps = 0;  // of the current conversation
+  std::size_t steps = 0;  // the number of steps in the tree that is being built
   bool complete = true;
-  std::map<record_place, record_ptr> beginnings = {};  // of the conversations that are still to be read
-  // Found by climbing, so the way down to the aggregate's own records needs no scan.
+  std::map<record_place, record_ptr> beginnings = {};  // the root records of the trees that are still to be read
+  // The records and edges that were found while following causes upward from the aggregate's records. With them, the way back down needs no
+  // scan.
   std::set<record_place> climbed = {};
   std::map<message_place, record_ptr> consumers = {}, timer_ends = {};
 
@@ -80,7 +82,8 @@ class shard_reader {
   }
 
  private:
-  // Newest first. A conversation may add a later one through a timer, which then displaces the oldest.
+  // Reads the causal trees, newest first. A timer in one tree may start a later tree, which is then read too. If a limit is reached, the
+  // oldest tree is dropped.
   std::vector<causal_step> read_conversations() {
     struct conversation {
       causal_step root;
@@ -109,9 +112,10 @@ class shard_reader {
 
   record_ptr load(std::uint64_t sequence) const { return read_record(s_, sequence, all_.types); }
 
-  // The first record of the partition behind `after` that `is_it`; `mark` is part of its body.
-  template <class IsIt>
-  record_ptr find(std::uint16_t partition, std::uint64_t after, const std::string& mark, IsIt is_it) {
+  // Returns the partition's first record after sequence `after` for which `matches` is true. Only records whose body contains the bytes
+  // `mark` are decoded.
+  template <class Predicate>
+  record_ptr find(std::uint16_t partition, std::uint64_t after, const std::string& mark, Predicate matches) {
     journal_reader log(s_, after + 1);
     std::size_t n = 0;
     while (const auto raw = log.next()) {
@@ -123,20 +127,20 @@ class shard_reader {
       --all_.records_left;
       if (raw->body.find(mark) == std::string_view::npos) continue;
       auto r = std::make_shared<journal_record>(decode_body(raw->sequence, partition, raw->body, all_.types));
-      if (is_it(*r)) return r;
+      if (matches(*r)) return r;
     }
     return nullptr;
   }
 
   record_ptr find_consumer(const outbox_ref& ref) {
     if (const auto known = all_.consumers.find({ref.id, shard_}); known != all_.consumers.end()) return known->second;
-    const auto where = ref.where.partition >= sweep_partition ? calls_partition : ref.where.partition;
-    return find(where, ref.id.sequence, bytes_of(ref.id), [&](const journal_record& r) { return holds(r.consumed, ref); });
+    const auto where = ref.where.partition >= fan_out_partition ? calls_partition : ref.where.partition;
+    return find(where, ref.id.sequence, bytes_of(ref.id), [&](const journal_record& r) { return contains_item(r.consumed, ref); });
   }
 
   bool waits(const outbox_ref& ref) const { return s_.get(table::outbox, outbox_key(ref, all_.types)).has_value(); }
 
-  // Notes where the conversation of `r` begins. Returns false if its older part is cut off.
+  // Follows the causes of `r` upward, and stores the root record of its causal tree. Returns false if a limit was reached before the root.
   bool climb(const record_ptr& r, std::size_t height = 0) {
     if (!all_.climbed.emplace(r->sequence, shard_).second) return true;
     for (const auto& ref : r->consumed)
@@ -150,13 +154,16 @@ class shard_reader {
     return !above;
   }
 
-  // The record is null at the beginning of a conversation.
+  // Returns the record that caused `r`, with its shard. The record is null if `r` is the root of its causal tree.
   std::pair<shard_id, record_ptr> cause_of(const journal_record& r) {
     if (fires_timer(r)) return {};
-    if (r.root) return {r.root->shard, all_.can_read(r.root->shard) ? shard_reader(all_, r.root->shard).load(r.root->sequence) : nullptr};
+    if (r.coordinator)
+      return {r.coordinator->shard,
+              all_.can_read(r.coordinator->shard) ? shard_reader(all_, r.coordinator->shard).load(r.coordinator->sequence) : nullptr};
     if (r.causation == 0) return {};
     if (!r.dead_letters_removed.empty()) return {shard_, load(r.dead_letters_removed.front())};
-    // The record that carried the message may be later than its cause: that of a timer, a replay or an arrival.
+    // For a timer, a replay or a message from another shard, the record that carried the message is later than the record that `causation`
+    // names.
     const auto consumed =
         !r.consumed.empty() && r.consumed.front().id.sequence < r.sequence ? r.consumed.front().id : message_id{r.causation, 0};
     const auto above = load(consumed.sequence);
@@ -189,7 +196,7 @@ class shard_reader {
     if (r->is_asked())
       step.cause = step_cause::ask;
     else if (!r->consumed.empty())
-      step.cause = step_cause::message;  // whose sender is not in the journal, or beyond the limit
+      step.cause = step_cause::message;  // the message's sender is not in the journal, or is beyond the search limit
     expand(step, r);
     return step;
   }
@@ -201,7 +208,7 @@ class shard_reader {
     if (all_.shards.size() > 1) step.node = read_leader_at(s_, r->sequence);
     step.state = step_state::recorded;
     step.subject = r->subject;
-    add_partners(step, *r);
+    add_participant_steps(step, *r);
     for (const auto& m : r->messages) {
       if (all_.steps < limits_.steps_max || all_.consumers.contains({m.ref.id, shard_}))
         step.steps.push_back(follow(m, r->at));
@@ -211,28 +218,29 @@ class shard_reader {
     if (r->dead_lettered) follow_dead_letter(step, *r);
   }
 
-  // Puts each step of the root's chain beneath the one that has asked it. If that one has recorded nothing, it goes beneath the root.
-  void add_partners(causal_step& step, const journal_record& root) {
+  // Adds each participant's step beneath the step that sent its ask. If the sender of the ask has recorded nothing, the step goes directly
+  // beneath the coordinator.
+  void add_participant_steps(causal_step& step, const journal_record& coordinator) {
     std::vector<std::pair<record_ptr, causal_step>> asked;
-    for (const auto& [shard, sequence] : root.partners)
+    for (const auto& [shard, sequence] : coordinator.participant_steps)
       if (const auto r = all_.can_read(shard) ? shard_reader(all_, shard).load(sequence) : nullptr)
         asked.emplace_back(r, shard_reader(all_, shard).asked_step(r));
     const auto span_of = [](const auto& one) { return std::bit_cast<std::uint64_t>(one.first->trace.span_id); };
-    const auto move_into = [&](causal_step& asker, const auto& is_its, const auto& self) -> void {
+    const auto move_into = [&](causal_step& caller, const auto& is_child_span, const auto& self) -> void {
       std::vector<causal_step> own;
       for (auto& one : asked) {
-        if (!is_its(one.first->asker_span)) continue;
+        if (!is_child_span(one.first->caller_span)) continue;
         const std::function<bool(std::uint64_t)> is_beneath = [span = span_of(one)](std::uint64_t other) { return other == span; };
         self(one.second, is_beneath, self);
         own.push_back(std::move(one.second));
       }
-      asker.steps.insert(asker.steps.begin(), std::make_move_iterator(own.begin()), std::make_move_iterator(own.end()));
+      caller.steps.insert(caller.steps.begin(), std::make_move_iterator(own.begin()), std::make_move_iterator(own.end()));
     };
     const std::function<bool(std::uint64_t)> is_at_top = [&](std::uint64_t span) { return std::ranges::count(asked, span, span_of) == 0; };
     move_into(step, is_at_top, move_into);
   }
 
-  // `r` is a partner's step, or its intent.
+  // Builds the step of a participant. `r` is the participant's record, or its intent.
   causal_step asked_step(const record_ptr& r) {
     causal_step step;
     step.cause = step_cause::ask;
@@ -260,7 +268,7 @@ class shard_reader {
       step.state = step_state::waiting;
       if (!all_.can_read(*to)) {
         if (!waits(m.ref)) step.state = step_state::unknown;
-        step.shard = *to;  // it may have arrived
+        step.shard = *to;  // the message may have arrived in the unreadable shard
         step.stored_at = 0;
         return step;
       }
@@ -286,19 +294,22 @@ class shard_reader {
       if (next.cause == step_cause::message) next.cause = step_cause::result;
   }
 
-  // For a call whose record lies beyond the search limit: finds it as the cause of one of the caller's records.
+  // Finds the record that carries the result of an external call, when the journal scan has not reached it. It looks among the causes of
+  // the calling aggregate's records.
   record_ptr find_by_result(const stored_message& call) {
     record_ptr found;
     (void)walk_aggregate_events(s_, all_.types, call.from.context, call.from.id, [&](const journal_record& r) {
       if (r.sequence <= call.ref.id.sequence || all_.records_left == 0) return false;
       --all_.records_left;
-      if (auto cause = r.causation != 0 ? load(r.causation) : nullptr; cause && holds(cause->consumed, call.ref)) found = std::move(cause);
+      if (auto cause = r.causation != 0 ? load(r.causation) : nullptr; cause && contains_item(cause->consumed, call.ref))
+        found = std::move(cause);
       return found == nullptr;
     });
     return found;
   }
 
-  // A timer whose command was rejected or recorded no event is not among its aggregate's records, and is found only from here.
+  // Finds out whether a timer is waiting, has fired or was cancelled. This needs a search of its own: a fired timer whose command recorded
+  // no event leaves no trace in the aggregate's history.
   void follow_timer(causal_step& step, const stored_message& m) {
     step.cause = step_cause::timer;
     step.due_ms = m.due_ms;
@@ -318,7 +329,8 @@ class shard_reader {
     }
   }
 
-  // The record that fired or cancelled a timer. It may come months later, so these searches must not use up the budget of the others.
+  // Returns the record that fired or cancelled a timer. That record may be months later, so these searches have their own budget and cannot
+  // exhaust the budget of the other searches.
   record_ptr find_timer_end(const stored_message& m) {
     const auto id = m.ref.id;
     if (const auto known = all_.timer_ends.find({id, shard_}); known != all_.timer_ends.end()) return known->second;
@@ -336,7 +348,8 @@ class shard_reader {
     return r;
   }
 
-  // Bisects the journal from `low`. Only a hint: the times of records are not strictly ordered, so it aims a little earlier.
+  // Binary-searches the journal, from sequence `low` on, for the last record before `time`. The result is only a hint: the times of records
+  // are not strictly ordered, so the search aims a little earlier.
   std::uint64_t last_before(timestamp time, std::uint64_t low) const {
     constexpr std::int64_t margin_ms = 100;
     for (auto high = read_chain_end(s_).sequence + 1; low + 1 < high;) {
@@ -350,16 +363,16 @@ class shard_reader {
 
   // The step that a message from another shard caused here; nullopt if it has not arrived yet.
   std::optional<causal_step> find_arrived(const stored_message& sent, shard_id from) {
-    const auto is_it = [&](const stored_message& m) { return m.first_id == sent.ref.id; };
+    const auto matches = [&](const stored_message& m) { return m.first_id == sent.ref.id; };
     const auto has_it = [&](const journal_record& r) {
-      return r.arrived_from == from && r.subject.context == sent.to.context && std::any_of(r.messages.begin(), r.messages.end(), is_it);
+      return r.arrived_from == from && r.subject.context == sent.to.context && std::any_of(r.messages.begin(), r.messages.end(), matches);
     };
     const auto known = all_.consumers.find({sent.ref.id, from});
     const auto r = known != all_.consumers.end() && has_it(*known->second)
                        ? known->second
                        : find(arrivals_partition, sent.ref.id.sequence, bytes_of(sent.ref.id), has_it);
     if (!r) return std::nullopt;
-    return follow(*std::find_if(r->messages.begin(), r->messages.end(), is_it), r->at);
+    return follow(*std::find_if(r->messages.begin(), r->messages.end(), matches), r->at);
   }
 
   void arrive(causal_step& step, const outbox_ref& ref, const address& to) {
@@ -372,19 +385,21 @@ class shard_reader {
     if (!r)
       step.state = step_state::unknown;
     else if (step.cause == step_cause::notification)
-      step.record = r;  // of the notifier, with others' notifications: nothing follows from it
+      // Not expanded: the record that marks a notification to a person as delivered covers unrelated notifications too, and causes nothing.
+      step.record = r;
     else
       expand(step, r);
   }
 
-  // A message that waited for so long that its consumer lies beyond the search.
+  // Searches the receiver's own records for the record that consumed a message. This finds a message that waited so long that its consumer
+  // lies beyond the limit of the journal scan.
   record_ptr find_in_history(const outbox_ref& ref, const address& to) {
     const auto id = to.key.empty() ? to.id : read_number(s_, table::index, unique_key(all_.types.contexts[to.context], to.key)).value_or(0);
     record_ptr found;
     (void)walk_aggregate_events(s_, all_.types, to.context, id, [&](journal_record r) {
       if (r.sequence <= ref.id.sequence || all_.records_left == 0) return false;
       --all_.records_left;
-      if (holds(r.consumed, ref)) found = std::make_shared<journal_record>(std::move(r));
+      if (contains_item(r.consumed, ref)) found = std::make_shared<journal_record>(std::move(r));
       return found == nullptr;
     });
     return found;
@@ -393,7 +408,7 @@ class shard_reader {
   void follow_dead_letter(causal_step& step, const journal_record& r) {
     step.state = step_state::dead;
     if (s_.get(table::deadletters, number_key(r.sequence))) return;
-    const auto removes_it = [&](const journal_record& other) { return holds(other.dead_letters_removed, r.sequence); };
+    const auto removes_it = [&](const journal_record& other) { return contains_item(other.dead_letters_removed, r.sequence); };
     const auto removal = find(r.partition, r.sequence, bytes_of(r.sequence), removes_it);
     if (!removal) {
       step.state = step_state::unknown;
@@ -402,7 +417,7 @@ class shard_reader {
       auto again = follow(removal->messages.front(), removal->at);
       again.cause = step_cause::replay;
       step.steps.push_back(std::move(again));
-    } else if (removal->version > 0 || removal->dead_lettered) {  // a request that was sent again: the record is its own
+    } else if (removal->version > 0 || removal->dead_lettered) {  // a replayed request: the removing record is the request's own step
       step.state = step_state::recorded;
       auto& again = step.steps.emplace_back();
       again.cause = step_cause::replay;

@@ -1,8 +1,9 @@
 // Plans and reads one page of one shard: list_rows and find_rows of queries.hpp. The reasons are in ADR 109.
 //
-// There are two plans: walk a path that is in the wanted order and pass over what does not match, or read all of a narrow path and sort
-// it. There are no statistics to choose by. So both are tried with a budget of rows, which grows up to `sort_rows_max`. Beyond
-// that, the walk returns a short page if it can. Otherwise the narrowest path is read to its end.
+// There are two plans. A "walk" reads an access path that is already in the wanted order, and skips the rows that do not match. A "sort"
+// reads all rows of a narrow access path, and sorts them. There are no statistics for choosing a plan, so both are tried with a budget of
+// rows, which grows up to `sort_rows_max`. If both exceed that budget, the walk returns a short page if the request allows one. Otherwise
+// the narrowest path is read to its end and sorted.
 #include <algorithm>
 #include <functional>
 #include <limits>
@@ -18,10 +19,11 @@ namespace crema::storage {
 namespace {
 
 constexpr std::uint64_t first_row_budget = 1000, row_budget_factor = 10;
-constexpr std::uint64_t index_entries_per_row = 100;  // of a budget, where no row has to be read
+constexpr std::uint64_t index_entries_per_row = 100;  // how many index entries cost as much of the budget as one row
 
-// Within a shard, numbers are in the order of time, so a walk finds the oldest and the newest of any number of rows. But a restore into
-// another number of shards brings numbers together that were counted apart. So up to this many rows are sorted by their times.
+// Within a shard, ids are in order of creation, so a walk by id finds the oldest or newest of any number of rows. But a restore into a
+// different number of shards mixes ids that were allocated independently. So a result of up to this many rows is sorted by its actual
+// creation times.
 constexpr std::uint64_t sorted_by_creation_max = 1000;
 
 // Decodes only the fields that a query compares, into one object that it reuses.
@@ -36,7 +38,7 @@ class row_probe {
     }
   }
 
-  /// Valid until the next call.
+  /// Decodes the compared fields of a row. The result is valid until the next call.
   const stored_row& read(std::uint64_t id, std::string_view bytes) {
     row_.id = id;
     row_.created = decode_part_of_row(row_.row.type(), bytes, fields_, object_.get()).created;
@@ -66,7 +68,7 @@ class page_reader {
   }
 
   result<page> read() {
-    if (request_.after.size() > 1 || (after() != nullptr && !order_.fits(*after(), *resource_.row))) return foreign_cursor();
+    if (request_.after.size() > 1 || (after() != nullptr && !order_.fits(*after(), *resource_.row))) return cursor_mismatch();
     for (const auto& filter : request_.filters) add_condition(filter, resource_.row->fields[filter.field]);
     auto found = order_.is_by_creation() ? read_by_creation() : read_in_order();
     if (!found) return is_quick() ? result<page>(page{{}, 0, false}) : offset_too_high(sort_rows_max_);
@@ -87,7 +89,8 @@ class page_reader {
       conditions_.back().operand = owned_scalar(scalar(std::string_view(*canonical)));
   }
 
-  // What is compared inside a record or a list is left to the finder's index.
+  // Whether the row passes all filters of the query. A filter on a nested record or a list is not checked here, because the index has
+  // already checked it.
   bool matches(const stored_row& r) const {
     return std::ranges::all_of(conditions_, [&](const auto& c) {
       const auto& f = resource_.row->fields[c.field];
@@ -95,7 +98,8 @@ class page_reader {
     });
   }
 
-  // The first sort key from `from` on in which matching rows can differ.
+  // Returns the position of the first sort key, from `from` on, in which matching rows can differ. A key that an equality filter fixes is
+  // skipped.
   std::size_t deciding_key(std::size_t from = 0) const {
     const auto fixes_it = [&](const row_filter& c) { return c.field == order_.keys()[from].field && c.is == comparison::equal; };
     while (std::ranges::any_of(conditions_, fixes_it)) ++from;
@@ -107,14 +111,14 @@ class page_reader {
     return key.field ? key.field == path.ordered_by : !key.by_creation && path.open_fields == 0;
   }
 
-  // Whether an ordered path has rows with equal values in the wanted order, too.
+  // For an access path that is sorted by the first effective sort key: whether rows that tie in that key are also in the wanted order.
   bool orders_ties(const access_path& path) const {
     if (path.open_fields != 1) return path.open_fields == 0;
     const auto first = deciding_key();
     return order_.keys()[deciding_key(first + 1)] == sort_key{{}, order_.keys()[first].descending};
   }
 
-  // The best come first. It stops at one that leaves nothing to pass over or to sort.
+  // Collects the usable access paths, best first. Stops at an ideal path, which needs neither filtering nor sorting.
   void gather_paths() {
     const auto add = [&](std::optional<access_path> path) {
       if (!path) return false;
@@ -137,7 +141,7 @@ class page_reader {
     }
   }
 
-  // Calls visit(cursor) for each key of the range until it says no.
+  // Calls visit(cursor) for each key in the range, until `visit` returns false.
   template <class Visit>
   void scan(const access_path& path, const key_range& range, bool backwards, Visit visit) const {
     if (range.first >= range.end) return;
@@ -152,7 +156,7 @@ class page_reader {
     return s_.get(table_of(resource_.id), row_key(resource_.id, id));
   }
 
-  // Exact up to `most`, and always for a whole collection.
+  // Counts the rows of a path. The count is exact up to `most`, and always exact for a whole collection.
   std::uint64_t size_of(const access_path& path, std::uint64_t most) const {
     if (path.finder == nullptr || conditions_.empty()) return read_number(s_, table::meta, row_count_key(resource_.id)).value_or(0);
     const auto& range = path.range;
@@ -163,7 +167,7 @@ class page_reader {
     return size;
   }
 
-  // Nothing: each path has more rows than the budget.
+  // Reads and sorts the path with the fewest rows. Returns nullopt if every path has more rows than the budget.
   std::optional<page> sort_narrowest(std::uint64_t budget) const {
     const access_path* narrowest = nullptr;
     for (const auto& path : paths_)
@@ -174,9 +178,10 @@ class page_reader {
     if (narrowest == nullptr) return std::nullopt;
     const auto end = request_.offset + request_.limit;
     page found;
-    std::vector<page_position> first;  // a heap of the first `end` rows so far, with the last of them on top
+    std::vector<page_position> first;  // a heap of the first `end` rows seen so far, with the last of them on top
     row_probe probe(*resource_.row, conditions_, order_.keys());
-    // Times grow with the numbers, so in this direction few rows enter the heap.
+    // Scans in the direction of the sort order, so that few rows enter the heap. That helps when sorting by a time, because times usually
+    // grow with the ids.
     scan(*narrowest, narrowest->range, order_.keys().front().descending, [&](const cursor& at) {
       const auto id = tail_number(at.key());
       const auto bytes = bytes_of_row(*narrowest, at, id);
@@ -200,7 +205,7 @@ class page_reader {
     return found;
   }
 
-  // Nothing: the rows that the offset skips would take too much memory.
+  // Sorts the narrowest path without a budget. Returns nullopt if the offset is so high that the skipped rows would take too much memory.
   std::optional<page> sort_fully() const {
     if (request_.offset > sort_rows_max_) return std::nullopt;
     auto found = sort_narrowest(std::numeric_limits<std::uint64_t>::max()).value();
@@ -208,8 +213,9 @@ class page_reader {
     return found;
   }
 
-  // By number, the keys of an index that has only matches tell the order, whichever field follows in them.
-  std::optional<page> sort_numbers(std::uint64_t entries_max) const {
+  // Sorts by id without reading the rows. That works if the index range contains only matching rows, because each index key ends with the
+  // row's id. Returns nullopt if this plan does not apply, or exceeds `entries_max`.
+  std::optional<page> sort_by_id(std::uint64_t entries_max) const {
     const auto& path = paths_.front();
     const auto& by = order_.keys().front();
     if (order_.keys().size() > 1 || !is_exact(path)) return std::nullopt;
@@ -231,7 +237,8 @@ class page_reader {
     return found;
   }
 
-  // What is left of an ordered path. A position only ever narrows the range, whoever made it.
+  // Returns the part of an ordered path that follows the request's cursor. The cursor comes from the client, so it may only narrow the
+  // range.
   key_range rest_of(const access_path& path, bool backwards) const {
     auto range = path.range;
     if (after() == nullptr) return range;
@@ -245,21 +252,23 @@ class page_reader {
     return {std::max(range.first, key), range.end, range.leading};
   }
 
-  // Whether any row of an ordered path, matching or not, is a position to continue from. A text may be cut, or too long for a cursor.
+  // Whether a scan of this ordered path may stop early and return a short page. The row at which it stops, matching or not, must be usable
+  // as the cursor of the next page. That rules out a path ordered by a text, which may be truncated in the index or too long for a cursor.
   bool can_stop_in(const access_path& path) const {
     if (!request_.may_be_short || request_.offset > 0 || is_exact(path) || !orders_ties(path)) return false;
     if (!path.ordered_by) return order_.keys().size() == 1;
     return order_.keys().size() == 2 && resource_.row->fields[*path.ordered_by].kind != field_kind::text;
   }
 
-  // Nothing, or a short page: more rows than the budget had to be passed over, or to be sorted as ties.
+  // Reads a page by scanning a path that is already in the wanted order. `budget` limits the rows that may be skipped, or sorted because
+  // they tie. Beyond the budget, it returns a short page if possible, and otherwise nullopt.
   std::optional<page> walk(const access_path& path, std::uint64_t budget) const {
     const bool backwards = order_.keys()[deciding_key()].descending, has_ties_in_order = orders_ties(path);
     const auto* const field = path.ordered_by ? &resource_.row->fields[*path.ordered_by] : nullptr;
     const bool skips_unread = is_exact(path) && has_ties_in_order && (field == nullptr || field->kind != field_kind::text);
     if (is_quick() && !skips_unread && request_.offset > budget) return std::nullopt;
     const auto end = request_.offset + request_.limit;
-    page found;  // its total counts the matches so far
+    page found;  // during the walk, `total` counts the matches so far
     const auto is_on_page = [&] { return found.total >= request_.offset && found.total < end; };
     std::vector<stored_row> ties;
     std::string prefix_of_ties;
@@ -297,14 +306,15 @@ class page_reader {
     if (passed_over + ties.size() <= budget)
       take_ties();
     else if (found.total <= end)
-      return can_stop_in(path) ? std::optional(stopped_behind(probe->last(), std::move(found.rows))) : std::nullopt;
+      return can_stop_in(path) ? std::optional(short_page_after(probe->last(), std::move(found.rows))) : std::nullopt;
     found.has_more = found.total > end;
     if (found.has_more || after() != nullptr) count_matches(found);
     return found;
   }
 
-  // A list by creation is walked by number, but its shards are merged by time.
-  page stopped_behind(const stored_row& last, std::vector<stored_row> rows) const {
+  // Returns a short page that continues after the row `last`. A list by creation time is walked by id, but the pages of several shards are
+  // merged by time, so the position must be in the requested order.
+  page short_page_after(const stored_row& last, std::vector<stored_row> rows) const {
     const auto order = order_.keys().size() == 1 ? row_order(request_.sort) : order_;
     return {.rows = std::move(rows), .is_counted = false, .has_more = true, .stopped_at = order.behind(last)};
   }
@@ -324,13 +334,13 @@ class page_reader {
     auto budget = std::min(first_row_budget, sort_rows_max_);
     if (is_quick()) return walks_only_matches ? walk(*ordered, budget) : std::nullopt;
     if (!walks_only_matches)
-      if (auto found = sort_narrowest(can_walk ? budget : sort_rows_max_)) return found;  // this also counts them
+      if (auto found = sort_narrowest(can_walk ? budget : sort_rows_max_)) return found;  // sorting also counts the matches
     if (!can_walk) return sort_fully();
     if (paths_.size() == 1) budget = sort_rows_max_;
     for (;; budget = std::min(budget * row_budget_factor, sort_rows_max_)) {
       auto walked = walk(*ordered, budget);
       if (walked && !walked->stopped_at) return walked;
-      if (auto found = sort_numbers(budget * index_entries_per_row)) return found;
+      if (auto found = sort_by_id(budget * index_entries_per_row)) return found;
       if (auto found = sort_narrowest(budget)) return found;
       if (budget == sort_rows_max_) return walked ? std::move(walked) : sort_fully();
     }
@@ -341,13 +351,14 @@ class page_reader {
     return !found.rows.empty() && found.rows.front().created.ms != 0;
   }
 
-  // A list that began by time continues so, also after it has grown.
+  // Reads a page in order of creation. If the first page was sorted by creation time, later pages are too, even if the list has meanwhile
+  // grown beyond `sorted_by_creation_max`.
   std::optional<page> read_by_creation() {
     if (after() != nullptr) {
       sort_rows_max_ = std::max(sort_rows_max_, 2 * sorted_by_creation_max);
       return read_in_order();
     }
-    auto other = std::exchange(order_, order_.by_number());
+    auto other = std::exchange(order_, order_.by_id());
     auto found = read_in_order();
     if (!found || !found->complete || !has_creation_times(*found)) return found;
     std::swap(order_, other);
@@ -364,7 +375,7 @@ class page_reader {
   row_order order_;
   const finder_declaration* finder_ = nullptr;
   std::vector<row_filter> conditions_;
-  std::vector<access_path> paths_;  // they view the conditions
+  std::vector<access_path> paths_;  // the paths point into conditions_
 };
 
 }  // namespace

@@ -16,19 +16,19 @@ namespace {
 struct aggregate_cursor final : event_cursor {
   explicit aggregate_cursor(std::uint64_t newest) : at(newest) {}
 
-  std::uint64_t at;                  // the record that the way back comes to next; 0: it has come to its end
-  std::uint32_t since_mark = 0;      // records passed since the last mark
-  std::vector<std::uint64_t> marks;  // newest first: what lies before the last one has been read
+  std::uint64_t at;                  // the next record of the backward walk; 0 once that walk has ended
+  std::uint32_t since_mark = 0;      // records passed since the last entry was added to `marks`
+  std::vector<std::uint64_t> marks;  // the sequence of every `aggregate_walk_stride`th record, newest first; pages start from these records
 };
 
-// 0: the aggregate never recorded anything.
+// The sequence of the aggregate's newest record, or 0 if the aggregate has never recorded anything.
 std::uint64_t newest_record(const snapshot& s, stored_id context, std::uint64_t id) {
   auto row = s.get(table::state, row_key({false, context}, id));
   if (!row) row = s.get(table::state, row_key(archive_of(context), id));
   return row ? decode_row_header(*row).sequence : 0;
 }
 
-// Visits the record `at` and those of its aggregate before it, until `visit` returns false.
+// Visits the record with sequence `at` and then the earlier records of the same aggregate, until `visit` returns false.
 template <class Visit>
 void walk_back(const snapshot& s, const type_catalog& types, std::uint64_t at, const Visit& visit) {
   while (at != 0) {
@@ -41,10 +41,10 @@ void walk_back(const snapshot& s, const type_catalog& types, std::uint64_t at, c
 
 bool is_before(const journal_record& r, std::uint64_t offset) { return r.sequence + r.width() <= offset; }
 
-// Adds the record's wanted events; `seen` counts those looked at. `next_event` returns them one after the other. False: the page is full
-// before the record's end, and `next` says where to go on.
-bool take_events(event_page& page, const event_query& q, const record_head& r, std::uint64_t& seen, auto next_event) {
-  // Bookkeeping takes an offset too: it counts as looked at, and is not looked at again by the next page.
+// Adds the record's matching events to the page. `next_event` returns the record's events one by one, and `seen` counts the examined
+// events. Returns false if a limit is reached before the end of the record; `page.next` is then the offset at which to continue.
+bool append_events(event_page& page, const event_query& q, const record_head& r, std::uint64_t& seen, auto next_event) {
+  // A record without events also occupies an offset. It counts as examined, and the next page starts after it.
   if (r.events == 0 && r.sequence >= q.from) {
     page.next = r.sequence;
     if (seen >= q.scan_limit) return false;
@@ -62,19 +62,20 @@ bool take_events(event_page& page, const event_query& q, const record_head& r, s
     ++seen;
     page.next = offset + 1;
     if (!is_wanted || !(q.type.empty() || q.type == event.type().name)) continue;
-    require_declared(event);  // a reader must not miss an event because this node is older
+    require_declared(event);  // fails rather than skip an event whose type only a newer version declares
     page.events.push_back({offset, r.context, r.id, r.at, r.trace, std::move(event), r.principal});
   }
   return true;
 }
 
-bool take_events(event_page& page, const event_query& q, const journal_record& r, std::uint64_t& seen) {
+bool append_events(event_page& page, const event_query& q, const journal_record& r, std::uint64_t& seen) {
   const record_head head{r.sequence, static_cast<std::uint32_t>(r.events.size()), r.subject.context, r.subject.id, r.at, r.trace, 0, {},
                          r.principal};
-  return take_events(page, q, head, seen, [next = r.events.begin()]() mutable { return *next++; });
+  return append_events(page, q, head, seen, [next = r.events.begin()]() mutable { return *next++; });
 }
 
-// Follows one aggregate's records back to where the reading begins, and leaves marks. False: no records are `left` to read.
+// Follows one aggregate's records back to offset `from`, and remembers every `aggregate_walk_stride`th record as a starting point for a
+// page. Returns false if the budget `left` runs out first.
 bool mark_history(const snapshot& s, const type_catalog& types, std::uint64_t from, aggregate_cursor& trail, std::uint32_t& left) {
   for (; trail.at != 0; --left) {
     if (left == 0) return false;
@@ -88,7 +89,7 @@ bool mark_history(const snapshot& s, const type_catalog& types, std::uint64_t fr
   return true;
 }
 
-// Fills the page from one aggregate's own records. False: the page is full, or the limit came first.
+// Fills the page from one aggregate's own records. Returns false if the page is full or the scan limit is reached before the last record.
 bool read_history(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
   page.trail = query.trail ? query.trail : std::make_shared<aggregate_cursor>(newest_record(s, types.contexts[*query.context], *query.id));
   auto& trail = dynamic_cast<aggregate_cursor&>(*page.trail);
@@ -97,7 +98,9 @@ bool read_history(const snapshot& s, const type_catalog& types, const event_quer
   std::uint64_t seen = 0;
   for (auto& marks = trail.marks; !marks.empty(); marks.pop_back()) {
     if (left == 0) return false;
-    std::vector<journal_record> stride;  // newest first; a whole one at a time, so that there is progress under any limit
+    // The records between two remembered starting points, newest first. They are all read at once, so that every page makes progress under
+    // any limit.
+    std::vector<journal_record> stride;
     walk_back(s, types, marks.back(), [&](journal_record&& r) {
       if (is_before(r, std::max(query.from, page.next))) return false;
       stride.push_back(std::move(r));
@@ -105,18 +108,18 @@ bool read_history(const snapshot& s, const type_catalog& types, const event_quer
     });
     left -= std::min(left, static_cast<std::uint32_t>(stride.size()));
     for (auto r = stride.rbegin(); r != stride.rend(); ++r)
-      if (!take_events(page, query, *r, seen)) return false;
+      if (!append_events(page, query, *r, seen)) return false;
   }
   page.trail.reset();
   return true;
 }
 
-// Likewise, from all records.
+// Fills the page from all records of the journal. Returns false if the page is full or the scan limit is reached before the end.
 bool read_stream(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
   std::uint64_t seen = 0;
   return journal_follower::containing(types, query.from).scan(s, [&](const raw_record& raw) {
     const auto head = decode_head(raw.sequence, raw.body, types);
-    return take_events(page, query, head, seen, [&types, encoded = head.encoded]() mutable { return decode_next_event(encoded, types); });
+    return append_events(page, query, head, seen, [&types, encoded = head.encoded]() mutable { return decode_next_event(encoded, types); });
   });
 }
 

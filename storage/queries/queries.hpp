@@ -1,4 +1,5 @@
-// Queries on committed data: pages of rows, searches and events. They run on the caller's thread, bounded by the request.
+// Queries on committed data: pages of rows, searches and events. They run on the caller's thread, and the limits in each request bound
+// their work.
 #pragma once
 
 #include <cstdint>
@@ -16,27 +17,35 @@
 namespace crema::storage {
 
 struct query_context {
-  const text_formats* formats = nullptr;                                            ///< operands are compared in their canonical form
-  std::function<std::optional<rejection>(const finder_declaration&)> unfinished{};  ///< why this index cannot be used yet
+  /// The text formats, such as time zones, that normalize a filter's operand before it is compared.
+  const text_formats* formats = nullptr;
+  /// Returns a rejection if the index of this finder (a declared query) cannot be used yet, for example because it is being built.
+  std::function<std::optional<rejection>(const finder_declaration&)> unfinished{};
 };
 
-/// `sort_rows_max` is the budget of a scan, and the highest offset of a page that needs a full sort. A higher one is invalid.
+/// Returns one page of a collection. `sort_rows_max` limits the rows that a plan may scan before another plan is used. It is also the
+/// highest offset allowed for a page that needs a full sort; a higher offset is rejected.
 result<page> list_rows(const snapshot& s, const resource_declaration& resource, const page_request& request, std::uint64_t sort_rows_max,
                        const query_context& context = {});
 
-/// The same among the rows that the finder finds. Without sort keys, one with an upper bound answers in the order of what it bounds.
+/// Like list_rows(), but returns only rows that the finder (a declared query) finds. If the request has no sort keys and the finder has an
+/// upper bound (field <= x), the rows are sorted by that field.
 result<page> find_rows(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,
                        const std::vector<scalar>& arguments, const page_request& request, std::uint64_t sort_rows_max,
                        const query_context& context = {});
 
-/// Visits one aggregate's own records, from its newest back, until `visit` returns false: the state row names the last, and each record the
-/// one before it. However old the aggregate is, nothing else is read. False: the aggregate never recorded anything.
+/// Visits one aggregate's records from newest to oldest, until `visit` returns false. The state row refers to the last record, and each
+/// record refers to the previous one, so the cost does not depend on the size of the journal. Returns false if the aggregate has never
+/// recorded anything.
 bool walk_aggregate_events(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
                            const std::function<bool(journal_record)>& visit);
 
-/// Returns the events that match `query`, oldest first. A query for one aggregate reads its events as of the first page. Its records are
-/// chained backwards, so the first pages are empty while the chain is followed to the starting point, `scan_limit` records at a time,
-/// leaving a mark every `aggregate_walk_stride` records. Each later page reads its own records and less than one stride of others.
+/// Returns the events that match `query`, oldest first.
+///
+/// A query for one aggregate returns the events that existed when its first page was read. An aggregate's records are linked from newest to
+/// oldest, so the query first follows the links back to the starting point, `scan_limit` records for each page, and these first pages may
+/// be empty. On the way it remembers every `aggregate_walk_stride`th record. Each later page starts from a remembered record, so it reads
+/// less than one stride of records that it does not return.
 event_page read_events(const snapshot& s, const type_catalog& types, const event_query& query);
 inline constexpr std::uint32_t aggregate_walk_stride = 64;
 

@@ -8,9 +8,9 @@ state_check::state_check(const snapshot& s, const context_declaration& context, 
     : context_(context), types_(types), scan_{.last_id = read_number(s, table::meta, counter_key(context.id)).value_or(0)} {}
 
 std::uint64_t state_check::step(const snapshot& s, std::uint64_t records_max, row_differences& found) {
-  auto batch = std::move(batch_);  // an exception discards it
+  auto batch = std::move(batch_);  // moved out, so that an exception discards the batch
   if (!batch) {
-    batch = std::make_unique<refold>(context_, types_);
+    batch = std::make_unique<state_rebuild>(context_, types_);
     batch->add_next(s, scan_, records_max);
   }
   const auto bytes_before = batch->bytes_read();
@@ -21,7 +21,7 @@ std::uint64_t state_check::step(const snapshot& s, std::uint64_t records_max, ro
     return bytes;
   }
   for (const auto& a : batch->aggregates()) {
-    if (s.get(table::state, a.key) != a.stored) continue;  // an erasure may have changed its events, too
+    if (s.get(table::state, a.key) != a.stored) continue;  // skips a changed row, whose events an erasure may also have changed
     ++found.compared;
     const auto before = found.differing;
     if (!a.error.empty())

@@ -14,11 +14,12 @@ namespace crema::storage {
 
 namespace {
 
-// Index keys begin with a value, not with their owner, so clearing walks the whole index. Passing over a key costs little.
+// Index keys begin with a value, not with the id of their index, so clearing one index has to scan the keys of all indexes. Skipping a key
+// is cheap, so a step may examine this many keys for each key that it may erase.
 constexpr std::uint64_t keys_examined_per_erased = 16;
 constexpr std::uint64_t catching_up_factor_max = 8;
 
-// First byte of build_state::next while clearing: the table that the rest is a key of.
+// While clearing, the first byte of build_state::next says what is being cleared. The remaining bytes are the key at which to resume.
 constexpr char clearing_order = 'o', clearing_rows = 'r', clearing_index = 'i';
 
 bool is_entry_of(const derived_ref& what, std::string_view index_key) {
@@ -45,7 +46,8 @@ bool build::finished() const noexcept {
          (state_.phase == build_phase::filling && is_view && follows_all_shards(*declared_->view, place_));
 }
 
-// The journal and the index grow while they are walked. A step of a fixed size might never reach their end.
+// Enlarges a step by the growth of the journal since the last step. The journal and the index grow during a build, so steps of a fixed size
+// might never reach their end.
 std::uint64_t build::with_growth(std::uint32_t size) {
   const auto end = next_sequence(*store_.read());
   const auto appended = end - journal_end_.value_or(end);
@@ -74,7 +76,8 @@ commit_item build::note_failure() {
   return item;
 }
 
-// Commands already write entries of a changed finder's new declaration. Erasing those too is harmless: filling writes them again.
+// One step of deleting the old data of a changed or removed view or index. Concurrent commands may already have written index entries in
+// the new form. Erasing those too is harmless, because the filling phase writes them again.
 build_state build::clear(commit_item& item, std::uint64_t size) const {
   auto state = state_;
   const auto where = state.of.collection;
@@ -107,16 +110,17 @@ build_state build::clear(commit_item& item, std::uint64_t size) const {
     return state;
   }
   if (!state.of.finder)
-    for (auto& key : {checkpoint_key(where.id), view_number_key(where.id), row_count_key(where)}) item.meta.emplace_back(key, "");
+    for (auto& key : {checkpoint_key(where.id), view_counter_key(where.id), row_count_key(where)}) item.meta.emplace_back(key, "");
   if (state.phase == build_phase::removing) return state.entering(build_phase::complete);
   state = state.entering(build_phase::filling);
   state.total = state.of.finder ? read_number(*now, table::meta, row_count_key(where)).value_or(0) : next_sequence(*now) - 1;
   return state;
 }
 
-// A lost thread would keep a snapshot on its stack for ever. So the records are read first, and the projection stays a member.
+// If a projection hangs, the watchdog abandons its thread, and a snapshot on that thread's stack would stay open forever. So the records
+// are read before any projection runs, and the projection, which has its own snapshot, is a member.
 build_state build::fill_view(commit_item& item, std::uint64_t size) try {
-  if (spans_shards(*declared_->view, place_)) return state_.entering(build_phase::complete);  // its first shard has its rows
+  if (spans_shards(*declared_->view, place_)) return state_.entering(build_phase::complete);  // only the view's first shard stores rows
   if (!view_) view_ = std::make_unique<projection>(std::vector{declared_->view}, store_);
   auto state = state_;
   journal_follower log(types_, view_->position());
@@ -134,20 +138,21 @@ build_state build::fill_view(commit_item& item, std::uint64_t size) try {
   state.done = view_->position() - 1;
   return state;
 } catch (...) {
-  view_.reset();  // with the changes of this step
+  view_.reset();  // also discards the changes of this step
   throw;
 }
 
-// An entity replaces its own row before it decides. Whichever replacement comes second finds the row changed, and is skipped.
-// After an error of `evolve`, the other rows are still replaced, but the stored position stays before that aggregate.
+// One step of rebuilding a context's outdated states. An active aggregate may rebuild its own row at the same time; the second of the two
+// writes finds the row changed, and is skipped. If `evolve` throws for one aggregate, the other rows are still replaced, but the stored
+// progress stays before the failed aggregate.
 build_state build::fill_states(commit_item& item, std::uint32_t size) {
-  constexpr std::uint32_t cost_of_a_record = 4;  // it is read by itself, unlike those of a view
+  constexpr std::uint32_t cost_of_a_record = 4;  // records are read one by one, which costs more than a view's sequential scan
   const auto records = std::max(size / cost_of_a_record, 1U);
-  auto states = std::move(states_);  // an exception discards it
+  auto states = std::move(states_);  // moved out, so that an exception discards the batch
   if (!states) {
     if (fold_error_.empty()) scanned_ = {state_.next, state_.last_id, true, state_.done};
     if (scanned_.has_ended) throw std::runtime_error(fold_error_);
-    states = std::make_unique<refold>(*declared_->states, types_);
+    states = std::make_unique<state_rebuild>(*declared_->states, types_);
     states->add_next(*store_.read(), scanned_, records);
   }
   if (!states->advance(store_, records)) {
@@ -163,12 +168,13 @@ build_state build::fill_states(commit_item& item, std::uint32_t size) {
   auto state = state_;
   state.next = scanned_.next;
   state.done = scanned_.examined;
-  state.total = std::max(state.total, state.done + 1);  // the estimate lacks archived rows
+  state.total = std::max(state.total, state.done + 1);  // the estimate does not include archived rows
   return state;
 }
 
-// A command may change a row between this snapshot and the commit. So the snapshot only chooses the rows, and proves that they can be
-// read. Their entries are made inside the commit, from the rows as they are then. After that, each change of a row keeps them up.
+// A command may change a row between this snapshot and the commit. So the snapshot only selects the rows, and proves that they can be
+// decoded. Their index entries are computed inside the commit, from the rows as they are then. Afterwards, each change of a row maintains
+// its entries.
 build_state build::fill_index(commit_item& item, std::uint32_t size) const {
   auto state = state_;
   const auto where = state.of.collection;
@@ -188,7 +194,7 @@ build_state build::fill_index(commit_item& item, std::uint32_t size) const {
   state.done += ids.size();
   state.total = std::max(state.total, state.done);
 
-  item.before_commit = [where, &resource, finder = *state.of.finder, ids = std::move(ids)](transaction& tx) {
+  item.before_commit = [where, &resource, finder = *state.of.finder, ids = std::move(ids)](write_transaction& tx) {
     std::vector<std::string> keys;
     for (const auto id : ids)
       if (const auto row = read_row(tx, *resource.row, where, id))

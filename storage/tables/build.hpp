@@ -1,14 +1,15 @@
-// Builds or removes one view or one finder's index, or refolds one context's states, in bounded steps while commands go on. docs/adr/0094
+// A build creates or removes one view or one index, or rebuilds one context's states. It works in bounded steps while the node continues to
+// handle commands (docs/adr/0094).
 //
-// Each step is one commit that also stores how far the build has come, so a new object goes on after a crash at any point.
-// Belongs to one thread at a time. Called by actors/background/builder.cpp.
+// Each step is one commit that also stores the build's progress, so a new object can resume after a crash at any point.
+// actors/background/builder.cpp drives the builds. Only one thread at a time may use an object.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <optional>
 
-#include "storage/states/refold.hpp"
+#include "storage/states/state_rebuild.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/projection.hpp"
 
@@ -16,18 +17,20 @@ namespace crema::storage {
 
 class build {
  public:
-  /// `from` is one of unfinished_builds(), after plan_builds() with the catalog's system. The other arguments outlive it.
+  /// `from` must be an element of unfinished_builds(), read after plan_builds() has run for the catalog's system. The other arguments must
+  /// outlive this object.
   build(build_state from, const derived_catalog& catalog, const store& s, const type_catalog& types);
 
-  /// As of the last step.
+  /// The build's progress as of the last step.
   const build_state& state() const noexcept { return state_; }
-  /// Whether no step is left. A view that spans shards is then still to be filled, by the actor that follows them.
+  /// Whether no step is left. A view that spans shards is still empty at that point; the projector that follows all shards fills it.
   bool finished() const noexcept;
 
-  /// The next step, of `size` records, rows or entries; up to eight times that under load. It must be committed before the next call.
-  /// Throws what the store or a projection throws; then nothing has changed, and the step may be tried again.
+  /// Prepares the next step, which covers `size` records, rows or entries, or up to eight times as many if the journal is growing. The
+  /// caller must commit the step before the next call. Passes on exceptions from the store or a projection; nothing has changed then, and
+  /// the step may be tried again.
   commit_item step(std::uint32_t size);
-  /// After step() threw: the commit that tells readers and operators so.
+  /// Call it after step() has thrown. Returns the commit that marks the build as failed, for readers and operators to see.
   commit_item note_failure();
 
  private:
@@ -38,18 +41,19 @@ class build {
   build_state fill_states(commit_item& item, std::uint32_t size);
 
   build_state state_;
-  const derived_catalog::entry* declared_;  // null: it is being removed
+  const derived_catalog::entry* declared_;  // null if the view or index is being removed
   const store& store_;
   const type_catalog& types_;
   const shard_position place_;
-  std::optional<std::uint64_t> journal_end_;  // at the last step
-  std::unique_ptr<projection> view_;          // while a view is filling
-  std::unique_ptr<refold> states_;            // those that need more than one step
-  refold::scan scanned_;                      // up to their end
-  std::string fold_error_;                    // the first one
+  std::optional<std::uint64_t> journal_end_;  // the journal's next sequence at the last step
+  std::unique_ptr<projection> view_;          // set while a view is being filled
+  std::unique_ptr<state_rebuild> states_;     // the current batch of states, if it needs more than one step
+  state_rebuild::scan scanned_;               // the scan's position after the current batch
+  std::string fold_error_;                    // the first error of `evolve`; empty if there was none
 };
 
-/// A view that has failed becomes a failed build, which resumes at the view's checkpoint. Once this is stored, reads are refused.
+/// Returns the build state for a view whose projection has failed: a failed build that resumes at the view's checkpoint. Once this state is
+/// stored, reads of the view are rejected.
 build_state state_after(const view_failure& failure, const snapshot& s);
 
 }  // namespace crema::storage

@@ -15,7 +15,8 @@ build_state decode_build_state(std::string_view bytes) {
   b.name = in.bytes();
   b.fingerprint = in.fixed64();
   b.phase = static_cast<build_phase>(in.byte());
-  if (b.phase > build_phase::removing) throw decode_error("a build is in an unknown phase");
+  if (b.phase > build_phase::removing)
+    throw decode_error("the stored progress of building a view or an index is damaged: it has an unknown phase");
   b.failed = in.byte() != 0;
   b.done = in.varint();
   b.total = in.varint();
@@ -71,7 +72,7 @@ std::vector<build_state> read_build_states(const snapshot& s) {
   return all;
 }
 
-bool is_refolding(const snapshot& s, const context_declaration& context) {
+bool is_rebuilding_states(const snapshot& s, const context_declaration& context) {
   const auto state = read_build_state(s, {context.resource->id});
   return state && state->phase != build_phase::complete;
 }

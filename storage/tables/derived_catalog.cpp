@@ -5,7 +5,7 @@
 #include "core/declaration/derived_definition.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
-#include "storage/states/refold.hpp"
+#include "storage/states/state_rebuild.hpp"
 
 namespace crema::storage {
 
@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::int64_t read_again_after_ms = 1000;
 
-// `filling` is not needed where there is nothing to fill from.
+// The initial build state for a new or changed declaration. The build is complete at once if there are no data to build from.
 build_state first_state(const snapshot& s, const derived_catalog::entry& declared, bool has_old_entries) {
   const auto& of = declared.complete.of;
   const auto records = next_sequence(s) - 1;
@@ -35,7 +35,7 @@ derived_catalog::derived_catalog(const system_declaration& system) : types_(syst
   const auto add = [&](const derived_ref& what, std::string name, const std::string& of_view, const std::string& of_finder, entry e) {
     const auto fingerprint = [&](const std::string& description) { return checksum(what.key() + '\n' + description, 0) | 1U; };  // never 0
     e.complete = {what, std::move(name), fingerprint(of_view + of_finder)};
-    e.in_requests = system.microservices.empty() ? e.complete.fingerprint : fingerprint(e.complete.name + of_finder);
+    e.request_fingerprint = system.microservices.empty() ? e.complete.fingerprint : fingerprint(e.complete.name + of_finder);
     entries_.emplace(what, std::move(e));
   };
   const auto add_finders = [&](const std::string& of_view, entry e) {
@@ -75,11 +75,11 @@ const derived_catalog::entry* derived_catalog::find(collection_id from, const fi
 
 std::uint64_t derived_catalog::fingerprint_of(collection_id from, const finder_declaration* finder) const noexcept {
   const auto* const declared = find(from, finder);
-  return declared == nullptr || declared->states != nullptr ? 0 : declared->in_requests;
+  return declared == nullptr || declared->states != nullptr ? 0 : declared->request_fingerprint;
 }
 
 bool derived_catalog::has(std::uint64_t fingerprint) const noexcept {
-  return fingerprint == 0 || std::ranges::any_of(entries_, [&](const auto& e) { return e.second.in_requests == fingerprint; });
+  return fingerprint == 0 || std::ranges::any_of(entries_, [&](const auto& e) { return e.second.request_fingerprint == fingerprint; });
 }
 
 std::optional<build_state> derived_catalog::state_of(const snapshot& s, const derived_ref& what) const {
@@ -88,25 +88,26 @@ std::optional<build_state> derived_catalog::state_of(const snapshot& s, const de
   return state && state->fingerprint == declared->complete.fingerprint ? state : std::nullopt;
 }
 
-std::optional<rejection> derived_catalog::refusal(const snapshot& s, collection_id from, const finder_declaration* finder) const {
+std::optional<rejection> derived_catalog::rejection_for(const snapshot& s, collection_id from, const finder_declaration* finder) const {
   if (finder != nullptr)
-    if (auto of_view = refusal(s, from)) return of_view;
+    if (auto of_view = rejection_for(s, from)) return of_view;
   const auto* const declared = find(from, finder);
   if (declared == nullptr) return std::nullopt;
-  // States of another version can be read: they are those on which the leader decides.
+  // A context's states may be read even if another version of the context computed them, unless a rebuild is in progress. They are still
+  // the states on which the leader decides commands.
   const auto& of = declared->complete.of;
   const auto state = of.is_states() ? read_build_state(s, of) : state_of(s, of);
   if (!state) return of.is_states() || next_sequence(s) == 1 ? std::nullopt : std::optional(declaration_mismatch());
   if (state->phase == build_phase::complete) return std::nullopt;
   auto detail = "/" + declared->complete.name + (state->failed ? " is incomplete: " : " is being built: ") + state->progress() + ".";
-  if (state->failed) detail += " The next step failed and is retried; the node's log says why.";
+  if (state->failed) detail += " The last build step failed and will be retried; the node's log file says why.";
   return rejection{rejection_kind::building, std::move(detail), {}, read_again_after_ms};
 }
 
 result<std::optional<std::string>> derived_catalog::read_row(const snapshot& s, collection_id from, std::uint64_t id,
                                                              std::uint32_t fold_max) const {
   using found = std::optional<std::string>;
-  const auto why = refusal(s, from);
+  const auto why = rejection_for(s, from);
   if (!why) return found(s.get(table_of(from), row_key(from, id)));
   if (from.view || !state_of(s, {from})) return *why;
   const auto& context = *find({from})->states;
@@ -114,7 +115,7 @@ result<std::optional<std::string>> derived_catalog::read_row(const snapshot& s, 
     const auto row = s.get(table::state, row_key(where, id));
     if (!row) continue;
     if (!is_outdated(context, *row)) return where == from ? found(row) : found();
-    refold again(context, types_);
+    state_rebuild again(context, types_);
     again.add(row_key(where, id), *row);
     const auto& a = again.aggregates().front();
     if (a.header.version > fold_max || !again.advance(s, fold_max) || !a.error.empty()) return *why;
@@ -125,23 +126,26 @@ result<std::optional<std::string>> derived_catalog::read_row(const snapshot& s, 
 
 rejection declaration_mismatch() {
   return {rejection_kind::building,
-          "The leader declares this view or finder differently, or not at all. It is built when a node of this version leads.",
+          "The shard's leader runs a version that declares this view or finder differently, or not at all, so it cannot be read yet. It is "
+          "built once a node with this version becomes the leader.",
           {},
           read_again_after_ms};
 }
 
-// The finders of a view that is being built get their entries with its rows, so they have no build of their own.
+// Unfinished builds are resumed if their declaration is unchanged. The indexes of a view that is being built get their entries together
+// with the view's rows, so they have no build of their own.
 std::map<derived_ref, std::optional<build_state>> changed_builds(const snapshot& now, const system_declaration& system) {
   const derived_catalog catalog(system);
   std::map<derived_ref, build_state> stored, planned;
   for (auto& state : read_build_states(now)) stored.emplace(state.of, std::move(state));
-  for (const auto& [what, declared] : catalog.entries())  // a context's first version is not stored
+  for (const auto& [what, declared] : catalog.entries())  // version 1 of a context has no stored build state
     if (what.is_states()) stored.try_emplace(what, build_state{what, declared.complete.name, 1});
 
   const auto finders_differ = [&](collection_id view) {
     const auto is_changed = [&](const auto& s) {
       const auto* const declared = catalog.find(s.first);
-      const bool is_half_built = s.first.finder && s.second.phase != build_phase::complete;  // its view has failed meanwhile
+      // An unfinished index counts as changed. It is left over if the view failed while the index was being built.
+      const bool is_half_built = s.first.finder && s.second.phase != build_phase::complete;
       return s.first.collection == view && (declared == nullptr || declared->complete.fingerprint != s.second.fingerprint || is_half_built);
     };
     const auto is_new = [&](const auto& e) { return e.first.collection == view && !stored.contains(e.first); };
@@ -155,17 +159,17 @@ std::map<derived_ref, std::optional<build_state>> changed_builds(const snapshot&
 
   for (const auto& [what, declared] : catalog.entries()) {
     const auto old = stored.find(what);
-    bool goes_on = old != stored.end() && old->second.fingerprint == declared.complete.fingerprint;
-    if (goes_on && what.collection.view && !what.finder && old->second.phase == build_phase::filling)
-      goes_on = !finders_differ(what.collection);
-    auto state = follows_its_view(what) ? declared.complete : goes_on ? old->second : first_state(now, declared, old != stored.end());
+    bool resumes = old != stored.end() && old->second.fingerprint == declared.complete.fingerprint;
+    if (resumes && what.collection.view && !what.finder && old->second.phase == build_phase::filling)
+      resumes = !finders_differ(what.collection);
+    auto state = follows_its_view(what) ? declared.complete : resumes ? old->second : first_state(now, declared, old != stored.end());
     state.name = declared.complete.name;
     planned.emplace(what, std::move(state));
   }
   std::map<derived_ref, std::optional<build_state>> changed;
   for (const auto& [what, old] : stored) {
     if (planned.contains(what)) continue;
-    if (what.is_states()) {  // of a removed context, whose rows stay: they are folded again if it comes back
+    if (what.is_states()) {  // a removed context: its rows stay, and are rebuilt if the context is declared again
       planned.emplace(what, build_state{what, old.name});
       continue;
     }
@@ -179,7 +183,7 @@ std::map<derived_ref, std::optional<build_state>> changed_builds(const snapshot&
   return changed;
 }
 
-void plan_builds(transaction& tx, const system_declaration& system) {
+void plan_builds(write_transaction& tx, const system_declaration& system) {
   for (const auto& [what, state] : changed_builds(tx, system))
     state ? tx.put(table::meta, what.key(), state->encode()) : tx.erase(table::meta, what.key());
 }

@@ -9,8 +9,8 @@
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/values/nested.hpp"
-#include "recovery/tables/history.hpp"
 #include "recovery/tables/lost_records.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/not_current.hpp"
 #include "storage/layout/layout.hpp"
@@ -25,26 +25,26 @@ void check_version(const snapshot& s) {
   if (!s.get(table::meta, "format")) throw_format_error("there is no crema data here; give the right directory with --data");
   const auto version = read_number(s, table::meta, "format").value_or(0);
   if (version == format_version) return;
-  throw_format_error("this data has format " + std::to_string(version) + ", this crema reads format " + std::to_string(format_version) +
-                     "; use the crema that wrote it, or start with another --data directory");
+  throw_format_error("this data has format " + std::to_string(version) + ", but this crema reads format " + std::to_string(format_version) +
+                     "; use the version of crema that wrote the data, or start with another --data directory");
 }
 
-// Key and values. FROZEN.
+// The key in `meta` that marks an unfinished initialization, and its possible values. FROZEN.
 constexpr std::string_view making_key = "making", making_restored = "restored", making_views = "views";
 
-void refuse_unfinished_restore(const snapshot& s) {
+void reject_unfinished_restore(const snapshot& s) {
   if (being_created(s) == initialization::restored) throw unfinished_restore_error();
 }
 
-void check_origin(const snapshot& s, const system_declaration& system) {
+void check_system_name(const snapshot& s, const system_declaration& system) {
   const auto written_by = std::string(s.get(table::meta, "system").value_or(""));
   if (written_by != system.name)
     throw_format_error("this data belongs to the system '" + written_by + "', not '" + system.name +
-                       "'; name that system, or choose another --data directory");
-  refuse_unfinished_restore(s);
+                       "'; give the name of the system that the data belongs to, or choose another --data directory");
+  reject_unfinished_restore(s);
 }
 
-constexpr std::string_view microservices_key = "microservices", spare_microservices_key = "spareMicroservices";  // FROZEN
+constexpr std::string_view microservices_key = "microservices", reserved_shard_ranges_key = "reservedShardRanges";  // FROZEN
 
 std::vector<std::string> pieces_of(std::string_view text, char separator) {
   std::vector<std::string> all;
@@ -55,11 +55,11 @@ std::vector<std::string> pieces_of(std::string_view text, char separator) {
 
 std::vector<std::string> stored_groups(const snapshot& s) { return pieces_of(s.get(table::meta, microservices_key).value_or(""), ','); }
 
-shard_id stored_untaken(const snapshot& s) {
-  return static_cast<shard_id>(read_number(s, table::meta, spare_microservices_key).value_or(0));
+shard_id stored_reserved_ranges(const snapshot& s) {
+  return static_cast<shard_id>(read_number(s, table::meta, reserved_shard_ranges_key).value_or(0));
 }
 
-// By context: the first one of its group.
+// Maps each context to the first context of its group, which identifies the microservice.
 std::map<std::string, std::string> microservices_by_context(const std::vector<std::string>& groups) {
   std::map<std::string, std::string> all;
   for (const auto& group : groups)
@@ -72,29 +72,31 @@ void check_split(const snapshot& s, const system_declaration& system) {
   const auto stored = s.get(table::meta, microservices_key);
   throw_format_error(
       (stored ? "this data is split into the microservices " + std::string(*stored) : "this data is not split into microservices") +
-      with_program_name("; set cluster.contexts, cluster.microservices and cluster.spareMicroservices back, and list each added "
+      with_program_name("; set cluster.contexts, cluster.microservices and cluster.reservedShardRanges back, and list each added "
                         "microservice in cluster.addedMicroservices. Only 'crema restore --microservices' changes the split"));
 }
 
-// A shared shard has no aggregates, and its replicas run different versions of the system.
-void record_declaration(transaction& tx, const system_declaration& system, shard_position in) {
+// Stores the system's declaration, and plans the builds that it needs. A shard that all microservices share stores no schema, because it
+// has no aggregates and its replicas run different versions of the system.
+void record_declaration(write_transaction& tx, const system_declaration& system, shard_position in) {
   if (!system.microservices.empty()) {
     tx.put(table::meta, microservices_key, split_text(system));
-    tx.put(table::meta, spare_microservices_key, number_key(untaken_microservices(system)));
+    tx.put(table::meta, reserved_shard_ranges_key, number_key(untaken_microservices(system)));
   }
   if (!is_shared_shard(system, in)) record_schema(tx, system);
   plan_builds(tx, system);
 }
 
-void put_beginnings(transaction& tx, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history,
-                    shard_position in) {
+void put_initial_metadata(write_transaction& tx, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_timeline,
+                          shard_position in) {
   const bool succeeds_lost_shard = tx.get(table::meta, pending_recovery::key) && tx.count(table::journal) == 0;
-  if (!is_empty(tx) && !succeeds_lost_shard)  // whatever else has entries has had a format from its first commit on
+  // A store gets its format version in its first commit, so other entries without one mean damage.
+  if (!is_empty(tx) && !succeeds_lost_shard)
     throw storage_error(storage_errc::corrupt, "this data is incomplete: it has no format version; restore a backup into a new directory");
   tx.put(table::meta, "format", number_key(format_version));
   tx.put(table::meta, "system", system.name);
   tx.put(table::meta, "partitions", number_key(partitions));
-  tx.put(table::meta, "history", to_hex(number_key(new_history)));
+  tx.put(table::meta, "timeline", to_hex(number_key(new_timeline)));
   put_shard_position(tx, in);
 }
 
@@ -139,10 +141,10 @@ bool is_empty(const snapshot& s) {
   return true;
 }
 
-void prepare_to_restore(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history,
+void prepare_to_restore(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_timeline,
                         shard_position in) {
   const auto tx = s.write();
-  put_beginnings(*tx, system, partitions, new_history, in);
+  put_initial_metadata(*tx, system, partitions, new_timeline, in);
   tx->put(table::meta, making_key, making_restored);
   record_declaration(*tx, system, in);
   tx->commit();
@@ -153,7 +155,7 @@ shard_position read_shard_position(const snapshot& s) {
           static_cast<shard_id>(read_number(s, table::meta, "shards").value_or(1))};
 }
 
-void put_shard_position(transaction& tx, shard_position in) {
+void put_shard_position(write_transaction& tx, shard_position in) {
   tx.put(table::meta, "shard", number_key(in.shard));
   tx.put(table::meta, "shards", number_key(in.shards));
 }
@@ -179,7 +181,7 @@ void split_as_stored(system_declaration& system, const snapshot& s) try {
   auto groups = stored_groups(s);
   if (groups.empty() || s.get(table::meta, "system") != system.name) return;
   for (const auto& context : contexts_new_to_split(s, system)) groups.front() += "+" + context;
-  split_into_microservices(system, split_with(groups, stored_untaken(s)));
+  split_into_microservices(system, split_with(groups, stored_reserved_ranges(s)));
 } catch (const std::invalid_argument& e) {
   throw_format_error(std::string("this version cannot read the stored microservices: ") + e.what());
 }
@@ -189,14 +191,16 @@ bool is_shard_of(const snapshot& s, const context_declaration& context) {
   const auto in = read_shard_position(s);
   for (shard_id index = 0; index < groups.size(); ++index)
     if (std::ranges::count(pieces_of(groups[index], '+'), context.stored_name) > 0)
-      return microservice_position{index, static_cast<shard_id>(groups.size()) + stored_untaken(s)}.shards(in.shards).contains(in.shard);
+      return microservice_position{index, static_cast<shard_id>(groups.size()) + stored_reserved_ranges(s)}.shards(in.shards).contains(
+          in.shard);
   return groups.empty();
 }
 
-// Either side may know of microservices that were added after those of the other, unless the shard belongs to one of them.
+// Either the stored data or `system` may list microservices that the other does not have yet. That does not count as a changed split,
+// unless this shard belongs to one of those microservices.
 bool has_split_changed(const snapshot& s, const system_declaration& system) {
   const auto before = stored_groups(s), now = microservice_groups(system);
-  if (before.size() + stored_untaken(s) != count_ranges(system)) return true;
+  if (before.size() + stored_reserved_ranges(s) != count_ranges(system)) return true;
   for (std::size_t i = 0; i < std::min(before.size(), now.size()); ++i)
     if (pieces_of(before[i], '+').front() != pieces_of(now[i], '+').front()) return true;
   if (is_shared_shard(system, read_shard_position(s)) && stored_digest(s) != 0) return true;
@@ -229,7 +233,7 @@ void check_fixed_settings(const snapshot& s, const system_declaration& system) {
     if (const auto stored = s.get(table::meta, std::string(fixed_setting_prefix) + name);
         stored && *stored != text && has_canonical_text(s, system))
       throw_format_error("this data was recorded with " + name + "='" + std::string(*stored) +
-                         "', which cannot change; set it back from '" + text + "'");
+                         "', which cannot change; use that value instead of '" + text + "'");
 }
 
 void store_fixed_settings(store& s, const fixed_settings& wanted) {
@@ -239,25 +243,26 @@ void store_fixed_settings(store& s, const fixed_settings& wanted) {
   tx->commit();
 }
 
-void prepare(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history, shard_position in) {
+void prepare(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_timeline, shard_position in) {
   const auto tx = s.write();
-  refuse_unfinished_restore(*tx);
+  reject_unfinished_restore(*tx);
   if (being_created(*tx) == initialization::views)
     throw_format_error(with_program_name("a rebuild of this data's views was not finished; run 'crema verify --rebuild-views' on it"));
   if (tx->get(table::meta, "format")) {
     check_version(*tx);
-    check_origin(*tx, system);
+    check_system_name(*tx, system);
     check_split(*tx, system);
     const auto stored = read_number(*tx, table::meta, "partitions").value_or(0);
     if (stored != partitions)
       throw_format_error("this data was made with node.partitions = " + std::to_string(stored) +
-                         ", which cannot change; set it back from " + std::to_string(partitions));
+                         ", which cannot change; use that value instead of " + std::to_string(partitions));
     if (const auto place = read_shard_position(*tx); place.shard != in.shard || place.shards != in.shards)
       throw_format_error("these data are shard " + std::to_string(place.shard) + " of " + std::to_string(place.shards) +
-                         ", which cannot change; set cluster.shards back from " + std::to_string(in.shards));
-    if (is_backup(*tx)) begin_history(*tx, new_history);
+                         ", and the number of shards cannot change; set cluster.shards back to that number from " +
+                         std::to_string(in.shards));
+    if (is_backup(*tx)) begin_timeline(*tx, new_timeline);
   } else {
-    put_beginnings(*tx, system, partitions, new_history, in);
+    put_initial_metadata(*tx, system, partitions, new_timeline, in);
   }
   record_declaration(*tx, system, in);
   tx->commit();
@@ -265,14 +270,14 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
 
 void check_format(const snapshot& s, const system_declaration& system) {
   check_version(s);
-  check_origin(s, system);
+  check_system_name(s, system);
   check_split(s, system);
   check_schema(s, system);
 }
 
 type_catalog catalog_of_source(const snapshot& s, const system_declaration& system) {
   check_version(s);
-  check_origin(s, system);
+  check_system_name(s, system);
   check_schema_to_restore(s, system);
   return system.catalog();
 }
@@ -283,11 +288,11 @@ std::uint16_t partitions_of(const store& s) {
   return static_cast<std::uint16_t>(*n);
 }
 
-std::optional<std::string> find_history(const store& s) { return std::optional<std::string>(s.read()->get(table::meta, "history")); }
+std::optional<std::string> find_timeline(const store& s) { return std::optional<std::string>(s.read()->get(table::meta, "timeline")); }
 
-std::string history_of(const store& s) {
-  auto id = find_history(s);
-  if (!id) throw_format_error("this data has no history id, so it is incomplete; restore it from a backup");
+std::string timeline_of(const store& s) {
+  auto id = find_timeline(s);
+  if (!id) throw_format_error("this data has no timeline id, so it is incomplete; restore it from a backup");
   return *std::move(id);
 }
 

@@ -1,4 +1,4 @@
-// The metadata of a data directory: format version, system, partitions, history, and the declaration it was written with.
+// The metadata of a data directory: format version, system, partitions, timeline, and the declaration it was written with.
 #pragma once
 
 #include <cstdint>
@@ -24,55 +24,62 @@ void end_initialization(store& s);
 /// Initializes a new directory, or checks that an existing one matches this system, format and partition count, and that the declaration is
 /// compatible with its data (stored_schema.hpp). Stores the declaration. Throws storage_error: format (names the mismatch and the fix; also
 /// for an unfinished restore or rebuild), corrupt (the initial metadata are missing).
-void prepare(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history, shard_position in = {});
+void prepare(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_timeline, shard_position in = {});
 /// Like prepare(), for an empty restore target. Marks the restore as unfinished.
-void prepare_to_restore(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history,
+void prepare_to_restore(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_timeline,
                         shard_position in = {});
 
-/// Runs the checks of prepare() without writing. Allows an unfinished rebuild of the views.
+/// Runs the checks of prepare() without writing. Unlike prepare(), it accepts an unfinished rebuild of the views.
 void check_format(const snapshot& s, const system_declaration& system);
-/// The same for the source of a restore, of which only the journal is read. Returns what decodes it.
+/// Like check_format(), for the source of a restore, of which only the journal is read. Returns the type catalog that decodes that journal.
 type_catalog catalog_of_source(const snapshot& s, const system_declaration& system);
 
 /// The shard number and shard count of these data.
 shard_position read_shard_position(const snapshot& s);
-void put_shard_position(transaction& tx, shard_position in);
+void put_shard_position(write_transaction& tx, shard_position in);
 
-/// Shards have the declarations of their own versions, and some have none. Returns the one that knows of the most microservices.
+/// Returns the shard whose stored declaration knows the most microservices. Shards can differ, because each stores the declaration of the
+/// version that last ran it, and some shards store none.
 std::size_t shard_with_latest_declaration(std::span<const store* const> shards);
-/// The stored names of the contexts that the split of these data lacks. Empty if they are not split.
+/// The stored names of the contexts that `system` declares, but that the stored data do not assign to any microservice. Empty if the data
+/// are not split into microservices.
 std::vector<std::string> contexts_new_to_split(const snapshot& s, const system_declaration& system);
-/// Splits the system as these data are, if they are. A context that is new to them joins the first microservice. Throws storage_error.
+/// Splits `system` into the same microservices as the stored data, if the data are split. A context that the stored split does not mention
+/// joins the first microservice. Throws storage_error.
 void split_as_stored(system_declaration& system, const snapshot& s);
-/// Whether this shard may have aggregates of the context: its data are not split, or it belongs to the context's microservice.
+/// Whether this shard may have aggregates of the context: either the data are not split into microservices, or the shard belongs to the
+/// context's microservice.
 bool is_shard_of(const snapshot& s, const context_declaration& context);
-/// Whether an aggregate of these data would be in another microservice of this system.
+/// Whether `system` is split into microservices differently than the stored data, so that an aggregate would belong to another
+/// microservice.
 bool has_split_changed(const snapshot& s, const system_declaration& system);
 
-/// Whether rows store their creation time. Shards allocate numbers independently, so only times can order rows across shards. Data that
-/// were always in one shard need none.
+/// Whether rows store their creation time. Shards allocate ids independently, so only times can order rows across shards. Data that were
+/// always in one shard need no creation times.
 bool keeps_creation_times(const snapshot& s);
-/// For a store that is being restored from `from`, before it gets its rows.
+/// Makes `to` store creation times if `from` does. Call it when `to` is restored from `from`, before any row is written.
 void inherit_creation_times(store& to, const snapshot& from);
 
-/// The settings that give stored values their meaning (text_formats::settings), by name.
+/// The settings that determine how stored texts are normalized (text_formats::settings), by name. They must not change once such texts are
+/// stored.
 using fixed_settings = std::map<std::string, std::string>;
 fixed_settings read_fixed_settings(const snapshot& s);
-/// Throws storage_error (format) if the system has another value of one, and there are aggregates with text in a module's format.
+/// Throws storage_error (format) if a setting that determines how texts are normalized differs from its stored value. The change is allowed
+/// as long as no aggregate has a text that was normalized by such a setting.
 void check_fixed_settings(const snapshot& s, const system_declaration& system);
-/// Stores those that are new or have changed.
+/// Stores the settings that are new or have changed.
 void store_fixed_settings(store& s, const fixed_settings& wanted);
 
-/// No table has an entry, whatever `applied` says.
+/// Whether all tables are empty, apart from `applied`, which holds only the log position and cluster metadata.
 bool is_empty(const snapshot& s);
 
-/// Partitions of an existing directory; throws storage_error (format) where there is no crema data.
+/// The number of partitions with which the data were created. Throws storage_error (format) if the store has no Crema data.
 std::uint16_t partitions_of(const store& s);
 
-/// The id of an existing directory's history, 16 hexadecimal digits: made with the directory, and anew whenever records are lost, so that
-/// offsets of two histories can be told apart. Throws storage_error (format) where there is none.
-std::string history_of(const store& s);
-/// Like history_of(), but returns nullopt if no node has ever run on the data.
-std::optional<std::string> find_history(const store& s);
+/// Returns the timeline id, as 16 hexadecimal digits. The id is generated when the directory is created, and again whenever records are
+/// lost, so that offsets of two timelines cannot be confused. Throws storage_error (format) if the data have no timeline id.
+std::string timeline_of(const store& s);
+/// Like timeline_of(), but returns nullopt if no node has ever run on the data.
+std::optional<std::string> find_timeline(const store& s);
 
 }  // namespace crema::storage

@@ -22,11 +22,11 @@ std::string order_prefix(const view_declaration& view) { return global_view_pref
 std::string global_view_prefix(stored_id view) { return std::string(global_views_prefix) + std::to_string(to_number(view)) + "/"; }
 std::string rebuild_request_key(stored_id view) { return global_view_prefix(view) + "rebuild"; }
 
-bool takes_personal_data(const view_declaration& view) {
+bool may_have_personal_data(const view_declaration& view) {
   bool found = false;
-  const auto look = [&](const field_spec& f) { found = found || f.personal; };
-  for_each_field(view.resource.row->fields, look);  // it may have a principal
-  for (const auto& p : view.projections) for_each_field(p.event->fields, look);
+  const auto check_field = [&](const field_spec& f) { found = found || f.personal; };
+  for_each_field(view.resource.row->fields, check_field);  // a row can also get personal data from a record's principal
+  for (const auto& p : view.projections) for_each_field(p.event->fields, check_field);
   return found;
 }
 
@@ -37,7 +37,7 @@ bool reads_shard(const system_declaration& system, const view_declaration& view,
     for (const auto& c : system.contexts)
       if (const auto own = c.microservice.shards(shard.shards); c.evolver_of(*p.event) != nullptr)
         for (auto s = own.first; s < own.end(); ++s) recorders.set(s);
-    if (recorders.none()) return true;  // an event of no context may be anywhere
+    if (recorders.none()) return true;  // an event that no context declares may be in any shard
     recorders |= before;
   }
   return recorders.count() == 1 ? recorders[shard.shard] : !is_coordination_shard(system, shard.shard);
@@ -55,7 +55,7 @@ record_ptr reduced_for(const view_declaration& view, const journal_record& whole
   r->version = whole.version;
   r->causation = whole.causation;
   r->consumed = whole.consumed;
-  r->root = whole.root;
+  r->coordinator = whole.coordinator;
   r->fired = whole.fired;
   r->causes = whole.causes;
   if (whole.arrived_from)
@@ -67,15 +67,15 @@ record_ptr reduced_for(const view_declaration& view, const journal_record& whole
   return r;
 }
 
-shown_order shown_order::read(const snapshot& first_shard, const view_declaration& view) {
+applied_order applied_order::read(const snapshot& first_shard, const view_declaration& view) {
   const auto bytes = first_shard.get(table::meta, positions_key(view));
   if (!bytes) return {};
   wire::reader in(*bytes);
   return {in.varint(), in.varint()};
 }
 
-std::uint64_t shown_order::visit(std::span<const snapshot* const> shards, const view_declaration& view, const type_catalog& types,
-                                 std::uint64_t from, const std::function<bool(const record_ptr&)>& visit) {
+std::uint64_t applied_order::visit(std::span<const snapshot* const> shards, const view_declaration& view, const type_catalog& types,
+                                   std::uint64_t from, const std::function<bool(const record_ptr&)>& visit) {
   std::deque<record_finder> finders;
   for (const auto* const s : shards) finders.emplace_back(*s);
   const auto prefix = order_prefix(view);
@@ -102,7 +102,7 @@ global_view::global_view(const view_declaration& view, const store& first_shard,
       rows_({&view}, first_shard),
       sources_(read_shard_position(*first_shard.read()).shards),
       order_{new_build} {
-  rows_.on_visible([this](const journal_record& r) { shown_.push_back({r.shard, r.sequence}); });
+  rows_.on_applied([this](const journal_record& r) { applied_.push_back({r.shard, r.sequence}); });
   const auto now = first_shard.read();
   if (const auto bytes = now->get(table::meta, positions_key(view))) {
     wire::reader in(*bytes);
@@ -112,23 +112,23 @@ global_view::global_view(const view_declaration& view, const store& first_shard,
 }
 
 bool global_view::apply(const record_ptr& released) {
-  const auto before = shown_.size();
+  const auto before = applied_.size();
   rows_.apply(released);
   ++unwritten_;
-  return shown_.size() != before;
+  return applied_.size() != before;
 }
 
 std::optional<commit_item> global_view::take(bool always) {
-  auto item = always || !shown_.empty() || unwritten_ >= records_worth_a_checkpoint ? rows_.take_with_checkpoint() : rows_.take();
+  auto item = always || !applied_.empty() || unwritten_ >= records_worth_a_checkpoint ? rows_.take_with_checkpoint() : rows_.take();
   if (!item) return std::nullopt;
   unwritten_ = 0;
   wire::writer out;
-  for (const auto& [shard, sequence] : shown_) {
+  for (const auto& [shard, sequence] : applied_) {
     out.varint(shard);
     out.varint(sequence);
   }
-  if (!shown_.empty()) item->meta.emplace_back(order_prefix(view_) + number_key(order_.count), out.str());
-  order_.count += std::exchange(shown_, {}).size();
+  if (!applied_.empty()) item->meta.emplace_back(order_prefix(view_) + number_key(order_.count), out.str());
+  order_.count += std::exchange(applied_, {}).size();
   out.clear();
   out.varint(order_.build);
   out.varint(order_.count);

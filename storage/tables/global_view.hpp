@@ -1,8 +1,8 @@
-// A view without a placement, with several shards (docs/adr/0137). The first shard of its microservice has its rows, and projects the
-// merged journals of all.
+// A global view is a view that is built from the events of all shards, because it declares no placement that would keep each row within one
+// shard (docs/adr/0137). The first shard of the view's microservice stores all its rows, and builds them from the merged journals.
 //
-// The order of independent records depends on when they arrived, and cannot be derived again. So it is stored with the rows, for those who
-// must come to the same rows: `verify`, and the copy in another database. Format: docs/formats/tables.md.
+// The order of independent records depends on when they arrived, and cannot be derived again. So the order is stored with the rows, for
+// readers that must compute the same rows: `crema verify`, and the copy of the view in another database. Format: docs/formats/tables.md.
 #pragma once
 
 #include <cstdint>
@@ -17,44 +17,51 @@
 
 namespace crema::storage {
 
-/// What all of the view's own keys in the table `meta` begin with. FROZEN.
+/// The prefix of the view's keys in the table `meta`. FROZEN.
 std::string global_view_prefix(stored_id view);
 inline constexpr std::string_view global_views_prefix = "global/";
-/// Present: the view must be cleared and built again, because records have changed in some shard.
+/// The key in `meta` that requests a rebuild. While it exists, the view must be cleared and built again, because an erasure has changed
+/// records in some shard.
 std::string rebuild_request_key(stored_id view);
-/// Whether its rows may have personal data, or anything that is derived from them.
-bool takes_personal_data(const view_declaration& view);
+/// Whether the view's rows may contain personal data, or anything that is derived from personal data.
+bool may_have_personal_data(const view_declaration& view);
 
-/// Whether the view reads this shard's journal. If one shard records all of its events, their order needs no other.
+/// Whether the view reads this shard's journal. If a single shard records all of the view's events, the view reads only that shard.
+/// Otherwise it also reads the other shards that have aggregates, to establish the causal order.
 bool reads_shard(const system_declaration& system, const view_declaration& view, shard_position shard);
 
-/// The record without all that the view and its order do not need. The first shard may store it for a while, where no erasure looks.
+/// Returns a copy of the record with only what the view and the causal order need. The view's shard may store this copy while it waits for
+/// the record's causes. An erasure of personal data would not find it there, so it must carry no unnecessary personal data.
 record_ptr reduced_for(const view_declaration& view, const journal_record& whole);
 
-/// Which records a view has shown, in their order.
-struct shown_order {
-  std::uint64_t build = 0;  ///< differs each time that the view is built anew; 0: it has shown nothing
+/// The stored list of the records that a global view has applied, in the order in which it applied them.
+struct applied_order {
+  std::uint64_t build = 0;  ///< changes each time the view is rebuilt; 0 if the view has applied nothing
   std::uint64_t count = 0;
 
-  /// Throws decode_error.
-  static shown_order read(const snapshot& first_shard, const view_declaration& view);
-  /// Visits the records from the `from`th on, until `visit` returns false. Returns the number of the first one that it has not seen: less
-  /// than `count` also if a shard's snapshot lacks that record. Throws storage_error or decode_error.
+  /// Reads the build number and the count of applied records. Throws decode_error.
+  static applied_order read(const snapshot& first_shard, const view_declaration& view);
+  /// Visits the applied records from position `from` on, until `visit` returns false. Returns the position of the first record that was not
+  /// consumed. That is also less than `count` if a shard's snapshot does not have the next record yet. Throws storage_error or
+  /// decode_error.
   static std::uint64_t visit(std::span<const snapshot* const> shards, const view_declaration& view, const type_catalog& types,
                              std::uint64_t from, const std::function<bool(const record_ptr&)>& visit);
 };
 
-/// Belongs to one thread at a time. After an exception, discard it; a new one resumes from what was committed.
+/// Builds the rows of one global view. Only one thread at a time may use an object. After an exception, discard the object; a new one
+/// resumes from the last commit.
 class global_view {
  public:
-  /// `new_build`: see shown_order::build. Throws as projection does. All arguments outlive it.
+  /// `new_build` is the build number (applied_order::build) if the view has none yet. Throws as the constructor of projection does. All
+  /// arguments must outlive this object.
   global_view(const view_declaration& view, const store& first_shard, const type_catalog& types, std::uint64_t new_build);
 
   causal_merge& sources() noexcept { return sources_; }
-  /// Call it with each record that is taken from the sources. Returns whether the view has shown it. Throws as projection::apply().
+  /// Call it with each record that sources() releases. Returns whether the record had events for the view. Throws as projection::apply()
+  /// does.
   bool apply(const record_ptr& released);
-  /// The changes since the last call, with the positions. Nothing if there are none worth a commit, unless `always`. They must be committed
-  /// before the next apply().
+  /// Returns the changes since the last call, including the positions in all journals. Returns nullopt if the changes are not worth a
+  /// commit, unless `always` is true. The changes must be committed before the next apply().
   std::optional<commit_item> take(bool always);
 
  private:
@@ -62,9 +69,9 @@ class global_view {
   const type_catalog& types_;
   projection rows_;
   causal_merge sources_;
-  shown_order order_;
-  std::vector<record_ref> shown_;  // since the last take
-  std::size_t unwritten_ = 0;      // records, likewise
+  applied_order order_;
+  std::vector<record_ref> applied_;  // the records with events for the view since the last take()
+  std::size_t unwritten_ = 0;        // how many records were passed to apply() since the last commit
 };
 
 }  // namespace crema::storage

@@ -1,4 +1,5 @@
-// Where the offsets of the event feed have jumped in this shard: feed::offset_jump. In the table `meta`: docs/formats/tables.md.
+// Stores the points at which the event feed's offsets have jumped ahead in this shard after a recovery (feed::offset_jump). They are in the
+// table `meta`: docs/formats/tables.md.
 #pragma once
 
 #include <vector>
@@ -12,7 +13,7 @@ namespace crema::storage {
 
 inline std::string offset_jump_keys() { return std::string(feed_notes_prefix) + feed::offset_jumps_prefix; }
 
-/// Oldest first. Throws decode_error.
+/// Returns all offset jumps, oldest first. Throws decode_error.
 inline std::vector<feed::offset_jump> read_offset_jumps(const snapshot& s) {
   std::vector<feed::offset_jump> all;
   const auto prefix = offset_jump_keys();
@@ -22,8 +23,8 @@ inline std::vector<feed::offset_jump> read_offset_jumps(const snapshot& s) {
   return all;
 }
 
-/// Before the record with this sequence. The caller commits.
-inline void put_offset_jump(transaction& tx, std::uint64_t sequence, timestamp now) {
+/// Adds an offset jump before the record with this sequence. The caller must commit the transaction.
+inline void put_offset_jump(write_transaction& tx, std::uint64_t sequence, timestamp now) {
   const auto before = read_offset_jumps(tx);
   const auto jump = feed::offset_jump::after(before.empty() ? 0 : before.back().offset, sequence, static_cast<std::uint64_t>(now.ms));
   tx.put(table::meta, offset_jump_keys() + number_key(sequence), jump.encode());

@@ -13,7 +13,7 @@
 #include "core/encoding/codec.hpp"
 #include "storage/layout/implicit_entry.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/layout/used_numbers.hpp"
+#include "storage/layout/used_ids.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/write_set.hpp"
@@ -47,7 +47,7 @@ namespace crema::storage {
     row_store& all;
   } guarded(rows);
   const auto shown = r.events[event];
-  const event_meta meta{r.subject.id, r.sequence + event, r.at, r.principal};
+  const event_meta meta{static_cast<std::int64_t>(r.subject.id), r.sequence + event, r.at, r.principal};
   const auto identity = process::mix(process::mix(static_cast<std::uint64_t>(r.at.ms), r.subject.id), meta.offset);
   process::run_step({shown.type().name, view.name, 0, identity}, [&] { projection.apply(guarded, shown.data(), meta); });
 }
@@ -74,22 +74,23 @@ std::string view_group::checkpoint() const {
   return out.str();
 }
 
-// Rows changed since the last take, over those on disk.
+// The rows that have changed since the last take(), overlaid on the stored rows.
 class projection::overlay final {
  public:
   explicit overlay(const store& s) : store_(s), in_(read_shard_position(*s.read())), keeps_times_(keeps_creation_times(*s.read())) {}
 
-  /// One snapshot until the next take(): nothing else writes these views, and what was taken is written before more is shown.
+  /// Takes a snapshot, unless one is open. One snapshot is enough until the next take(): nothing else writes these views, and the taken
+  /// changes are committed before more records are applied.
   void begin() {
     if (!snapshot_) snapshot_ = store_.read();
   }
-  /// Rows that are made from now on come of a record of this time.
+  /// Sets the creation time for rows that are created from now on. `at` is the time of the record that is being applied.
   void set_time(timestamp at) { creation_time_ = keeps_times_ ? at : timestamp{}; }
   void end() { snapshot_.reset(); }
   bool empty() const { return rows_.empty(); }
   shard_position place() const noexcept { return in_; }
 
-  // The row_store of one view, for the time of one event.
+  // The row_store of one view, which exists while one event is applied.
   class rows_of final : public row_store {
    public:
     rows_of(overlay& all, const view_declaration& view) : all_(all), view_(view) {}
@@ -113,10 +114,10 @@ class projection::overlay final {
       const int delta = static_cast<int>(static_cast<bool>(e.row)) - static_cast<int>(e.was_there);
       if (delta != 0) item.row_delta.emplace_back(e.where, delta);
     }
-    for (const auto& [view, n] : numbers_) item.meta.emplace_back(view_number_key(view), number_key(n));
+    for (const auto& [view, n] : ids_) item.meta.emplace_back(view_counter_key(view), number_key(n));
     rows_.clear();
     places_.clear();
-    numbers_.clear();
+    ids_.clear();
     forget_index();
     return item;
   }
@@ -131,18 +132,18 @@ class projection::overlay final {
     timestamp created{};
   };
 
-  struct asked_finder {
+  struct searched_finder {
     index_owner owner;
-    std::size_t position = 0;  // among the finders of its view
+    std::size_t position = 0;  // the position of this finder (declared query) among those of its view
   };
 
   struct text_hash : std::hash<std::string_view> {
     using is_transparent = void;
   };
   using last_rows = boost::unordered_flat_map<std::string, reference_row, text_hash, std::equal_to<>>;
-  static constexpr std::size_t remembered_max = 16384;  // some 6 MB; then all are forgotten
+  static constexpr std::size_t remembered_max = 16384;  // about 6 MB; at this size the cache is cleared
 
-  // The result is valid until the next call.
+  // Returns the overlay's entry for a row, and loads the stored row if necessary. The result is valid until the next call.
   entry& find(const view_declaration& view, std::uint64_t id) {
     const auto [at, fresh] = places_.try_emplace({view.index, id}, rows_.size());
     if (!fresh) return rows_[at->second];
@@ -157,8 +158,8 @@ class projection::overlay final {
     return e;
   }
 
-  // Most rows are new ones at the end, and need not be looked for.
-  used_numbers& used_in(const view_declaration& view) {
+  // The ids that the view may have used. Most rows are new and have the highest id so far, so this saves looking them up in the store.
+  used_ids& used_in(const view_declaration& view) {
     const auto [at, fresh] = used_.try_emplace(view.index);
     if (fresh) {
       const auto prefix = collection_prefix(view.resource.id);
@@ -171,7 +172,7 @@ class projection::overlay final {
   void put(const view_declaration& view, std::uint64_t id, value row) {
     auto& e = find(view, id);
     derive_index(item_, view.resource, id, e.row, row);
-    for (const auto& asked : asked_) {
+    for (const auto& asked : searched_) {
       if (asked.owner.collection != view.resource.id.id) continue;
       if (!has_same_finder_values(view.resource, asked.position, e.row, row))
         if (const auto known = remembered(view, asked.position, e.row); known != last_rows_.end() && known->second.id == id)
@@ -179,7 +180,7 @@ class projection::overlay final {
       if (const auto known = remembered(view, asked.position, row); known != last_rows_.end() && known->second.id <= id)
         known->second = {id, row};
     }
-    if (!e.row && !view.chooses_numbers()) e.created = creation_time_;  // others are listed by number, as with one shard
+    if (!e.row && !view.chooses_ids()) e.created = creation_time_;  // a view that chooses its ids is listed by id, so it needs no times
     e.row = std::move(row);
   }
 
@@ -191,16 +192,18 @@ class projection::overlay final {
     return last_rows_.find(key_.view().substr(0, key_.size() - sizeof(std::uint64_t)));
   }
 
-  bool is_asked(const index_owner& owner) const { return std::ranges::find(asked_, owner, &asked_finder::owner) != asked_.end(); }
+  bool is_searched(const index_owner& owner) const {
+    return std::ranges::find(searched_, owner, &searched_finder::owner) != searched_.end();
+  }
 
-  // Changed entries are put in order only when a view searches them.
-  void update_index(const asked_finder& asked) {
-    if (!is_asked(asked.owner)) {
-      asked_.push_back(asked);
+  // Brings index_ up to date. The changed index entries are sorted only on demand, when a projection searches them.
+  void update_index(const searched_finder& asked) {
+    if (!is_searched(asked.owner)) {
+      searched_.push_back(asked);
       forget_index();
     }
     visit_changes(item_.changes.view().substr(std::exchange(indexed_bytes_, item_.changes.size())), [this](const change& c) {
-      if (is_asked(owner_of(c.key))) index_[std::string(c.key)] = c.value.has_value();
+      if (is_searched(owner_of(c.key))) index_[std::string(c.key)] = c.value.has_value();
     });
   }
 
@@ -210,16 +213,16 @@ class projection::overlay final {
   }
 
   std::uint64_t next_id(const view_declaration& view) {
-    auto at = numbers_.find(view.resource.id.id);
-    if (at == numbers_.end())
-      at = numbers_.emplace(view.resource.id.id, read_number(*snapshot_, table::meta, view_number_key(view.resource.id.id)).value_or(0))
-               .first;
-    // An appended row may depend on the one before it, as a running sum does. So it is never the older one, though its record may be.
+    auto at = ids_.find(view.resource.id.id);
+    if (at == ids_.end())
+      at = ids_.emplace(view.resource.id.id, read_number(*snapshot_, table::meta, view_counter_key(view.resource.id.id)).value_or(0)).first;
+    // An appended row may depend on the previous row, as a running sum does. So its creation time is never earlier than that of the
+    // previous row, even if its record is older.
     if (keeps_times_) creation_time_.ms = std::max(creation_time_.ms, creation_time_of(view, at->second).ms);
-    return at->second = view.next_row_number(at->second, in_);
+    return at->second = view.next_row_id(at->second, in_);
   }
 
-  // Not by find(), after which the row would be written again.
+  // Does not use find(), because that would add the row to the overlay, and the row would be written again.
   timestamp creation_time_of(const view_declaration& view, std::uint64_t id) const {
     if (const auto at = places_.find({view.index, id}); at != places_.end()) return rows_[at->second].created;
     const auto bytes = snapshot_->get(table::views, row_key(view.resource.id, id));
@@ -236,12 +239,12 @@ class projection::overlay final {
     const auto& finders = view.resource.finders;
     const auto at = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == finder; });
     if (at == finders.end()) throw std::logic_error("view '" + view.name + "' has no finder '" + std::string(finder) + "'");
-    const asked_finder asked{{'v', view.resource.id.id, at->id}, static_cast<std::size_t>(at - finders.begin())};
+    const searched_finder asked{{'v', view.resource.id.id, at->id}, static_cast<std::size_t>(at - finders.begin())};
     const auto& owner = asked.owner;
     auto prefix = index_prefix(view.resource, asked.position, arguments);
     if (const auto known = last_rows_.find(prefix); known != last_rows_.end()) return known->second;
 
-    if (!is_asked(owner))
+    if (!is_searched(owner))
       if (const auto index = read_build_state(*snapshot_, finder_of(owner)); index && index->phase != build_phase::complete)
         throw finder_unfinished(view);
     update_index(asked);
@@ -249,8 +252,8 @@ class projection::overlay final {
     auto found = key.empty() ? reference_row{} : reference_row{tail_number(key), peek(view, tail_number(key))};
     if (const auto id = implicit_candidate(*at, *view.resource.row, arguments); id > found.id)
       if (auto row = peek(view, *id); has_implicit_entry(*at, *id, row)) found = {*id, std::move(row)};
-    // A Bloom filter miss is cheap to repeat. put() maintains cached results only for lookups with all arguments, and for rows with one
-    // key.
+    // Caches the result of the lookup, if put() can keep it up to date. That requires a lookup with all arguments, in an index with one key
+    // for each row. A miss that the Bloom filter has detected is not cached, because it is cheap to repeat.
     if (arguments.size() == at->fields.size() && !at->has_nested_path(*view.resource.row) && store_.may_contain(table::index, prefix)) {
       if (last_rows_.size() == remembered_max) last_rows_.clear();
       last_rows_.emplace(std::move(prefix), found);
@@ -281,15 +284,16 @@ class projection::overlay final {
   timestamp creation_time_;
   std::unique_ptr<snapshot> snapshot_;
   std::vector<entry> rows_;
-  boost::unordered_flat_map<std::pair<std::uint16_t, std::uint64_t>, std::size_t> places_;  // in rows_, by view and number
-  commit_item item_;                                                                        // with the index entries so far
-  std::vector<asked_finder> asked_;                                                         // the finders that last() was asked for
-  std::map<std::string, bool> index_;  // their entries in item_, and whether each stays …
-  std::size_t indexed_bytes_ = 0;      // … up to here
-  last_rows last_rows_;                // what last() found, by index prefix: nothing else writes these views
-  wire::writer key_;                   // kept for its memory
-  std::map<stored_id, std::uint64_t> numbers_;
-  std::map<std::uint16_t, used_numbers> used_;  // by view, for as long as this lives
+  // Maps a view and a row id to a position in rows_.
+  boost::unordered_flat_map<std::pair<std::uint16_t, std::uint64_t>, std::size_t> places_;
+  commit_item item_;                       // collects the index changes
+  std::vector<searched_finder> searched_;  // the finders (declared queries) that last() has run
+  std::map<std::string, bool> index_;      // the changed index entries of the finders in searched_: true if put, false if erased
+  std::size_t indexed_bytes_ = 0;          // how many bytes of item_.changes are reflected in index_
+  last_rows last_rows_;                    // cached results of last() by index prefix; nothing else writes these views
+  wire::writer key_;                       // a member, so that its memory is reused
+  std::map<stored_id, std::uint64_t> ids_;
+  std::map<std::uint16_t, used_ids> used_;  // for each view; not cleared by take()
 };
 
 std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context, shard_position in) {
@@ -314,7 +318,7 @@ void projection::add(const std::vector<const view_declaration*>& views) {
       read();
     } catch (const std::exception& e) {
       if (is_store_failure(e)) throw;
-      throw view_failure(v, 1, e);  // its position is not known
+      throw view_failure(v, 1, e);  // record 1, because the view's position is not known
     }
   };
   for (const auto* const v : views)
@@ -337,10 +341,10 @@ std::uint64_t projection::position() const noexcept {
   return least;
 }
 
-void projection::show(const view_group& group, const journal_record& r) {
+void projection::apply_events(const view_group& group, const journal_record& r) {
   const view_declaration* current = group.views().front();
   try {
-    group.show(r, [&](const view_declaration& v) { return overlay::rows_of(*changes_, *(current = &v)); });
+    group.apply_events(r, [&](const view_declaration& v) { return overlay::rows_of(*changes_, *(current = &v)); });
   } catch (const finder_unfinished&) { throw; } catch (const std::exception& e) {
     if (is_store_failure(e)) throw;
     throw view_failure(*current, r.sequence, e);
@@ -353,12 +357,12 @@ void projection::apply(const std::shared_ptr<const journal_record>& record) {
     changes_->begin();
     changes_->set_time(record->at);
     try {
-      show(group, *record);
+      apply_events(group, *record);
     } catch (...) {
-      changes_->end();  // on the thread that took the snapshot
+      changes_->end();  // the snapshot must be released on the thread that took it
       throw;
     }
-    if (tell_) tell_(*record);
+    if (on_applied_) on_applied_(*record);
   }
 }
 

@@ -6,7 +6,7 @@
 #include "core/encoding/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/states/refold.hpp"
+#include "storage/states/state_rebuild.hpp"
 #include "storage/tables/build_state.hpp"
 
 namespace crema::storage {
@@ -15,14 +15,16 @@ namespace {
 
 using rows_by_id = std::map<std::uint64_t, std::string>;
 
-// Decisions do not wait for the build that stores the new states. A row that cannot be folded stays outdated.
-void replace_outdated_rows(rows_by_id& rows, refold& outdated, const snapshot& now) {
+// Rebuilds outdated states in memory, so that decisions need not wait for the build that stores the new states. A row whose rebuild fails
+// stays outdated.
+void replace_outdated_rows(rows_by_id& rows, state_rebuild& outdated, const snapshot& now) {
   outdated.advance(now);
   for (const auto& a : outdated.aggregates())
     rows[a.id()] = !a.error.empty() ? a.stored : outdated.is_archived(a) ? std::string() : outdated.row_of(a);
 }
 
-// Only its records have an aggregate's key. They are read in the journal's order, so that each block is unpacked once.
+// Fills in the key of each aggregate, which is stored only in its records. The records are read in journal order, so that each block is
+// decompressed once.
 void read_aggregate_keys(std::span<reference_delta::entry> entries, const snapshot& now, const type_catalog& types) {
   std::map<std::uint64_t, reference_delta::entry*> by_sequence;
   for (auto& e : entries)
@@ -77,9 +79,9 @@ std::vector<reference_delta::entry> read_reference_rows(const snapshot& now, con
     const auto at = now.open(table::state);
     for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
       rows.emplace_hint(rows.end(), tail_number(at->key()), at->value());
-    if (is_refolding(now, c)) {
-      refold outdated(c, types);
-      refold::scan everything{.only_outdated = true};
+    if (is_rebuilding_states(now, c)) {
+      state_rebuild outdated(c, types);
+      state_rebuild::scan everything{.only_outdated = true};
       outdated.add_next(now, everything, std::numeric_limits<std::uint64_t>::max());
       replace_outdated_rows(rows, outdated, now);
     }
@@ -93,9 +95,9 @@ std::vector<reference_delta::entry> read_reference_rows(const snapshot& now, con
   std::vector<reference_delta::entry> all;
   for (auto at = wanted.begin(); at != wanted.end();) {
     const auto& c = system.contexts[at->first];
-    const bool may_be_outdated = is_refolding(now, c);
+    const bool may_be_outdated = is_rebuilding_states(now, c);
     rows_by_id rows;
-    refold outdated(c, types);
+    state_rebuild outdated(c, types);
     for (; at != wanted.end() && at->first == c.index; ++at) {
       rows[at->second] = now.get(table::state, row_key(c.resource->id, at->second)).value_or("");
       if (!may_be_outdated) continue;

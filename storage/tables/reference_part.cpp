@@ -17,14 +17,16 @@ constexpr std::string_view reference_prefix = "reference/";
 std::string part_key(shard_id owner) { return std::string(reference_prefix) + std::to_string(owner); }
 std::string part_rows_prefix(shard_id owner) { return part_key(owner) + '/'; }
 
-// An empty row counts as 0, so the sum does not depend on which removed rows a copy remembers.
+// The hash of one row of reference data. A removed (empty) row has the hash 0, so the sum of all hashes does not depend on which removed
+// rows a copy still remembers.
 std::uint64_t reference_hash(stored_id context, std::uint64_t id, std::string_view key, std::string_view row) {
   if (row.empty()) return 0;
   const auto of_key = XXH3_64bits_withSeed(key.data(), key.size(), id);
   return XXH3_64bits_withSeed(row.data(), row.size(), of_key + to_number(context));
 }
 
-// `within`: what the keys of the wanted rows begin with in the table `state`.
+// Visits the rows in this shard's copy of the reference data that `owner` owns. Only rows whose key in the table `state` begins with
+// `within` are visited.
 template <class Visit>
 void visit_copied_rows(const snapshot& now, shard_id owner, std::string_view within, Visit visit) {
   const auto of_part = part_rows_prefix(owner), prefix = of_part + std::string(within);
@@ -95,7 +97,8 @@ std::optional<reference_delta> reference_part::revise(std::vector<reference_delt
   return advance(std::move(rows), number);
 }
 
-// The rows keep their owner's numbers. With this copy's own numbers, a row that two shards pass on would look changed in every exchange.
+// The rows keep the version numbers that their owner gave them. If a copy assigned its own numbers, a row that two shards pass to each
+// other would look changed in every exchange.
 std::optional<reference_delta> reference_part::accept(reference_delta delta) {
   if (delta.is_whole()) add_removals(delta.entries, delta.version.number);
   std::erase_if(delta.entries, [this](const reference_delta::entry& e) {
@@ -112,7 +115,7 @@ const reference_part::content& reference_part::content_of(const reference_delta:
   return found != rows_.end() ? found->second : none;
 }
 
-// Adds an empty row for each row of the part that `all_rows` lacks.
+// Appends to `all_rows` a tombstone (an empty row) for each current row that `all_rows` lacks.
 void reference_part::add_removals(std::vector<reference_delta::entry>& all_rows, std::uint64_t number) const {
   std::vector<row_name> named;
   named.reserve(all_rows.size());

@@ -1,7 +1,8 @@
-// The rows of reference data that live in one shard. Every shard stores the part of every shard, also its own (ADR 105).
+// A "part" is the reference data that one shard owns. Every shard stores a copy of the part of every shard, including its own part (ADR
+// 105).
 //
-// Each row carries the number of the version that has last changed it, and a removed row stays as an empty one. So any holder of a part can
-// name the changes since any older version, in time proportional to those changes (ADR 167).
+// Each row carries the number of the version in which it last changed, and a removed row is kept as an empty row (a tombstone). So any
+// shard that has a copy can list the changes since any older version, in time proportional to the number of those changes (ADR 167).
 //
 // Not thread-safe. Format: docs/formats/tables.md. FROZEN.
 #pragma once
@@ -25,24 +26,26 @@ namespace crema::storage {
 
 class reference_part {
  public:
-  /// The copy of the part of `owner`. Throws storage_error or decode_error, like the next two.
+  /// Reads this shard's copy of the reference data that the shard `owner` owns. This function and the next two throw storage_error or
+  /// decode_error.
   static reference_part read(const snapshot& now, shard_id owner);
-  /// Only the number of its version.
+  /// Reads only the version number of this shard's copy of the reference data that the shard `owner` owns.
   static std::uint64_t read_version_number(const snapshot& now, shard_id owner);
-  /// Only the rows of one context.
+  /// Reads only the rows of one context from this shard's copy of the reference data that the shard `owner` owns.
   static std::vector<stored_row> read_rows(const snapshot& now, shard_id owner, const context_declaration& context);
-  /// Adds the writes that store a result of revise() or accept() to a write set.
+  /// Appends to the write set `changes` the writes that store a result of revise() or accept().
   static void write(wire::writer& changes, shard_id owner, const reference_delta& changed);
 
   const reference_version& version() const noexcept { return version_; }
-  /// With `only`, the rows of other contexts are left out.
+  /// Returns the rows that have changed since the version with this number. If `only` is set, rows of other contexts are left out.
   reference_delta changes_since(std::uint64_t number, std::optional<stored_id> only = {}) const;
 
-  /// For the owner: makes a new version if `rows` differ from the part, or if `seen` is higher than the part's version. `is_whole`: there
-  /// are no other rows. Returns what has changed, or nothing if there is no new version.
+  /// Called by the shard that owns these reference data. Creates a new version if `rows` differ from the current rows, or if another shard
+  /// has reported a higher version (`seen`). `is_whole` says that `rows` are all rows of the shard. Returns the changes, or nullopt if no
+  /// new version was created.
   std::optional<reference_delta> revise(std::vector<reference_delta::entry> rows, bool is_whole, reference_version seen = {});
-  /// For a copy: advances to the delta's version, and returns what has changed. Returns nothing, and changes nothing, if the result would
-  /// not have the hash of that version: the delta then continues from other rows than these.
+  /// Called by a shard that has a copy. Advances the copy to the delta's version, and returns the changes. If the result would not have the
+  /// hash of that version, the delta is based on different rows than this copy has; the function then changes nothing and returns nullopt.
   std::optional<reference_delta> accept(reference_delta delta);
 
  private:
@@ -63,7 +66,7 @@ class reference_part {
   std::set<std::pair<std::uint64_t, row_name>> by_version_;
 };
 
-/// For a restore: replaces the copies in each shard by the rows that the shards own.
+/// For a restore: rebuilds each shard's copy of all reference data from the state rows of the owning shards.
 void copy_reference_parts(std::span<store* const> shards, const system_declaration& system);
 
 }  // namespace crema::storage

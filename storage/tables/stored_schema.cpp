@@ -16,10 +16,10 @@ namespace {
 
 constexpr std::string_view schema_key = "schema", digest_key = "digest";  // FROZEN
 
-// Whether an actor would take this from the lane.
-bool is_deliverable(const system_declaration& system, lane where, const value& payload, bool is_sweep) {
+// Whether the system has an actor that would consume this message from its outbox queue.
+bool is_deliverable(const system_declaration& system, outbox_queue where, const value& payload, bool is_fan_out) {
   const auto& receiver = system.contexts[where.context];
-  if (is_sweep) return system.sweep_of(receiver, payload.type()) != nullptr;
+  if (is_fan_out) return system.fan_out_of(receiver, payload.type()) != nullptr;
   if (receiver.service) return receiver.service->call_of(payload.type()) != nullptr;
   if (payload.as<notification>() != nullptr) return system.sends_calls(receiver);
   return receiver.handler_of(payload.type()) != nullptr && (!destination_shard(where) || system.receives_cross_shard(receiver));
@@ -28,10 +28,10 @@ bool is_deliverable(const system_declaration& system, lane where, const value& p
 void check_waiting_messages(const snapshot& s, const system_declaration& system) {
   const auto types = system.catalog();
   std::map<std::string, std::uint64_t> stuck;
-  const bool is_redistributed = has_split_changed(s, system);  // so the lanes to other shards do not stay
-  const auto look = [&](lane where, const value& payload, bool is_sweep = false) {
+  const bool is_redistributed = has_split_changed(s, system);  // if so, a restore will reassign the outbox queues to other shards
+  const auto check_message = [&](outbox_queue where, const value& payload, bool is_fan_out = false) {
     if (is_redistributed) where.partition = 0;
-    if (!is_deliverable(system, where, payload, is_sweep))
+    if (!is_deliverable(system, where, payload, is_fan_out))
       ++stuck["'" + std::string(payload.type().name) + "' for '" + system.contexts[where.context].name + "'"];
   };
   for (const auto t : {table::outbox, table::timers}) {
@@ -40,7 +40,7 @@ void check_waiting_messages(const snapshot& s, const system_declaration& system)
       wire::reader in(at->value());
       if (in.byte() != 0) continue;
       const auto m = decode_message(in, types);
-      look(m.ref.where, m.payload, m.sweep_cursor != nullptr);
+      check_message(m.ref.where, m.payload, m.fan_out_cursor != nullptr);
     }
   }
   for (const auto& r : read_open_records(s, types)) {
@@ -49,7 +49,7 @@ void check_waiting_messages(const snapshot& s, const system_declaration& system)
       if (const auto& context = system.contexts[r->subject.context]; context.evolver_of(e.type()) == nullptr)
         ++stuck["the intent '" + std::string(e.type().name) + "' of '" + context.name + "'"];
     for (const auto& m : r->intent->effects)
-      if (m.payload) look(m.ref.where, m.payload);
+      if (m.payload) check_message(m.ref.where, m.payload);
   }
   if (stuck.empty()) return;
   std::string list;
@@ -74,7 +74,8 @@ std::uint64_t declaration_digest(const system_declaration& system) {
     if (system.receives_cross_shard(c)) facts.insert(c.stored_name + " is told from other shards");
   }
   for (const auto& p : system.policies) facts.insert(std::string(p.event->stored_name) + " tells " + std::string(p.command->stored_name));
-  for (const auto& s : system.sweeps) facts.insert(std::string(s.event->stored_name) + " tells all " + std::string(s.command->stored_name));
+  for (const auto& s : system.fan_outs)
+    facts.insert(std::string(s.event->stored_name) + " tells all " + std::string(s.command->stored_name));
   for (const auto& n : system.notifications) facts.insert(std::string(n.event->stored_name) + " is notified");
   for (const auto& r : facts) digest = checksum(r, digest);
   const derived_catalog derived(system);
@@ -94,10 +95,9 @@ bool has_placement_changed(const snapshot& s, const system_declaration& system) 
 void check_schema(const snapshot& s, const system_declaration& system) {
   check_schema_to_restore(s, system);
   if (has_placement_changed(s, system))
-    throw_format_error(
-        "context '" + contexts_with_changed_placement(stored_schema(s), system).front() +
-        with_program_name("' has gained or lost placed_by or lives_with, so its aggregates would be looked for in other shards; "
-                          "move them with 'crema restore' into a new --data directory"));
+    throw_format_error("context '" + contexts_with_changed_placement(stored_schema(s), system).front() +
+                       with_program_name("' has gained or lost placed_by or colocated_with, so this version would look for its aggregates "
+                                         "in the wrong shards; move them with 'crema restore' into a new --data directory"));
 }
 
 void check_schema_to_restore(const snapshot& s, const system_declaration& system) {
@@ -109,7 +109,7 @@ void check_schema_to_restore(const snapshot& s, const system_declaration& system
   check_waiting_messages(s, system);
 }
 
-void record_schema(transaction& tx, const system_declaration& system) {
+void record_schema(write_transaction& tx, const system_declaration& system) {
   const auto digest = declaration_digest(system);
   if (stored_digest(tx) == digest) return;
   check_schema(tx, system);

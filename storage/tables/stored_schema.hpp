@@ -1,5 +1,5 @@
-// The declaration that a shard's data were last written under (table `schemas`), and whether another one is compatible with them. The rules
-// are in core/declaration/schema.hpp. Format: docs/formats/tables.md.
+// Stores the declaration under which a shard's data were last written (in the table `schemas`), and checks whether a new declaration is
+// compatible with those data. The rules are in core/declaration/schema.hpp. Format: docs/formats/tables.md.
 #pragma once
 
 #include <cstdint>
@@ -10,21 +10,22 @@
 
 namespace crema::storage {
 
-/// Equal for two declarations that store the same, derive the same views and finders, and send the same messages. Never 0.
+/// A hash of the declaration. It is equal for two declarations that store the same types, derive the same views and finders, and send the
+/// same messages. It is never 0.
 std::uint64_t declaration_digest(const system_declaration& system);
-/// Of the declaration that was noted last. 0: none was.
+/// The digest of the stored declaration, or 0 if no declaration is stored.
 std::uint64_t stored_digest(const snapshot& s);
-/// As schema_of() made it. Empty: none was noted.
+/// The stored schema, in the form that schema_of() returns. Empty if no declaration is stored.
 std::string stored_schema(const snapshot& s);
 
-/// Throws storage_error (format) if the system would misread the data, or could not deliver a message that waits in them. Its text has
-/// every line to add. Reads the outbox and the timers only if the declaration has changed.
+/// Throws storage_error (format) if the system would misread the data, or could not deliver a stored message or timer. The error lists
+/// every line that must be added to the declaration. The outbox and the timers are read only if the declaration has changed.
 void check_schema(const snapshot& s, const system_declaration& system);
-/// The same for a restore, which can also move aggregates whose placement has changed.
+/// Like check_schema(), but allows a changed placement, because a restore can move aggregates between shards.
 void check_schema_to_restore(const snapshot& s, const system_declaration& system);
 /// Whether the data are in several shards, and a context has gained or lost its placement.
 bool has_placement_changed(const snapshot& s, const system_declaration& system);
-/// Checks, and notes the declaration. Must be committed before anything is written under it.
-void record_schema(transaction& tx, const system_declaration& system);
+/// Runs check_schema(), and stores the declaration. It must be committed before anything is written under the new declaration.
+void record_schema(write_transaction& tx, const system_declaration& system);
 
 }  // namespace crema::storage

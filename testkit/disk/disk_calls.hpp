@@ -1,5 +1,6 @@
-// The hooks through which file_calls.cpp offers each call to the faulty disk. A returned value is the call's result, with errno set.
-// nullopt means that the file is not on that disk, and the real call is made. Thread-safe.
+// The hooks through which file_calls.cpp passes each intercepted file call to the faulty disk. If a hook returns a value, that value is the
+// result of the call, and errno is set. If a hook returns nullopt, the faulty disk has not handled the call, for example because the file
+// is elsewhere, and the caller makes the real system call. Thread-safe.
 #pragma once
 
 #include <sys/types.h>
@@ -10,9 +11,9 @@
 namespace crema::testing {
 
 struct disk_calls {
-  /// Does nothing. It is defined beside the replaced calls, so that the linker takes them from a static library.
+  /// Does nothing. The function is defined in file_calls.cpp, so calling it forces the linker to take that file from a static library.
   static void link_file_calls() noexcept;
-  /// Whether a faulty disk exists. Costs one load.
+  /// Whether a faulty disk exists and the calling thread is not already inside it. Cheap enough to call for every file operation.
   static bool active() noexcept;
 
   static std::optional<int> open_at(int directory, const char* path, int flags, mode_t mode);

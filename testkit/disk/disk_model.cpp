@@ -18,7 +18,7 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t sector_bytes = 512;
 
-// For failures of the real file system only. Ends the test.
+// Throws if a call to the real file system has failed, which ends the test. Injected faults never pass through here.
 void require(bool done, const std::string& doing) {
   if (!done) throw std::system_error(errno, std::generic_category(), "faulty disk: cannot " + doing);
 }
@@ -27,17 +27,17 @@ std::pair<std::uint64_t, std::uint64_t> identity_of(const struct stat& s) { retu
 
 struct stat stat_of(const fs::path& path) {
   struct stat s {};
-  require(lstat(path.c_str(), &s) == 0, "look at " + path.string());
+  require(lstat(path.c_str(), &s) == 0, "stat " + path.string());
   return s;
 }
 
 std::uint64_t size_of(int file) {
   struct stat s {};
-  require(fstat(file, &s) == 0, "look at a file");
+  require(fstat(file, &s) == 0, "stat a file");
   return static_cast<std::uint64_t>(s.st_size);
 }
 
-// Opens a second descriptor only if the given one is not readable, because closing it drops the file's record locks.
+// Opens a second descriptor only if `file` is not readable, because closing any descriptor of a file releases the file's record locks.
 std::string read_at(int file, std::uint64_t at, std::uint64_t bytes) {
   std::string text(bytes, '\0');
   if (bytes == 0) return text;
@@ -60,7 +60,7 @@ void write_at(int file, std::uint64_t at, std::string_view bytes) {
   }
 }
 
-void set_size(int file, std::uint64_t bytes) { require(raw::truncate(file, bytes) == 0, "cut a file"); }
+void set_size(int file, std::uint64_t bytes) { require(raw::truncate(file, bytes) == 0, "truncate a file"); }
 
 void undo(int file, const file_change& c) {
   write_at(file, c.at, c.before);
@@ -116,7 +116,8 @@ bool crash_outcome::keeps_growth() { return random_ ? random_->one_in(2) : kept_
 std::vector<std::pair<std::size_t, std::size_t>> crash_outcome::kept_parts(std::uint64_t at, std::size_t bytes) {
   if (keeps()) return {{0, bytes}};
   if (!random_ || !random_->one_in(3)) return {};
-  // The number of random draws must not depend on the length, which varies with the digits of a process id.
+  // The number of random draws must not depend on the write's length, or a seed would not reproduce its run. The length can vary between
+  // runs, for example with the digits of a process id.
   if (random_->one_in(2)) return {{0, 1 + random_->below(std::max<std::size_t>(bytes, 2) - 1)}};
   std::vector<std::pair<std::size_t, std::size_t>> parts;
   for (std::size_t from = 0; from < bytes;) {
@@ -280,7 +281,8 @@ std::string disk_model::file_in_use() const {
 void disk_model::keep_all_files(const fs::path& directory) {
   for (const auto& entry : fs::recursive_directory_iterator(directory)) {
     const auto id = find(stat_of(entry.path()));
-    if (id == no_node) throw std::logic_error("faulty disk: " + entry.path().string() + " was made in a way that the disk does not see");
+    if (id == no_node)
+      throw std::logic_error("faulty disk: " + entry.path().string() + " was created by a call that the faulty disk does not intercept");
     if (!at(id).is_directory) keep(AT_FDCWD, entry.path().c_str(), id);
   }
 }
@@ -302,7 +304,7 @@ void disk_model::restart(crash_outcome f) {
   load();
 }
 
-// Visits each directory once. It may have two names if renames survived out of order.
+// Recreates a directory and its contents. A directory can have two names if renames survived out of order, but is built only once.
 void disk_model::build(node_id id, const fs::path& path, const directories& wanted, crash_outcome& f) {
   const auto names = wanted.find(id);
   if (names == wanted.end()) return;
@@ -310,7 +312,7 @@ void disk_model::build(node_id id, const fs::path& path, const directories& want
     auto& n = at(node);
     const auto here = path / name;
     if (!n.is_directory) {
-      require(raw::link_at(AT_FDCWD, kept_file(node).c_str(), AT_FDCWD, here.c_str(), 0) == 0, "bring back " + here.string());
+      require(raw::link_at(AT_FDCWD, kept_file(node).c_str(), AT_FDCWD, here.c_str(), 0) == 0, "restore " + here.string());
       restore(here, n, f);
       n.changes.clear();
     } else if (n.mode != 0) {

@@ -1,8 +1,8 @@
 // Models which changes below a directory are durable, and which would be at risk in a power failure.
 //
 // The real files contain all changes. The model keeps undo and redo data for each unsynced change, so its memory grows with the writes
-// since the last sync. Until an unlink is durable, the file is kept under its number in a directory beside the root, so that a restart can
-// restore the same inode. The caller must hold the lock.
+// since the last sync. Until an unlink is durable, the unlinked file is kept in a directory beside the root, so that a restart can restore
+// the same inode. Only faulty_disk uses this class, while holding its mutex.
 #pragma once
 
 #include <sys/stat.h>
@@ -29,12 +29,16 @@ struct file_change {
   enum class kind { write, cut_to, grow_to };
   kind what = kind::write;
   std::uint64_t at = 0;
-  std::string before, after;  ///< starting at `at`; for cut_to, the truncated bytes
+  /// The bytes from offset `at` before and after the change. For cut_to, `before` holds the truncated bytes.
+  std::string before, after;
   std::uint64_t size_before = 0, size_after = 0;
-  bool durable = false;    ///< listed only because of the unsynced changes beneath it
-  bool abandoned = false;  ///< a sync of it failed: no later one makes it durable
+  /// Whether the change is already durable. A durable change stays in the list only while earlier changes are unsynced.
+  bool durable = false;
+  /// Whether a sync of this change has failed. No later sync makes such a change durable.
+  bool abandoned = false;
 };
 
+/// A file or a directory, comparable to an inode.
 struct disk_node {
   bool is_directory = false;
   mode_t mode = 0;
@@ -42,6 +46,7 @@ struct disk_node {
   std::deque<file_change> changes;
 };
 
+/// A directory entry: a name within a directory.
 struct place {
   node_id directory = no_node;
   std::string name;
@@ -51,20 +56,21 @@ struct place {
 /// An unsynced creation or removal of a name.
 struct name_change {
   place at;
-  node_id node = no_node;     ///< what it names now; no_node: nothing
-  std::optional<place> from;  ///< of a rename
+  /// The file or directory that the name refers to after the change; no_node if the name was removed.
+  node_id node = no_node;
+  std::optional<place> from;  ///< the old name, if the change is a rename
 };
 
-/// Decides which unsynced changes survive.
+/// Decides which unsynced changes survive a power cut: all, none, or a selection that a seed determines.
 class crash_outcome {
  public:
   static crash_outcome all(bool kept) { return crash_outcome(kept); }
   static crash_outcome of_seed(std::uint64_t seed) { return crash_outcome(rng(seed)); }
 
-  /// How many of the name changes survive, as a prefix. nullopt: each is decided separately.
+  /// Returns N if exactly the first N of the `many` name changes survive. Returns nullopt if keeps() decides each change separately.
   std::optional<std::size_t> names_in_order(std::size_t many);
   bool keeps();
-  /// The parts of a write that are kept, as [from, to) within it.
+  /// The byte ranges of a write that survive, each as [from, to) relative to the start of the write.
   std::vector<std::pair<std::size_t, std::size_t>> kept_parts(std::uint64_t at, std::size_t bytes);
   bool keeps_growth();
 
@@ -79,13 +85,13 @@ class crash_outcome {
 
 class disk_model {
  public:
-  /// Existing files are durable.
+  /// The files that already exist below `root` count as durable.
   explicit disk_model(const std::filesystem::path& root);
   ~disk_model();
   disk_model(const disk_model&) = delete;
   disk_model& operator=(const disk_model&) = delete;
 
-  /// no_node: it is not on the disk.
+  /// Returns no_node if the file is not on the faulty disk.
   node_id find(const struct stat& s) const;
   disk_node& at(node_id id) { return nodes_.at(id); }
   /// Returns nullopt if the path's directory is not on the disk.
@@ -106,7 +112,7 @@ class disk_model {
   /// After a failed sync, marks the pending changes as permanently unsynced.
   void abandon(node_id id);
 
-  /// A file of the disk that is open or mapped in this process; empty: none.
+  /// The path of a file on the faulty disk that this process has open or mapped. Empty if there is no such file.
   std::string file_in_use() const;
   void restart(crash_outcome f);
 

@@ -17,15 +17,15 @@ namespace crema::testing {
 
 namespace {
 
-constinit mutex the_mutex;                // held during each operation of the disk
-thread_local bool past_the_disk = false;  // this thread is inside the faulty disk
+constinit mutex the_mutex;                 // held during each operation of the disk
+thread_local bool is_inside_disk = false;  // this thread is inside the faulty disk
 
-class at_work {
+class disk_lock {
  public:
-  at_work() : lock_(the_mutex) { past_the_disk = true; }
-  ~at_work() { past_the_disk = false; }
-  at_work(const at_work&) = delete;
-  at_work& operator=(const at_work&) = delete;
+  disk_lock() : lock_(the_mutex) { is_inside_disk = true; }
+  ~disk_lock() { is_inside_disk = false; }
+  disk_lock(const disk_lock&) = delete;
+  disk_lock& operator=(const disk_lock&) = delete;
 
  private:
   lock_guard<mutex> lock_;
@@ -36,7 +36,7 @@ int failed(int error) {
   return -1;
 }
 
-// The effect of an operation. One that is interrupted by a power cut takes effect unsynced, and fails.
+// The planned outcome of one operation. An operation that a power cut interrupts takes effect without being synced, and reports an error.
 struct turn {
   std::uint64_t number = 0;
   int error = 0;
@@ -82,8 +82,8 @@ struct faulty_disk::state {
     struct stat s {};
     return fstatat(directory, path, &s, AT_SYMLINK_NOFOLLOW) == 0 ? model.find(s) : no_node;
   }
-  /// Returns how many of the `bytes` that end at `end` fit, and reserves that space.
-  std::size_t take_room(disk_node& n, std::uint64_t end, std::size_t bytes) {
+  /// Reserves space for a write of `bytes` bytes that ends at the offset `end`. Returns how many of the bytes fit on the disk.
+  std::size_t reserve_space(disk_node& n, std::uint64_t end, std::size_t bytes) {
     if (end <= n.allocated_bytes) return bytes;
     const auto wanted = end - n.allocated_bytes;
     const auto missing = room && *room < wanted ? wanted - *room : 0;
@@ -112,8 +112,8 @@ namespace {
 
 template <class State>
 std::unique_ptr<State> started(const std::filesystem::path& root) {
-  if (State::active != nullptr) throw std::logic_error("faulty disk: there is one already");
-  const at_work disk;
+  if (State::active != nullptr) throw std::logic_error("faulty disk: another faulty disk already exists in this process");
+  const disk_lock disk;
   auto made = std::make_unique<State>(root);
   State::active = made.get();
   return made;
@@ -126,67 +126,67 @@ faulty_disk::faulty_disk(const std::filesystem::path& root) : state_(started<sta
 faulty_disk::~faulty_disk() { state::active = nullptr; }
 
 std::uint64_t faulty_disk::operations() const {
-  const at_work disk;
+  const disk_lock disk;
   return state_->operations;
 }
 
 std::uint64_t faulty_disk::syncs() const {
-  const at_work disk;
+  const disk_lock disk;
   return state_->syncs;
 }
 
 bool faulty_disk::has_power() const {
-  const at_work disk;
+  const disk_lock disk;
   return state_->power;
 }
 
 void faulty_disk::fail_operation(std::uint64_t n, int error) {
-  const at_work disk;
+  const disk_lock disk;
   state_->failing[n] = error;
 }
 
 void faulty_disk::fail_syncs(int error) {
-  const at_work disk;
+  const disk_lock disk;
   state_->syncs_fail = error;
 }
 
 void faulty_disk::ignore_syncs() {
-  const at_work disk;
+  const disk_lock disk;
   state_->syncs_ignored = true;
 }
 
 void faulty_disk::ignore_syncs_of_names() {
-  const at_work disk;
+  const disk_lock disk;
   state_->syncs_of_names_ignored = true;
 }
 
 void faulty_disk::short_write(std::uint64_t n, std::size_t bytes) {
-  const at_work disk;
+  const disk_lock disk;
   state_->short_writes[n] = bytes;
 }
 
 void faulty_disk::fill_up(std::uint64_t bytes_left) {
-  const at_work disk;
+  const disk_lock disk;
   state_->room = bytes_left;
 }
 
 void faulty_disk::slow_down(std::chrono::microseconds per_sync) {
-  const at_work disk;
+  const disk_lock disk;
   state_->per_sync = per_sync;
 }
 
 void faulty_disk::forget_faults() {
-  const at_work disk;
+  const disk_lock disk;
   state_->forget_faults();
 }
 
 void faulty_disk::cut_power_at(std::uint64_t n) {
-  const at_work disk;
+  const disk_lock disk;
   state_->cut_at = n;
 }
 
 void faulty_disk::cut_power() {
-  const at_work disk;
+  const disk_lock disk;
   state_->power = false;
 }
 
@@ -194,9 +194,9 @@ namespace {
 
 template <class State>
 void restart_with(State& s, const crash_outcome& f) {
-  const at_work disk;
+  const disk_lock disk;
   if (const auto path = s.model.file_in_use(); !path.empty())
-    throw std::logic_error("faulty disk: " + path + " is still open; a restart comes after everything was closed");
+    throw std::logic_error("faulty disk: " + path + " is still open; close all files before calling restart()");
   s.model.restart(f);
   s.power = true;
   s.forget_faults();
@@ -208,8 +208,8 @@ void faulty_disk::restart(std::uint64_t seed) { restart_with(*state_, crash_outc
 
 void faulty_disk::restart(unsynced all) { restart_with(*state_, crash_outcome::all(all == unsynced::kept)); }
 
-void faulty_disk::go_on() {
-  const at_work disk;
+void faulty_disk::resume_after_kill() {
+  const disk_lock disk;
   state_->power = true;
   state_->forget_faults();
 }
@@ -223,11 +223,11 @@ void faulty_disk::flip_bit(const std::filesystem::path& file, std::uint64_t byte
   if (raw::pwrite(opened.get(), &value, 1, at) != 1) throw std::logic_error("faulty disk: cannot write " + file.string());
 }
 
-bool disk_calls::active() noexcept { return !past_the_disk && faulty_disk::state::active.load(std::memory_order_acquire) != nullptr; }
+bool disk_calls::active() noexcept { return !is_inside_disk && faulty_disk::state::active.load(std::memory_order_acquire) != nullptr; }
 
 std::optional<int> disk_calls::open_at(int directory, const char* path, int flags, mode_t mode) {
   if (!active()) return std::nullopt;
-  const at_work lock;
+  const disk_lock lock;
   auto& d = *faulty_disk::state::active;
   if (!d.power && (d.find(directory, path) != no_node || d.model.place_of(directory, path))) return failed(EIO);
   if ((flags & (O_CREAT | O_TRUNC)) == 0 && (flags & O_TMPFILE) != O_TMPFILE) return std::nullopt;
@@ -254,7 +254,7 @@ std::optional<int> disk_calls::open_at(int directory, const char* path, int flag
 
 std::optional<ssize_t> disk_calls::write(int file, std::optional<off_t> at, std::string_view bytes) {
   if (!active()) return std::nullopt;
-  const at_work lock;
+  const disk_lock lock;
   auto& d = *faulty_disk::state::active;
   const auto id = d.find(file);
   const int flags = fcntl(file, F_GETFL);
@@ -266,7 +266,7 @@ std::optional<ssize_t> disk_calls::write(int file, std::optional<off_t> at, std:
   fstat(file, &s);
   const off_t begin = (flags & O_APPEND) != 0 ? s.st_size : at ? *at : lseek(file, 0, SEEK_CUR);
   if (const auto planned = d.short_writes.find(now.number); planned != d.short_writes.end()) bytes = bytes.substr(0, planned->second);
-  bytes = bytes.substr(0, d.take_room(d.model.at(id), static_cast<std::uint64_t>(begin) + bytes.size(), bytes.size()));
+  bytes = bytes.substr(0, d.reserve_space(d.model.at(id), static_cast<std::uint64_t>(begin) + bytes.size(), bytes.size()));
   if (bytes.empty() && now.error == 0) return failed(ENOSPC);
   auto change = d.model.before_write(file, static_cast<std::uint64_t>(begin), bytes);
   change.durable = synchronous && now.error == 0 && !d.syncs_ignored;
@@ -282,13 +282,13 @@ std::optional<int> disk_calls::sync(int file) {
   if (!active()) return std::nullopt;
   std::chrono::microseconds pause{};
   {
-    const at_work lock;
+    const disk_lock lock;
     auto& d = *faulty_disk::state::active;
     if (d.find(file) == no_node) return std::nullopt;
     pause = d.per_sync;
   }
   if (pause.count() > 0) std::this_thread::sleep_for(pause);
-  const at_work lock;
+  const disk_lock lock;
   auto& d = *faulty_disk::state::active;
   const auto id = d.find(file);
   if (id == no_node) return 0;
@@ -325,7 +325,7 @@ int resize_file(State& d, node_id id, int file, std::uint64_t bytes) {
 
 std::optional<int> disk_calls::resize(int file, off_t bytes) {
   if (!active()) return std::nullopt;
-  const at_work lock;
+  const disk_lock lock;
   auto& d = *faulty_disk::state::active;
   const auto id = d.find(file);
   if (id == no_node || bytes < 0 || (fcntl(file, F_GETFL) & O_ACCMODE) == O_RDONLY) return std::nullopt;
@@ -334,7 +334,7 @@ std::optional<int> disk_calls::resize(int file, off_t bytes) {
 
 std::optional<int> disk_calls::resize(const char* path, off_t bytes) {
   if (!active()) return std::nullopt;
-  const at_work lock;
+  const disk_lock lock;
   auto& d = *faulty_disk::state::active;
   const auto id = d.find(AT_FDCWD, path);
   if (id == no_node || bytes < 0 || d.model.at(id).is_directory) return std::nullopt;
@@ -345,7 +345,7 @@ std::optional<int> disk_calls::resize(const char* path, off_t bytes) {
 
 std::optional<int> disk_calls::allocate(int file, int mode, off_t at, off_t bytes) {
   if (!active()) return std::nullopt;
-  const at_work lock;
+  const disk_lock lock;
   auto& d = *faulty_disk::state::active;
   const auto id = d.find(file);
   if (id == no_node || at < 0 || bytes <= 0) return std::nullopt;
@@ -357,14 +357,14 @@ std::optional<int> disk_calls::allocate(int file, int mode, off_t at, off_t byte
   if (d.room && end > n.allocated_bytes && end - n.allocated_bytes > *d.room) return failed(ENOSPC);
   auto change = d.model.before_resize(file, file_change::kind::grow_to, end);
   if (const int rc = raw::allocate(file, mode, at, bytes); rc != 0) return rc;
-  d.take_room(n, end, static_cast<std::size_t>(bytes));
+  d.reserve_space(n, end, static_cast<std::size_t>(bytes));
   if ((mode & FALLOC_FL_KEEP_SIZE) == 0 && change.size_before < end) d.model.add(id, std::move(change));
   return now.answer(0);
 }
 
 std::optional<int> disk_calls::rename_at(int from, const char* old_path, int to, const char* new_path, unsigned flags) {
   if (!active()) return std::nullopt;
-  const at_work lock;
+  const disk_lock lock;
   auto& d = *faulty_disk::state::active;
   const auto old_place = d.model.place_of(from, old_path), new_place = d.model.place_of(to, new_path);
   if (!old_place && !new_place) return std::nullopt;
@@ -382,7 +382,7 @@ std::optional<int> disk_calls::rename_at(int from, const char* old_path, int to,
 
 std::optional<int> disk_calls::unlink_at(int directory, const char* path, int flags) {
   if (!active()) return std::nullopt;
-  const at_work lock;
+  const disk_lock lock;
   auto& d = *faulty_disk::state::active;
   const auto at = d.model.place_of(directory, path);
   const auto id = d.find(directory, path);
@@ -397,7 +397,7 @@ std::optional<int> disk_calls::unlink_at(int directory, const char* path, int fl
 
 std::optional<int> disk_calls::link_at(int from, const char* old_path, int to, const char* new_path, int flags) {
   if (!active()) return std::nullopt;
-  const at_work lock;
+  const disk_lock lock;
   auto& d = *faulty_disk::state::active;
   const auto at = d.model.place_of(to, new_path);
   if (!at) return std::nullopt;
@@ -413,7 +413,7 @@ std::optional<int> disk_calls::link_at(int from, const char* old_path, int to, c
 
 std::optional<int> disk_calls::make_directory_at(int directory, const char* path, mode_t mode) {
   if (!active()) return std::nullopt;
-  const at_work lock;
+  const disk_lock lock;
   auto& d = *faulty_disk::state::active;
   const auto at = d.model.place_of(directory, path);
   if (!at || d.find(directory, path) != no_node) return std::nullopt;

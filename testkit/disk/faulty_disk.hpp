@@ -19,11 +19,11 @@
 
 namespace crema::testing {
 
-/// The fate of all unsynced changes.
+/// Whether a restart loses or keeps all unsynced changes.
 enum class unsynced : std::uint8_t { lost, kept };
 
-/// Only one instance per process. It covers everything below `root`, which must exist; the initial contents are durable. Unlinked files are
-/// kept in a directory beside `root`.
+/// Only one instance may exist in a process. The instance covers everything below `root`, which must exist. The initial contents of `root`
+/// count as durable. Unlinked files are kept in a directory beside `root`.
 class faulty_disk {
  public:
   explicit faulty_disk(const std::filesystem::path& root);
@@ -32,30 +32,32 @@ class faulty_disk {
   faulty_disk& operator=(const faulty_disk&) = delete;
 
   /// The number of modifying operations so far: writes, syncs, truncations, allocations, opens that create or empty a file, renames, links,
-  /// unlinks, new directories. One that could not succeed anyway (no such file) does not count, nor one after the power was cut.
+  /// unlinks and new directories. An operation is not counted if it could not succeed anyway (for example, the file does not exist), or if
+  /// the power is already cut.
   std::uint64_t operations() const;
   std::uint64_t syncs() const;
 
-  /// The n-th operation from the start (1 is the first) has no effect and fails with `error`, once. A synchronous write that fails with
-  /// EIO is in the page cache and unsynced, as with Linux.
+  /// Makes the n-th operation since construction (1 is the first) fail with `error` and have no effect. As an exception, the data of a
+  /// synchronous write that fails with EIO reaches the page cache and stays unsynced, as on Linux.
   void fail_operation(std::uint64_t n, int error);
-  /// All syncs fail with `error`, until this is called with 0.
+  /// Makes all syncs fail with the errno value `error`. Pass 0 to let syncs succeed again.
   void fail_syncs(int error);
-  /// From now on syncs succeed and do nothing, also those of synchronous writes: a disk that lies.
+  /// From now on, syncs and synchronous writes report success without making anything durable, like a disk that ignores flush commands.
   void ignore_syncs();
   /// Like ignore_syncs(), for directories only: file contents become durable, names do not.
   void ignore_syncs_of_names();
-  /// The n-th operation, a write, writes only `bytes` bytes.
+  /// If the n-th operation is a write, it writes only its first `bytes` bytes.
   void short_write(std::uint64_t n, std::size_t bytes);
-  /// Files can grow by `bytes_left` in total; then ENOSPC. A write that fits in part is cut short. Call again to make room.
+  /// Limits the total growth of all files to `bytes_left`, after which writes fail with ENOSPC. A write that fits only in part becomes a
+  /// short write. Call this function again to change the limit.
   void fill_up(std::uint64_t bytes_left);
   void slow_down(std::chrono::microseconds per_sync);
 
   /// Cancels all planned faults and the space limit.
   void forget_faults();
 
-  /// Cuts the power during the n-th operation, which may take effect fully, partly or not at all. It and all later operations fail with
-  /// EIO.
+  /// Cuts the power during the n-th operation, which may take effect fully, partly or not at all. That operation and all later operations
+  /// fail with EIO.
   void cut_power_at(std::uint64_t n);
   void cut_power();
   bool has_power() const;
@@ -65,7 +67,7 @@ class faulty_disk {
   void restart(std::uint64_t seed);
   void restart(unsynced all);
   /// Simulates a killed process without a power cut: unsynced changes stay unsynced, and all faults are cleared.
-  void go_on();
+  void resume_after_kill();
 
   static void flip_bit(const std::filesystem::path& file, std::uint64_t byte, unsigned bit);
 

@@ -1,5 +1,6 @@
-// Interposes the C library's functions that modify files, also for shared libraries. Each offers the call to the faulty disk, if there is
-// one, or else makes the system call. C's stdio bypasses these writes, so only the open of an fopen is seen.
+// Interposes the C library's functions that modify files, also for shared libraries. Each function passes the call to the faulty disk if
+// one exists, and otherwise makes the system call. C's stdio does not write through these functions, so the faulty disk sees an fopen but
+// not the writes that follow.
 #include <sys/sendfile.h>
 #include <sys/uio.h>
 

@@ -15,7 +15,7 @@ namespace crema::testing {
 
 inline std::filesystem::path scratch_root() {
   constexpr auto in_memory = "/dev/shm";
-  // In a container it has 64 MiB, which is less than a store keeps free.
+  // In a container, /dev/shm has only 64 MiB by default, which is less than the free space that a store requires.
   const bool is_suitable = access(in_memory, W_OK | X_OK) == 0 && std::filesystem::space(in_memory).available >= 1ULL << 30U;
   return is_suitable ? std::filesystem::path(in_memory) : std::filesystem::temp_directory_path();
 }

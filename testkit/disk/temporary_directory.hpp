@@ -1,4 +1,4 @@
-// A new directory below the system's temporary one, removed at the end of the scope.
+// Creates a directory for a test, by default below the system's temporary directory, and removes it at the end of the scope.
 #pragma once
 
 #include <stdlib.h>

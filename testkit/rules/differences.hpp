@@ -1,4 +1,4 @@
-// How two records differ, for the message of a failure.
+// Describes the differences between two records, for the message of a failed check.
 #pragma once
 
 #include <string>
@@ -7,10 +7,11 @@
 
 namespace crema::testing {
 
-/// One field of `object` as JSON, also if it is hidden.
+/// Formats the field `f` of `object` as JSON, even if the field is declared as hidden.
 std::string field_as_json(const field_spec& f, const void* object);
 
-/// A line for each field that differs, each after a line break. Empty if none does, or if the two are not of one type.
+/// Returns one line for each field that differs, each line preceded by a line break. Empty if all fields are equal, or if the two values
+/// have different types.
 std::string differences(const value& actual, const value& expected);
 
 }  // namespace crema::testing

@@ -1,4 +1,4 @@
-// Reference data and tokens as a test gives them.
+// Answers a rule's lookups from the reference data that a test has supplied, and provides predictable tokens in place of random tokens.
 #pragma once
 
 #include <map>
@@ -12,9 +12,9 @@
 namespace crema::testing {
 
 struct given_lookups final : lookups {
-  std::map<const record_type*, std::vector<reference_row>> rows;  ///< numbered from 1
+  std::map<const record_type*, std::vector<reference_row>> rows;  ///< the rows of each state type, with ids starting at 1
   std::map<std::pair<const record_type*, std::string>, std::uint64_t> ids_by_key;
-  std::uint64_t tokens = 0;  ///< given so far
+  std::uint64_t tokens = 0;  ///< how many tokens have been returned so far
 
   reference_rows rows_of(const record_type& state) override { return reference_rows(rows[&state]); }
   const reference_row* row_with_id(const record_type& state, std::uint64_t id) override {

@@ -60,7 +60,7 @@ std::string to_string(const result<outcome>& decided) {
   const auto add = [&](const std::string& line) { lines.append(lines.empty() ? "" : "\n  ").append(line); };
   for (const auto& e : decided->events) add("records " + to_string(e));
   for (const auto& a : decided->asks) add(ask_line(a.command));
-  for (const auto& e : decided->if_rejected) add("if that is refused, records " + to_string(e));
+  for (const auto& e : decided->if_rejected) add("if that is rejected, records " + to_string(e));
   for (const auto& t : decided->timers) add(timer_line(t));
   for (const auto& c : decided->calls) add(call_line(c.call, c.service));
   if (decided->answer) add("answers " + to_string(decided->answer));
@@ -160,12 +160,12 @@ value detail::only_call(const result<outcome>& decided, call_site where) {
   fail_decision("makes one call", decided, where);
 }
 
-ask_request asked(const result<outcome>& decided, call_site where) {
+ask_request only_ask(const result<outcome>& decided, call_site where) {
   if (decided.ok() && decided->events.empty() && !decided->has_effects() && decided->asks.size() == 1) return decided->asks.front();
-  fail_decision("asks one partner", decided, where);
+  fail_decision("asks one participant", decided, where);
 }
 
-// Out of line, so that a test does not compile them.
+// These members are defined out of line, so that each test file does not have to compile them.
 detail::decision_inputs::decision_inputs() = default;
 detail::decision_inputs::decision_inputs(const decision_inputs&) = default;
 detail::decision_inputs& detail::decision_inputs::operator=(const decision_inputs&) = default;
@@ -182,7 +182,7 @@ decision detail::decision_inputs::run(result<outcome> (*rule)(const void*, const
   given g;
   g.now = now;
   g.local = to_local(now, time_zone);
-  g.id = id;
+  g.id = static_cast<std::int64_t>(id);
   g.principal = principal;
   g.exists = exists;
   g.settings = &settings;
@@ -193,7 +193,7 @@ decision detail::decision_inputs::run(result<outcome> (*rule)(const void*, const
 
 std::vector<sent_command> policy_commands(const system_declaration& system, const any_record& event, std::uint64_t id) {
   std::vector<sent_command> all;
-  const event_meta meta{id, 1, default_time};
+  const event_meta meta{static_cast<std::int64_t>(id), 1, default_time};
   for (const auto& p : system.policies) {
     if (p.event != &event.type()) continue;
     const auto& receiver = system.contexts.at(p.receiver);
@@ -225,10 +225,10 @@ detail::any_projection::any_projection(const system_declaration& system, std::st
 
 detail::any_projection::~any_projection() = default;
 
-void detail::any_projection::take(const value& event, std::uint64_t id, const principal& by, call_site where) {
+void detail::any_projection::apply(const value& event, std::uint64_t id, const principal& by, call_site where) {
   const auto* handler = parts_->view.projection_of(event.type());
   if (handler == nullptr) throw failure("the view '" + parts_->view.name + "' does not handle " + std::string(event.type().name), where);
-  handler->apply(parts_->rows, event.data(), {id, ++parts_->offset, default_time, by});
+  handler->apply(parts_->rows, event.data(), {static_cast<std::int64_t>(id), ++parts_->offset, default_time, by});
 }
 
 value detail::any_projection::row(std::uint64_t id, call_site where) const {

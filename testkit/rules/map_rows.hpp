@@ -25,7 +25,8 @@ class map_rows : public row_store {
   reference_row last(std::string_view finder, const std::vector<scalar>& arguments) override {
     const auto& finders = resource_.finders;
     const auto chosen = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == finder; });
-    if (chosen == finders.end()) throw std::logic_error("no finder '" + std::string(finder) + "'");  // any thread may ask
+    // Throws instead of using a test assertion, because any thread may call this function.
+    if (chosen == finders.end()) throw std::logic_error("no finder '" + std::string(finder) + "'");
     for (auto at = rows_.rbegin(); at != rows_.rend(); ++at) {
       bool found = true;
       for (std::size_t i = 0; i < arguments.size(); ++i)

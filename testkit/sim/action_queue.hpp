@@ -1,4 +1,4 @@
-// A queue of scheduled actions.
+// A queue of actions that are scheduled in virtual time. The simulated external services use it for latencies, timeouts and webhooks.
 #pragma once
 
 #include <chrono>
@@ -12,11 +12,12 @@ namespace crema::sim {
 
 class action_queue {
  public:
-  using entry = std::pair<std::int64_t, std::uint64_t>;  ///< when it is due, and a serial number
+  using entry = std::pair<std::int64_t, std::uint64_t>;  ///< an action's due time in milliseconds, and a serial number that breaks ties
 
   explicit action_queue(std::function<std::int64_t()> clock_ms) : clock_ms_(std::move(clock_ms)) {}
 
-  /// While an action runs, the time at which it was due: the clock may have skipped days, and these still pass in order.
+  /// The current time. While an action runs, this is the time at which that action was due. The clock may have skipped several days at
+  /// once, and the actions of those days must still see time advance in order.
   std::int64_t now_ms() const { return running_at_ms_ ? *running_at_ms_ : clock_ms_(); }
 
   entry after(std::chrono::milliseconds delay, std::function<void()> action) {
@@ -32,7 +33,7 @@ class action_queue {
       running_at_ms_.reset();
     }
   }
-  /// nullopt: no action waits.
+  /// The time until the next action is due, or nullopt if the queue is empty.
   std::optional<std::chrono::milliseconds> until_next() const {
     if (actions_.empty()) return std::nullopt;
     return std::chrono::milliseconds(actions_.begin()->first.first - now_ms());

@@ -22,7 +22,8 @@ namespace {
 using nlohmann::json;
 using row_list = std::vector<stored_row>;
 
-constexpr std::size_t samples = 4;  // of each collection's rows: each is read by its number, and searched for
+// Roughly how many rows of each collection are sampled. Each sampled row is read by its id, and searched for with the finders.
+constexpr std::size_t samples = 4;
 
 using record_visitor = std::function<void(const storage::journal_record&)>;
 
@@ -31,30 +32,32 @@ void visit_shard_by_shard(const std::vector<final_state>& shards, const view_dec
     for (const auto& record : shard.journal) visit(record);
 }
 
-void visit_as_shown(const std::vector<final_state>& shards, const view_declaration& view, const record_visitor& visit) {
+void visit_in_applied_order(const std::vector<final_state>& shards, const view_declaration& view, const record_visitor& visit) {
   std::vector<std::unique_ptr<storage::snapshot>> snapshots;
   std::vector<const storage::snapshot*> now;
   now.reserve(shards.size());
   for (const auto& shard : shards) now.push_back(snapshots.emplace_back(shard.store.read()).get());
-  storage::shown_order::visit(now, view, shards.front().system.catalog(), 0, [&](const storage::record_ptr& r) {
+  storage::applied_order::visit(now, view, shards.front().system.catalog(), 0, [&](const storage::record_ptr& r) {
     visit(*r);
     return true;
   });
 }
 
-// A view that keeps its placement does not depend on how the events of different shards are interleaved. One without a placement has
-// recorded its order, and check_shown_events() compares its events.
+// Computes the rows that the view would have with a single shard. If the view declares a placement (which shard holds each row), the order
+// of events from different shards does not matter. Otherwise the events are applied in the order that the view has recorded, which
+// check_shown_events() verifies.
 row_list project_as_one_shard(const std::vector<final_state>& shards, const view_declaration& view) {
   testing::map_rows table(view.resource);
   const storage::view_group group({&view});
-  const auto in_order = shards.size() > 1 && view.is_global() ? visit_as_shown : visit_shard_by_shard;
-  in_order(shards, view, [&](const auto& r) { group.show(r, [&](const view_declaration&) -> row_store& { return table; }); });
+  const auto in_order = shards.size() > 1 && view.is_global() ? visit_in_applied_order : visit_shard_by_shard;
+  in_order(shards, view, [&](const auto& r) { group.apply_events(r, [&](const view_declaration&) -> row_store& { return table; }); });
   row_list all;
   for (const auto& [id, row] : table.all()) all.push_back({id, 0, row});
   return all;
 }
 
-// The events that each shard alone would show are those that a view without a placement has shown, each once.
+// Checks that a view has applied each relevant record of each shard exactly once. It is for views that declare no placement (no rule for
+// which shard holds each row).
 void check_shown_events(const std::vector<final_state>& shards, const view_declaration& view, violations& found) {
   std::multiset<std::tuple<std::uint16_t, std::uint64_t, std::uint64_t>> expected, shown;
   const auto note_in = [&view](auto& all) {
@@ -64,8 +67,8 @@ void check_shown_events(const std::vector<final_state>& shards, const view_decla
     };
   };
   visit_shard_by_shard(shards, view, note_in(expected));
-  visit_as_shown(shards, view, note_in(shown));
-  found.expect(shown == expected, "the view '", view.name, "' has not shown each event of each shard once");
+  visit_in_applied_order(shards, view, note_in(shown));
+  found.expect(shown == expected, "the view '", view.name, "' has not applied each event of each shard exactly once");
 }
 
 row_list rows_of_all(const std::vector<final_state>& shards, collection_ref from) {
@@ -75,7 +78,7 @@ row_list rows_of_all(const std::vector<final_state>& shards, collection_ref from
   return all;
 }
 
-// The fields of each row in a response: of a plain array, a page, or a single resource.
+// Extracts the fields of each row from a response body, which may be a plain array, a page or a single resource.
 std::multiset<json> rows_in(const json& body, const std::string& collection) {
   std::multiset<json> all;
   for (auto row : body.is_array() ? body : body.contains("_embedded") ? body["_embedded"].at(collection) : json::array({body})) {
@@ -91,9 +94,9 @@ class collection_check {
   collection_check(const resource_declaration& resource, time_format times, row_list expected, transport& api, violations& found)
       : resource_(resource), times_(times), rows_(std::move(expected)), api_(api), found_(found) {}
 
-  void compare_rows(bool by_number) const {
+  void compare_rows(bool by_id) const {
     expect("?size=" + std::to_string(page_size_), rows_);
-    if (by_number)
+    if (by_id)
       for (const auto& row : sample()) expect("/" + std::to_string(row.id), {row});
   }
 
@@ -121,7 +124,8 @@ class collection_check {
     for (auto i = first; i < arguments.size(); ++i) {
       const auto& f = search.parameter(*resource_.row, i);
       const auto text = parameter_text(json::parse(to_json_text(f, arguments[i])));
-      if (const auto parsed = from_text(f, text); !parsed || *parsed != arguments[i] || !search.finds(arguments[0])) return;  // not a query
+      // Skips a value that cannot be written as a query parameter.
+      if (const auto parsed = from_text(f, text); !parsed || *parsed != arguments[i] || !search.finds(arguments[0])) return;
       target.append(i == first ? "?" : "&").append(f.name).append("=").append(percent_encoded(text));
     }
     const auto is_match = [&](const std::vector<scalar>& own) {
@@ -138,7 +142,7 @@ class collection_check {
     const auto target = "/" + resource_.collection + rest;
     const auto x = api_.send("GET " + target + " HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + staff_token() + "\r\n\r\n");
     const auto& answer = x->answer.value();
-    if (answer.status != 200) return found_.add("with several shards, ", target, " is answered ", answer.status, " ", answer.body);
+    if (answer.status != 200) return found_.add("with several shards, ", target, " returned the status ", answer.status, " ", answer.body);
     auto all = json::array();
     for (const auto& r : rows) {
       std::string text = "{";
@@ -152,8 +156,9 @@ class collection_check {
     auto extra = json::array(), missing = json::array();
     std::set_difference(answered.begin(), answered.end(), expected.begin(), expected.end(), std::back_inserter(extra));
     std::set_difference(expected.begin(), expected.end(), answered.begin(), answered.end(), std::back_inserter(missing));
-    found_.expect(extra.empty() && (missing.empty() || answered.size() == page_size_), target, " depends on the number of shards: it has ",
-                  extra.dump(), " where one shard has ", missing.dump(), "; check the placement (docs/views.md)");
+    found_.expect(extra.empty() && (missing.empty() || answered.size() == page_size_), target,
+                  " depends on the number of shards: with several shards it returns ", extra.dump(), " where one shard would return ",
+                  missing.dump(), "; check the placement (docs/views.md)");
   }
 
   const resource_declaration& resource_;
@@ -177,7 +182,7 @@ bool check_views_complete(const std::vector<final_state>& shards, violations& fo
     are_complete = false;
     try {
       (void)project_as_one_shard(shards, view);
-      found.add("the view '", view.name, "' is incomplete; CREMA_LOG=1 shows why");
+      found.add("the view '", view.name, "' is incomplete; repeat the run with CREMA_LOG=1 to see why");
     } catch (const std::exception& e) { found.add("the view '", view.name, "' cannot apply an event: ", e.what()); }
   }
   return are_complete;

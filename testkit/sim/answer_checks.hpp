@@ -1,4 +1,5 @@
-// Checks of what a run answers at its end, against a model without shards: all journals are projected into one table for each view.
+// Checks at the end of a run that queries return the same results as a system without shards would. The expected results come from
+// projecting the journals of all shards into a single table for each view.
 #pragma once
 
 #include <vector>
@@ -9,11 +10,11 @@
 
 namespace crema::sim {
 
-/// Each view has applied all its events. If not, returns false: the view cannot be read.
+/// Checks that each view has applied all its events. Returns false if a view is incomplete, because such a view cannot be queried.
 bool check_views_complete(const std::vector<final_state>& shards, violations& found);
 
-/// Each view, finder and sum answers over HTTP as it would with one shard. Only the order of rows, and the numbers of appended rows, may
-/// differ.
+/// Checks that each view, finder (declared query) and sum returns over HTTP what it would return with one shard. Only the order of rows,
+/// and the ids of appended rows, may differ.
 void check_same_as_one_shard(const std::vector<final_state>& shards, transport& api, violations& found);
 
 }  // namespace crema::sim

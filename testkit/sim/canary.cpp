@@ -13,8 +13,8 @@ namespace {
 
 using storage::store;
 using storage::table;
-using storage::transaction;
 using storage::wrapping_transaction;
+using storage::write_transaction;
 
 constexpr std::array names{
     std::pair{canary::acknowledge_before_commit, std::string_view("acknowledge-before-commit")},
@@ -44,7 +44,8 @@ using commit_before = std::vector<row_before>;
 // Saves the values that the last commit overwrote.
 class remembering_transaction final : public wrapping_transaction {
  public:
-  remembering_transaction(std::unique_ptr<transaction> below, commit_before& last) : wrapping_transaction(std::move(below)), last_(last) {}
+  remembering_transaction(std::unique_ptr<write_transaction> below, commit_before& last)
+      : wrapping_transaction(std::move(below)), last_(last) {}
   void put(table t, std::string_view key, std::string_view value) override {
     remember(t, key);
     below_->put(t, key, value);
@@ -67,10 +68,10 @@ class remembering_transaction final : public wrapping_transaction {
   commit_before before_;
 };
 
-class disk_that_answers_too_soon final : public canary_disk {
+class early_acknowledging_disk final : public canary_disk {
  public:
   using canary_disk::canary_disk;
-  std::unique_ptr<transaction> write() override { return std::make_unique<remembering_transaction>(below_->write(), last_); }
+  std::unique_ptr<write_transaction> write() override { return std::make_unique<remembering_transaction>(below_->write(), last_); }
   void crash() override {
     const auto t = below_->write();
     for (auto row = last_.rbegin(); row != last_.rend(); ++row) {
@@ -88,9 +89,9 @@ class disk_that_answers_too_soon final : public canary_disk {
 };
 
 // Ignores some deletions from the outbox.
-class clinging_transaction final : public wrapping_transaction {
+class outbox_leaking_transaction final : public wrapping_transaction {
  public:
-  clinging_transaction(std::unique_ptr<transaction> below, std::uint64_t& erased)
+  outbox_leaking_transaction(std::unique_ptr<write_transaction> below, std::uint64_t& erased)
       : wrapping_transaction(std::move(below)), erased_(erased) {}
   void erase(table t, std::string_view key) override {
     constexpr std::uint64_t one_in = 8;
@@ -101,10 +102,10 @@ class clinging_transaction final : public wrapping_transaction {
   std::uint64_t& erased_;
 };
 
-class disk_that_clings final : public canary_disk {
+class outbox_leaking_disk final : public canary_disk {
  public:
   using canary_disk::canary_disk;
-  std::unique_ptr<transaction> write() override { return std::make_unique<clinging_transaction>(below_->write(), erased_); }
+  std::unique_ptr<write_transaction> write() override { return std::make_unique<outbox_leaking_transaction>(below_->write(), erased_); }
 
  private:
   std::uint64_t erased_ = 0;
@@ -145,29 +146,29 @@ std::vector<std::string> canary_names() {
   return all;
 }
 
-bool is_of_files(canary c) noexcept { return c >= canary::answer_before_sync && !is_of_clusters(c); }
+bool needs_files(canary c) noexcept { return c >= canary::answer_before_sync && !needs_cluster(c); }
 
-bool is_of_clusters(canary c) noexcept { return c >= canary::read_without_asking; }
+bool needs_cluster(canary c) noexcept { return c >= canary::read_without_asking; }
 
-bool is_of_services(canary c) noexcept { return c >= canary::call_before_commit && c < canary::answer_before_sync; }
+bool needs_services(canary c) noexcept { return c >= canary::call_before_commit && c < canary::answer_before_sync; }
 
-bool is_of_intents(canary c) noexcept { return c == canary::decide_on_intent || c == canary::show_intent; }
+bool leaks_intents(canary c) noexcept { return c == canary::decide_on_intent || c == canary::show_intent; }
 
 bool concerns(canary c, const system_declaration& system) {
-  // Chains meet at a partner that they share, and ask by its number.
-  const auto is_shared_partner = [&](const context_declaration& context) {
+  // This deliberate bug shows only if several transactions share one participant, and address it by its id.
+  const auto is_shared_participant = [&](const context_declaration& context) {
     return context.key_of == nullptr &&
            std::ranges::any_of(context.overlapping, [&](const auto* command) { return is_asked_for(system, *command); });
   };
-  if (c == canary::decide_on_intent) return std::ranges::any_of(system.contexts, is_shared_partner);
+  if (c == canary::decide_on_intent) return std::ranges::any_of(system.contexts, is_shared_participant);
   return c != canary::deny_what_is_there ||
          std::any_of(system.contexts.begin(), system.contexts.end(), [](const auto& context) { return context.key_of != nullptr; });
 }
 
 std::shared_ptr<canary_disk> make_canary_disk(std::shared_ptr<store> below, canary c) {
   switch (c) {
-    case canary::acknowledge_before_commit: return std::make_shared<disk_that_answers_too_soon>(std::move(below));
-    case canary::consume_twice: return std::make_shared<disk_that_clings>(std::move(below));
+    case canary::acknowledge_before_commit: return std::make_shared<early_acknowledging_disk>(std::move(below));
+    case canary::consume_twice: return std::make_shared<outbox_leaking_disk>(std::move(below));
     default: break;
   }
   return std::make_shared<canary_disk>(std::move(below));
@@ -180,7 +181,7 @@ void break_rules(system_declaration& system, canary c) {
 }
 
 result<outcome> leaking_intents::run_rule(const actors::rule_call& call) {
-  auto& last = last_steps_[{call.context.index, call.inputs.id}];
+  auto& last = last_steps_[{call.context.index, static_cast<std::uint64_t>(call.inputs.id)}];
   const bool leaks =
       canary_ == canary::decide_on_intent && last.after && last.version == call.version && last.trace.trace_id != call.trace.trace_id;
   const auto state = leaks ? last.after : call.state;
@@ -209,7 +210,7 @@ void leaking_intents::show_in(const std::vector<exchange_ptr>& all) {
 }
 
 result<outcome> stale_reads::run_rule(const actors::rule_call& call) {
-  auto& states = states_[{call.context.index, call.inputs.id}];
+  auto& states = states_[{call.context.index, static_cast<std::uint64_t>(call.inputs.id)}];
   const auto current = states.insert_or_assign(call.version, call.state).first;
   const auto decided = call.context.handler_of(call.command.type())->decide(call.state.data(), call.command.data(), call.inputs);
   const bool only_reads = decided && decided->asks.empty() && decided->events.empty() && !decided->has_effects();

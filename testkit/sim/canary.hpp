@@ -18,36 +18,36 @@
 namespace crema::sim {
 
 enum class canary : std::uint8_t {
-  acknowledge_before_commit,  ///< a commit returns before it is on the disk: a crash loses the last one
+  acknowledge_before_commit,  ///< a commit returns before it is durable, so a crash loses the last commit
   consume_twice,              ///< consumed messages stay in the outbox, and are redelivered after a crash
-  decide_on_intent,           ///< a rule gets the state after another chain's step, which is pending or was dropped
-  show_intent,                ///< a list shows that state
-  read_old_state,             ///< a command that neither asks nor records is answered from the previous state of its aggregate
+  decide_on_intent,           ///< a rule sees another transaction's intent, which is pending or was dropped
+  show_intent,                ///< a list shows the state after an uncommitted intent
+  read_old_state,             ///< a read-only command is decided on the previous state of its aggregate
   deny_what_is_there,         ///< the store reports some existing index keys as absent
-  call_before_commit,         ///< of services: a call is also sent when it is decided
-  change_key,                 ///< of services: a repeated request has a new key
-  change_request,             ///< of services: a repeated request has the time of its try in a header
-  outlive_key,                ///< of services: a call is repeated however old it is
-  answer_before_sync,         ///< of files: a sync returns before anything is durable
-  forget_names,               ///< of files: a directory sync has no effect
+  call_before_commit,         ///< a call to a service is also sent before its record has committed
+  change_key,                 ///< a retried call has a new idempotency key
+  change_request,             ///< a retried call has an extra header with the time of the attempt
+  outlive_key,                ///< a call is retried even after its idempotency key has expired
+  answer_before_sync,         ///< a file sync returns before anything is durable
+  forget_names,               ///< a directory sync has no effect
   cut_damaged_log,            ///< a log that is corrupt in the middle is silently truncated there
-  read_without_asking,        ///< of clusters: a node reads its local state without confirming that it is current
-  vote_after_amnesia,         ///< of clusters: a node keeps its identity after its disk was replaced
+  read_without_asking,        ///< a cluster node serves a read without confirming that its data is current
+  vote_after_amnesia,         ///< a cluster node keeps its Raft identity after its disk was replaced
 };
 
-/// "acknowledge-before-commit".
+/// The name of the canary (a deliberate bug) on the command line, such as "acknowledge-before-commit".
 std::string_view name_of(canary c) noexcept;
 std::optional<canary> find_canary(std::string_view name) noexcept;
 std::vector<std::string> canary_names();
-/// Whether the canary needs a file-based disk.
-bool is_of_files(canary c) noexcept;
-bool is_of_clusters(canary c) noexcept;
-bool is_of_services(canary c) noexcept;
-bool is_of_intents(canary c) noexcept;
-/// Whether the system has what the canary breaks.
+/// Whether the canary (a deliberate bug) needs a file-based disk.
+bool needs_files(canary c) noexcept;
+bool needs_cluster(canary c) noexcept;
+bool needs_services(canary c) noexcept;
+bool leaks_intents(canary c) noexcept;
+/// Whether the system uses the feature that the canary (a deliberate bug) breaks. If it does not, no check can detect the bug.
 bool concerns(canary c, const system_declaration& system);
 
-/// A store with the canary's bug. `crash` applies the effect of a process crash.
+/// A store with a deliberate bug (a canary). `crash` applies the effect of a process crash.
 class canary_disk : public storage::wrapping_store {
  public:
   using wrapping_store::wrapping_store;
@@ -58,18 +58,19 @@ std::shared_ptr<canary_disk> make_canary_disk(std::shared_ptr<storage::store> be
 /// A store whose may_contain() has false negatives.
 std::shared_ptr<storage::store> make_denying_store(std::shared_ptr<storage::store> below);
 
-/// Lets the steps of asks be seen before their chains have committed. All arguments outlive it.
+/// Implements the canaries decide_on_intent and show_intent, which expose a participant's step before its transaction has committed. The
+/// constructor's arguments must outlive this object.
 class leaking_intents {
  public:
   leaking_intents(canary c, const system_declaration& system, decision_log& log) : canary_(c), system_(system), log_(log) {}
-  /// For runtime_settings::run_rule.
+  /// Runs a rule. Install this function as runtime_settings::run_rule.
   result<outcome> run_rule(const actors::rule_call& call);
-  /// Adds the steps to each list that has been answered since the last call.
+  /// For show_intent: adds the participants' latest steps to each list response that has arrived since the last call.
   void show_in(const std::vector<exchange_ptr>& all);
 
  private:
   struct asked_step {
-    std::uint64_t version = 0;  // before it
+    std::uint64_t version = 0;  // the aggregate's version before the step
     trace_context trace;
     value after;
   };
@@ -77,23 +78,24 @@ class leaking_intents {
   const canary canary_;
   const system_declaration& system_;
   decision_log& log_;
-  std::size_t shown_in_ = 0;                                                  // exchanges
-  std::map<std::pair<std::uint16_t, std::uint64_t>, asked_step> last_steps_;  // by context and number
+  std::size_t shown_in_ = 0;                                                  // how many exchanges show_in() has processed
+  std::map<std::pair<std::uint16_t, std::uint64_t>, asked_step> last_steps_;  // by context and id
 };
 
-/// The canary read_old_state. The log outlives it.
+/// Implements the deliberate bug read_old_state, which decides a read-only command on an outdated state. The decision log must outlive this
+/// object.
 class stale_reads {
  public:
   explicit stale_reads(decision_log& log) : log_(log) {}
-  /// For runtime_settings::run_rule.
+  /// Runs a rule. Install this function as runtime_settings::run_rule.
   result<outcome> run_rule(const actors::rule_call& call);
 
  private:
   decision_log& log_;
-  std::map<std::pair<std::uint16_t, std::uint64_t>, std::map<std::uint64_t, value>> states_;  // by context and number, then by version
+  std::map<std::pair<std::uint16_t, std::uint64_t>, std::map<std::uint64_t, value>> states_;  // by context and id, then by version
 };
 
-/// Breaks the system's own rules, where the canary is one of those.
+/// Plants the canary (a deliberate bug) by changing the system's declaration. Does nothing for a canary that is implemented elsewhere.
 void break_rules(system_declaration& system, canary c);
 
 }  // namespace crema::sim

@@ -10,17 +10,19 @@ namespace crema::sim {
 
 namespace {
 
-// The runtime's own records may carry the span of a step: a timer that fires, the result of a call, or an intent that is dropped.
+// Whether the runtime wrote the record without running a rule, for example for a fired timer, a call's result or a dropped intent. Such a
+// record may carry the span of a step, but must not be matched with that step's decision.
 bool is_of_runtime(const storage::journal_record& r) {
   const auto is_no_command = [](const storage::outbox_ref& ref) { return ref.is_call() || ref.is_open_record(); };
   return r.intent || r.dead_lettered || !r.fired.empty() || (!r.is_asked() && std::ranges::any_of(r.consumed, is_no_command));
 }
 
-// A step is decided several times if it waits or overlaps.
+// Finds the last logged decision that matches the record. A command is decided several times if it waits for a lock, or runs concurrently
+// with another transaction's step.
 const logged_decision* recorded_decision(const storage::journal_record& r, const decision_log& log, bool must_be_step) {
   const logged_decision* last = nullptr;
   for (const auto& d : log.of_trace(r.trace)) {
-    if (d.span != r.trace.span_id || d.context != r.subject.context || d.inputs.id != r.subject.id || !d.decided) continue;
+    if (d.span != r.trace.span_id || d.context != r.subject.context || d.aggregate_id() != r.subject.id || !d.decided) continue;
     if (!must_be_step && d.version != r.version) continue;  // the command has waited since, and may have been rejected
     if (d.decided->asks.empty() ? are_same_events(d.decided->events, r.events)
                                 : !r.events.empty() && are_same_events(d.decided->if_rejected, r.events))
@@ -50,16 +52,16 @@ committed_history::committed_history(const final_state& end, const decision_log&
 }
 
 void committed_history::add(const storage::journal_record& r, const decision_log& log, violations& found) {
-  const bool must_be_step = !r.intent && (!r.events.empty() || r.is_asked() || !r.partners.empty());
+  const bool must_be_step = !r.intent && (!r.events.empty() || r.is_asked() || !r.participant_steps.empty());
   const auto* const decision = must_be_step || !is_of_runtime(r) ? recorded_decision(r, log, must_be_step) : nullptr;
   const auto context = r.subject.context;
   if (decision == nullptr) {
     if (!must_be_step) return;
     is_complete_ = false;
-    return found.add("no rule has decided the events of ", name_of(context, r.subject.id), " in record ", r.sequence);
+    return found.add("no logged decision of a rule matches the events of ", name_of(context, r.subject.id), " in record ", r.sequence);
   }
   const storage::record_ref own{r.shard, r.sequence};
-  const auto [coordinator, is_new] = transaction_of_.try_emplace(r.root.value_or(own), transactions_.size());
+  const auto [coordinator, is_new] = transaction_of_.try_emplace(r.coordinator.value_or(own), transactions_.size());
   if (is_new) transactions_.emplace_back();
   const auto transaction = transaction_of_[own] = coordinator->second;
 
@@ -69,7 +71,7 @@ void committed_history::add(const storage::journal_record& r, const decision_log
   const auto& step = steps_.emplace_back(committed_step{r, *decision, h.states.back(), may_overlap});
   transactions_[transaction].push_back(&step);
   if (step.only_reads()) return;
-  if (h.changes.empty() && !r.subject.key.empty()) numbers_by_key_[{context, r.subject.key}].push_back(r.subject.id);
+  if (h.changes.empty() && !r.subject.key.empty()) ids_by_key_[{context, r.subject.key}].push_back(r.subject.id);
   if (h.changes.empty() || h.changes.back().transaction != transaction) {
     h.changes.push_back({transaction, {}});
     h.states.emplace_back();
@@ -79,14 +81,14 @@ void committed_history::add(const storage::journal_record& r, const decision_log
   h.states.back() = folded(context, step.before, r.events);
 }
 
-// Until its first record, an aggregate with a key may get another number each time that it is activated.
+// Until an aggregate with a key has its first record, it may get a different id at each activation. So it is found by its key.
 std::vector<const aggregate_history*> committed_history::aggregates_of(const logged_decision& d) const {
   const auto& context = end_.system.contexts[d.context];
   std::vector<const aggregate_history*> all;
   if (d.version == 0 && std::ranges::count(context.keyed_commands, &d.command.type()) > 0) {
-    if (const auto numbers = numbers_by_key_.find({d.context, address_key(context, d.command)}); numbers != numbers_by_key_.end())
-      for (const auto id : numbers->second) all.push_back(&aggregates_.at({d.context, id}));
-  } else if (const auto at = aggregates_.find({d.context, d.inputs.id}); at != aggregates_.end()) {
+    if (const auto ids = ids_by_key_.find({d.context, address_key(context, d.command)}); ids != ids_by_key_.end())
+      for (const auto id : ids->second) all.push_back(&aggregates_.at({d.context, id}));
+  } else if (const auto at = aggregates_.find({d.context, d.aggregate_id()}); at != aggregates_.end()) {
     all.push_back(&at->second);
   }
   if (all.empty()) all.push_back(&never_changed_[d.context]);
@@ -97,7 +99,7 @@ std::optional<transaction_index> committed_history::cause_of(const storage::jour
   return r.consumed.size() == 1 && !r.consumed.front().is_open_record() ? sender_of(r.shard, r.consumed.front().id) : std::nullopt;
 }
 
-// Follows a message back through the records that have only passed it on.
+// Finds the transaction that originally sent a message, by following the message back through the records that only forwarded it.
 std::optional<transaction_index> committed_history::sender_of(shard_id shard, storage::message_id message) const {
   const auto at = records_.find({shard, message.sequence});
   if (at == records_.end()) return std::nullopt;

@@ -25,16 +25,17 @@ struct versioned_state {
   std::uint64_t version = 0;
 };
 
-/// A record that a rule has decided.
+/// A journal record that resulted from a rule's decision, together with that decision.
 struct committed_step {
   const storage::journal_record& record;
-  const logged_decision& decision;  ///< of its last round
+  const logged_decision& decision;  ///< the rule's final decision, after the replies to all its asks had arrived
   versioned_state before;
   bool may_overlap = false;
 
-  /// Only a coordinator's record can be such a step. It consumes a message, stores an idempotency key, or commits the participants' steps.
+  /// Whether the step has no event, timer or call. Only a coordinator writes a record for such a step, in order to consume a message, store
+  /// an idempotency key, or commit the participants' steps.
   bool only_reads() const noexcept { return decision.only_reads(); }
-  /// Whether it has the events of `recording_if_rejected`.
+  /// Whether the record contains the events of `recording_if_rejected`, which means that the transaction has aborted.
   bool records_rejection() const noexcept { return !decision.decided->asks.empty(); }
 };
 
@@ -52,31 +53,32 @@ struct aggregate_history {
 
 class committed_history {
  public:
-  using aggregate_id = std::pair<std::uint16_t, std::uint64_t>;  ///< context and number
+  using aggregate_id = std::pair<std::uint16_t, std::uint64_t>;  ///< context and id
 
-  /// Reports each record with events that no rule has decided. `end` and `log` outlive the history.
+  /// Reports a violation for each record whose events match no logged decision. `end` and `log` must outlive the history.
   committed_history(const final_state& end, const decision_log& log, violations& found);
 
-  /// False if the constructor has reported a record. The history is then unusable.
+  /// False if the constructor has reported a violation. The history must not be used in that case.
   bool is_complete() const noexcept { return is_complete_; }
   /// The steps of each transaction that has a record.
   const std::vector<std::vector<const committed_step*>>& transactions() const noexcept { return transactions_; }
   const std::map<aggregate_id, aggregate_history>& aggregates() const noexcept { return aggregates_; }
-  /// The aggregates that a decision may have been made for: at least one, and several only if an erasure has freed their key.
+  /// The aggregates that a decision may belong to. There is always at least one. There are several only if an erasure has freed a key, and
+  /// a new aggregate has reused the key.
   std::vector<const aggregate_history*> aggregates_of(const logged_decision& d) const;
   /// The transaction whose policy, timer or call has sent the message that the record consumes.
   std::optional<transaction_index> cause_of(const storage::journal_record& r) const;
 
   bool exists(std::uint16_t context, const versioned_state& state) const;
   versioned_state folded(std::uint16_t context, const versioned_state& state, const std::vector<value>& events) const;
-  /// Runs a logged rule on another state. A rule that throws counts as a rejection.
+  /// Runs the rule of a logged decision again, on the given state. An exception from the rule counts as a rejection.
   result<outcome> decide_again(const logged_decision& d, const versioned_state& state, const std::vector<value>& replies) const;
-  /// The state after deciding the steps again, one after the other. Fails if a rule now rejects its command, or asks.
-  /// `at_time_of`: if set, the rules get the time of that decision.
+  /// Decides the steps again in order, starting from `state`, and returns the resulting state. Fails if a rule now rejects its command or
+  /// sends an ask. If `at_time_of` is set, all rules receive the time of that decision instead of their original time.
   result<versioned_state> apply_again(std::span<const committed_step* const> steps, versioned_state state,
                                       const logged_decision* at_time_of = nullptr) const;
 
-  /// "account/1".
+  /// The aggregate's name for a violation message, such as "account/1".
   std::string name_of(std::uint16_t context, std::uint64_t id) const;
 
  private:
@@ -88,8 +90,8 @@ class committed_history {
   std::deque<committed_step> steps_;
   std::vector<std::vector<const committed_step*>> transactions_;
   std::map<aggregate_id, aggregate_history> aggregates_;
-  std::vector<aggregate_history> never_changed_;  // by context
-  std::map<std::pair<std::uint16_t, std::string>, std::vector<std::uint64_t>> numbers_by_key_;
+  std::vector<aggregate_history> never_changed_;  // by context: the history of an aggregate that has no records
+  std::map<std::pair<std::uint16_t, std::string>, std::vector<std::uint64_t>> ids_by_key_;
   std::map<storage::record_ref, const storage::journal_record*> records_;
   std::map<storage::record_ref, transaction_index> transaction_of_;  // by the record of any step
 };
@@ -97,7 +99,7 @@ class committed_history {
 /// Like testing::same(), but two empty values are also the same.
 bool is_same_or_both_empty(const value& a, const value& b);
 bool are_same_events(const std::vector<value>& a, const std::vector<value>& b);
-/// The values for a violation's text, or "nothing".
+/// Formats the values as a comma-separated list for a violation message. An empty list gives "nothing".
 std::string listed(const std::vector<value>& all);
 
 }  // namespace crema::sim

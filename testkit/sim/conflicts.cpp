@@ -21,7 +21,8 @@ bool are_same_outcomes(const result<outcome>& a, const result<outcome>& b) {
          is_same_or_both_empty(a->answer, b->answer);
 }
 
-// One explanation of a read: it was decided on `aggregate.states[at]`, followed by `own_steps` of its own transaction.
+// One possible position of a read in the aggregate's history: the read saw `aggregate.states[at]`, plus the earlier steps (`own_steps`) of
+// its own transaction.
 struct placed_read {
   const committed_history& history;
   const aggregate_history& aggregate;
@@ -30,7 +31,7 @@ struct placed_read {
   std::size_t at;
   std::span<const committed_step* const> own_steps;
 
-  // Of the last round, or of the first round that differs from the run.
+  // Decides the read again on this state. Returns the outcome of the first round that differs from the run, or else of the last round.
   result<outcome> outcome_on(const versioned_state& committed) const {
     const auto state = history.apply_again(own_steps, committed);
     if (!state) return state.why();
@@ -49,7 +50,8 @@ struct placed_read {
       const bool differs = !are_same_outcomes(before, after);
       if (differs) to.insert({change.transaction, reader, precedence::reason::read_saw, &change, rounds.back()});
       has_differed = has_differed || differs;
-      if (has_differed && !change.may_overlap) return;  // the order of the changes implies the rest
+      // The changes are ordered among themselves, so earlier changes need no edge to the read.
+      if (has_differed && !change.may_overlap) return;
       after = std::move(before);
     }
   }
@@ -61,8 +63,8 @@ struct placed_read {
     const auto valid_states = std::span(aggregate.states).subspan(at, last - at + 1);
     for (auto i = last; i < end; ++i) {
       const auto& change = aggregate.changes[i];
-      // The journal's order of overlapping changes is not their serial order. The change that crosses a limit in the journal may have
-      // shared the aggregate with the read, so a change counts only if it alters the answer by itself, wherever the read was.
+      // Changes that run concurrently may be in the journal in another order than their serial order. So such a change is ordered after the
+      // read only if it alone alters the read's answer, in every state that the read may have seen.
       const auto alters_answer = [&](const versioned_state& state) {
         const auto after = history.apply_again(change.steps, state);
         return after && !holds_on(*after);
@@ -74,7 +76,8 @@ struct placed_read {
   }
 };
 
-// A decision's version includes the earlier steps of its own transaction, which were not committed yet.
+// Returns every position in the aggregate's history that explains the read. The decision's version includes the earlier steps of its own
+// transaction, which were not committed yet.
 std::vector<placed_read> places_of_read(const committed_history& history, const aggregate_history& aggregate, transaction_index reader,
                                         const decision_rounds& rounds) {
   const auto own = std::ranges::find(aggregate.changes, reader, &aggregate_change::transaction);
@@ -128,7 +131,7 @@ class lookup_order {
   }
 
  private:
-  // The first and the last state that a lookup would show as `row`, which is empty if the aggregate does not exist.
+  // The indexes of the first and the last state for which a lookup would return `row`. An empty `row` stands for a missing aggregate.
   std::optional<std::pair<std::size_t, std::size_t>> states_showing(std::uint16_t context, const aggregate_history& aggregate,
                                                                     const value& row) const {
     std::optional<std::pair<std::size_t, std::size_t>> range;
@@ -145,7 +148,8 @@ class lookup_order {
     }
   }
 
-  // A lookup may miss a change whose transaction has looked nothing up (docs/transactions.md).
+  // A rule's lookup may miss a concurrent change of reference data (aggregates that every rule may read). The exception is a change by a
+  // transaction that has itself looked up reference data (docs/transactions.md).
   void add_row(transaction_index reader, const logged_decision& d, std::uint16_t context, const aggregate_history& aggregate,
                const value& row) const {
     const auto range = states_showing(context, aggregate, row);
@@ -162,7 +166,7 @@ class lookup_order {
   const committed_history& history_;
   const system_declaration& system_;
   precedence_graph& graph_;
-  std::vector<bool> locks_reference_data_;  // by transaction: it both looks up reference data and changes some
+  std::vector<bool> locks_reference_data_;  // by transaction: whether it both reads and changes reference data
 };
 
 std::string commands_of(const aggregate_change& change) {
@@ -172,8 +176,8 @@ std::string commands_of(const aggregate_change& change) {
   return listed(commands);
 }
 
-// Returns how the two orders differ; empty if they do not, or if the runtime would not let `second` overlap `first` in this state. Both
-// get the same time, as if they had been pending together.
+// Applies the two changes in both orders, and describes how the results differ. Returns an empty string if the results are equal, or if the
+// runtime would not let `second` overlap `first` in this state. Both changes get the same time, as if they had been pending together.
 std::string difference_of_orders(const committed_history& history, const versioned_state& before, const aggregate_change& first,
                                  const aggregate_change& second) {
   const auto apply = [&](const aggregate_change& change, const result<versioned_state>& state) {
@@ -182,7 +186,8 @@ std::string difference_of_orders(const committed_history& history, const version
   const auto only_first = apply(first, before), only_second = apply(second, before), in_order = apply(second, only_first);
   if (!in_order || !only_second || only_second->version == before.version || in_order->version == only_first->version) return {};
   const auto reversed = apply(first, only_second);
-  if (!reversed) return "Both are accepted in this order, but in the opposite order the former is rejected: " + reversed.why().detail;
+  if (!reversed)
+    return "Both are accepted in this order, but in the opposite order the command that came first is rejected: " + reversed.why().detail;
   if (testing::same(in_order->fields, reversed->fields)) return {};
   return "This order leaves " + testing::to_string(in_order->fields) + ", and the opposite order leaves " +
          testing::to_string(reversed->fields) + ".";

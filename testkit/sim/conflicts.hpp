@@ -1,7 +1,7 @@
 // Derives the order of transactions from what they have changed, read and looked up (docs/testing.md#serializability).
 //
-// Where the journal and the decision log allow several explanations, only what follows from all of them counts. A missing precedence can
-// hide an anomaly in one run, but a wrong precedence would fail a correct system.
+// The journal and the decision log sometimes allow several explanations of a run. An ordering constraint is then added only if it follows
+// from every explanation. A missing constraint can hide an anomaly in one run, but a wrong constraint would fail a correct system.
 #pragma once
 
 #include <optional>
@@ -13,21 +13,24 @@
 
 namespace crema::sim {
 
-/// The calls of the rule for one command, oldest first. Each round but the last one asks.
+/// The successive decisions of a rule for one command, oldest first. Every round except the last one sends asks.
 using decision_rounds = std::vector<const logged_decision*>;
 
-/// Orders the changes of each aggregate as in the journal. Changes that may overlap are not ordered among each other.
+/// Orders the changes of each aggregate as in the journal. Changes that are declared to commute, and so may run concurrently, are not
+/// ordered among each other.
 void order_changes(const committed_history& history, precedence_graph& graph);
 
-/// Orders a decision that only reads against the changes that alter its answer. Returns nullopt if no committed state gives that answer.
+/// Orders a read-only decision relative to the changes that would alter its answer. Returns nullopt if no committed state gives that
+/// answer.
 std::optional<std::set<precedence>> order_read(const committed_history& history, transaction_index reader, const decision_rounds& rounds);
 
-/// Orders each negative `g.any`, and the lookups of transactions that also change reference data. `rounds`: by transaction, of all its
-/// decisions.
+/// Adds the ordering constraints that follow from what rules have looked up: from each existence check (`g.any`) that found nothing, and
+/// from the lookups of transactions that also change reference data (aggregates that every rule may read). `rounds[t]` contains all
+/// decisions of the transaction t.
 void order_lookups(const committed_history& history, const system_declaration& system, const std::vector<decision_rounds>& rounds,
                    precedence_graph& graph);
 
-/// Reports changes that may overlap, and would leave another state in the opposite order.
+/// Reports a pair of changes that are declared to overlap, but give a different state if they are applied in the opposite order.
 void check_commutative(const committed_history& history, violations& found);
 
 bool are_same_asks(const std::vector<ask_request>& a, const std::vector<ask_request>& b);

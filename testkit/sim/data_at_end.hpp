@@ -5,7 +5,7 @@
 
 namespace crema::sim {
 
-/// The end of a run, as invariants and fake services read it.
+/// Presents the final state of a run as the public system_data, which final checks and fake services read.
 class data_at_end final : public testing::system_data {
  public:
   explicit data_at_end(const final_state& end) : end_(end) {}

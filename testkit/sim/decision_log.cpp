@@ -97,7 +97,8 @@ const std::vector<logged_decision>& decision_log::of_trace(const trace_context& 
   return at == by_trace_.end() ? none : at->second;
 }
 
-// An ask is decided before it waits, because one that changes nothing need not wait.
+// An asked command is decided once on arrival, because it need not wait for a lock if it changes nothing. It is decided again only after
+// such a wait, so a second decision indicates a conflict.
 std::map<std::string, std::uint64_t> decision_log::conflicts(const system_declaration& system) const {
   std::map<std::string, std::uint64_t> all;
   for (const auto& [trace, decisions] : by_trace_) {
@@ -105,7 +106,7 @@ std::map<std::string, std::uint64_t> decision_log::conflicts(const system_declar
     for (const auto& d : decisions) {
       const auto& context = system.contexts[d.context];
       const auto& command = d.command.type();
-      if (d.replies.empty() && ++times[{d.context, d.inputs.id, d.span}] == 2 && is_asked_for(system, command) &&
+      if (d.replies.empty() && ++times[{d.context, d.aggregate_id(), d.span}] == 2 && is_asked_for(system, command) &&
           !context.may_overlap(command))
         ++all[context.name + ": " + std::string(command.name)];
     }

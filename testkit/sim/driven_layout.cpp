@@ -23,7 +23,8 @@ namespace {
 
 constexpr std::uint32_t compared_rows_max = 1'000'000;
 
-// Pseudonyms are random. Times may differ by the pauses between retries.
+// Removes text that may legitimately differ between the two compared runs (one process, and microservices). Pseudonyms are random, and
+// times depend on the pauses between retries.
 std::string without_times_and_pseudonyms(std::string text) {
   const auto erase_from = [&](std::size_t at, const char* of) { text.erase(at, text.find_first_not_of(of, at) - at); };
   for (auto at = text.find(storage::pseudonym_prefix); at != std::string::npos; at = text.find(storage::pseudonym_prefix, at + 1))
@@ -35,7 +36,8 @@ std::string without_times_and_pseudonyms(std::string text) {
 
 }  // namespace
 
-// Calls that leave at the same moment reach the services in one order, whichever shards send them.
+// Sorts the calls that are sent at the same time, so that external services receive them in the same order however the system is split into
+// shards and microservices.
 class driven_layout::sorted_calls final : public service_transport {
  public:
   explicit sorted_calls(std::shared_ptr<service_transport> to) : to_(std::move(to)) {}
@@ -56,16 +58,16 @@ class driven_layout::sorted_calls final : public service_transport {
   std::multimap<std::tuple<std::uint16_t, std::string, std::string>, std::function<void()>> waiting_;
 };
 
-driven_layout::driven_layout(const workload& s, system_declaration system, shard_id shards, std::uint64_t seed, number_table& numbers,
-                             bool follows, violations& found)
-    : numbers_(numbers),
+driven_layout::driven_layout(const workload& s, system_declaration system, shard_id shards, std::uint64_t seed, id_table& ids, bool follows,
+                             violations& found)
+    : ids_(ids),
       follows_(follows),
       settings_(make_settings(s, system, seed)),
       shards_(system, settings_, total_shards(system, shards)),
       world_(
           s, shards_.system(), settings_.system, seed, std::nullopt, [this] { return now().ms - began_.ms; }, found),
       calls_(std::make_shared<sorted_calls>(world_.transport_of(shards_[0], 0))) {
-  for (const auto& known : numbers) last_number_ = std::max(last_number_, known.second);
+  for (const auto& known : ids) last_id_ = std::max(last_id_, known.second);
   std::vector<std::shared_ptr<storage::store>> stores;
   for (auto& n : shards_) {
     n.transport = calls_;
@@ -91,14 +93,16 @@ actors::runtime_settings driven_layout::make_settings(const workload& s, const s
   testing::rng random(seed);
   s.configure_system(n.system, random);
   for (const auto& c : system.contexts)
-    if (c.service) n.contexts[c.name].bulkhead = actors::service_bulkhead;  // and no rate limit, which depends on the shards
+    // No rate limit is set, because its effect depends on the number of shards.
+    if (c.service) n.contexts[c.name].bulkhead = actors::service_bulkhead;
   n.run_rule = std::bind_front(&driven_layout::run_rule, this);
   n.random_token = std::bind_front(&driven_layout::make_token, this);
-  n.choose_number = std::bind_front(&driven_layout::choose_number, this);
+  n.choose_id = std::bind_front(&driven_layout::choose_id, this);
   return n;
 }
 
-// In virtual time, timers of different aggregates would often be due at the same moment. Each is moved by up to a second.
+// Runs a rule, and delays each of its timers by up to a second, equally in both compared runs. Otherwise timers of different aggregates
+// would often be due at the same virtual time, and would fire in an order that depends on how the system is split.
 result<outcome> driven_layout::run_rule(const actors::rule_call& call) {
   decision_ = call.context.name + "/" + std::to_string(call.inputs.id) + "/" + std::to_string(call.version);
   if (exchange_ && exchange_->plan && !exchange_->answer && &call.command.type() == &exchange_->plan->command.command.type())
@@ -115,23 +119,23 @@ result<outcome> driven_layout::run_rule(const actors::rule_call& call) {
   return decided;
 }
 
-// A rule that runs again gets the same tokens. The key of a call never repeats.
+// Derives a token from the current decision, so that a rule gets the same tokens when it runs again. The key of a call never repeats.
 std::string driven_layout::make_token() {
   const auto name = decision_ + (rule_tokens_ ? " " + std::to_string(++*rule_tokens_) : " call " + std::to_string(++call_keys_[decision_]));
   return to_hex(storage::number_key(storage::checksum(name, 1))) + to_hex(storage::number_key(storage::checksum(name, 2)));
 }
 
-// An allocation may be repeated after an abort. The last one counts.
-std::uint64_t driven_layout::choose_number(const actors::number_allocation& a) {
+// An id may be allocated again after a transaction has aborted. The last allocation is the one that is recorded.
+std::uint64_t driven_layout::choose_id(const actors::id_allocation& a) {
   auto name = a.context.name + "/";
   if (a.of_parent != nullptr)
     name += std::to_string(a.of_parent->subject.id) + "/" + std::to_string(a.of_parent->version) + "/" +
             std::to_string(a.of_parent->messages.size());
   else
     name += !a.key.empty() ? std::string(a.key) : std::to_string(request_) + "/" + std::to_string(++allocations_[a.context.index]);
-  if (!follows_) return numbers_[name] = a.next;
-  const auto known = numbers_.find(name);
-  return known != numbers_.end() ? known->second : ++last_number_;
+  if (!follows_) return ids_[name] = a.next;
+  const auto known = ids_.find(name);
+  return known != ids_.end() ? known->second : ++last_id_;
 }
 
 void driven_layout::connect() {
@@ -146,7 +150,7 @@ void driven_layout::run_until_idle() {
   calls_->release();
 }
 
-std::string driven_layout::send(const asked& request) {
+std::string driven_layout::send(const request_record& request) {
   constexpr milliseconds time_limit{10'000}, pause{50};
   request_ = request.number;
   allocations_.clear();
@@ -160,14 +164,14 @@ std::string driven_layout::send(const asked& request) {
 }
 
 void driven_layout::import_lines(const workload& s, violations& found) {
-  constexpr std::size_t first_request = 1'000'000'000;  // beyond those of the clients
+  constexpr std::size_t first_request = 1'000'000'000;  // higher than the number of any client's request
   constexpr std::int64_t time_limit_ms = 60'000;
   auto unsigned_workload = s;
-  unsigned_workload.uses_tokens = false;  // this API asks for none
+  unsigned_workload.uses_tokens = false;  // this layout's HTTP API requires no token
   simulated_import sender(unsigned_workload, 1, found);
   for (const auto began = now(); !sender.has_ended();) {
     if (now().ms - began.ms > time_limit_ms)
-      return found.add("the import does not get beyond line ", sender.next_line(), ": ", sender.last_failure());
+      return found.add("the import is stuck at line ", sender.next_line(), ": ", sender.last_failure());
     const auto line = sender.next_line();
     if (std::exchange(request_, first_request + line) != first_request + line) allocations_.clear();
     sender.take_step(&*api_);
@@ -177,7 +181,7 @@ void driven_layout::import_lines(const workload& s, violations& found) {
   }
 }
 
-// Pauses grow, so that retries get their turns, and a month takes few steps.
+// The time step grows while nothing is due. Short steps let retries run on time, and long steps let a month pass quickly.
 void driven_layout::run_until(timestamp end) {
   run_until_idle();
   for (std::int64_t pause_ms = 1; now() < end;) {
@@ -197,7 +201,7 @@ void driven_layout::begin_outage(const std::vector<std::uint16_t>& contexts) {
 }
 
 void driven_layout::end_outage() {
-  constexpr std::int64_t catch_up_ms = 5000;  // of views, which browsers read
+  constexpr std::int64_t catch_up_ms = 5000;  // time for the views to catch up, because browsers read them
   if (shards_.system().microservices.empty()) {
     switch_contexts(true);
   } else {
@@ -259,7 +263,7 @@ client_knowledge driven_layout::knowledge() {
   return known;
 }
 
-// The rows of a view may number themselves, so their numbers and hidden fields are left out.
+// A view may allocate the ids of its rows, so the ids and hidden fields of view rows are not compared.
 driven_layout::contents driven_layout::read_contents() {
   const auto& system = shards_.system();
   contents all;

@@ -1,4 +1,5 @@
-// One side of the differential simulation (layout_comparison.hpp): a system in virtual time that is idle between any two calls.
+// One of the two systems that the differential simulation compares (layout_comparison.hpp). The system runs in virtual time, and is idle
+// whenever a member function returns.
 #pragma once
 
 #include <cstdint>
@@ -16,34 +17,39 @@ namespace crema::sim {
 
 class driven_layout {
  public:
-  /// By what an aggregate has in every layout: its key, its parent's step, or the request that creates it.
-  using number_table = std::map<std::string, std::uint64_t>;
+  /// The ids of aggregates, keyed by something that is the same in every layout: the aggregate's key, its parent's step, or the request
+  /// that created the aggregate.
+  using id_table = std::map<std::string, std::uint64_t>;
   struct contents {
-    std::map<std::string, std::vector<std::string>> lines;  ///< by their subject, such as "the events of order/7"
-    std::set<std::string> raced;  ///< the events of aggregates that got several messages at one moment, in an order that is not guaranteed
+    std::map<std::string, std::vector<std::string>> lines;  ///< the lines to compare, by subject, such as "the events of order/7"
+    /// The subjects that must not be compared: the events of aggregates that received several messages at the same time, in an order that
+    /// is not guaranteed.
+    std::set<std::string> raced;
   };
 
-  /// `shards`: of each microservice. It takes the numbers that are in `numbers`, if `follows`; else it enters its own.
-  driven_layout(const workload& s, system_declaration system, shard_id shards, std::uint64_t seed, number_table& numbers, bool follows,
+  /// `shards` is the number of shards in each microservice. If `follows` is true, new aggregates get the ids that `ids` lists. Otherwise
+  /// the layout allocates ids as usual, and records them in `ids`.
+  driven_layout(const workload& s, system_declaration system, shard_id shards, std::uint64_t seed, id_table& ids, bool follows,
                 violations& found);
   ~driven_layout();
 
-  /// "201 {…}". The body of a server error is left out, as it names the cause, and so are times of day.
-  std::string send(const asked& request);
-  /// Imports the workload's lines one by one, so that each gets the same numbers in every layout.
+  /// Sends the request, and returns the response's status and body, such as "201 {…}". Times of day are omitted. The body of a server error
+  /// is omitted too, because it names a cause that depends on the layout.
+  std::string send(const request_record& request);
+  /// Imports the workload's lines one by one, so that each line creates the same ids in every layout.
   void import_lines(const workload& s, violations& found);
-  /// When the last request was decided. A chain that crosses shards may have to run again a moment later.
+  /// When the last request was decided. A transaction that crosses shards may have to run again a moment later.
   timestamp decided_at() const noexcept { return decided_at_; }
   /// Lets time pass, with all timers and the actions of external services.
   void run_until(timestamp end);
-  /// The contexts of one microservice of the split. Webhooks and browsers wait until the end.
+  /// Takes down `contexts`, which form one microservice in the split layout. No webhook or browser request is delivered until end_outage().
   void begin_outage(const std::vector<std::uint16_t>& contexts);
   void end_outage();
-  /// Returns whether the erasure has completed by `end`.
+  /// Erases the personal data of `subject`. Returns whether the erasure has completed by the time `end`.
   bool forget(const std::string& subject, timestamp end);
 
   timestamp now() { return shards_.clock().wall(); }
-  /// Nullopt: there is none. An overdue timer does not count.
+  /// When the next timer is due, or nullopt if there is no timer. An overdue timer does not count.
   std::optional<timestamp> next_timer();
   std::optional<timestamp> next_schedule();
   /// What clients would know if they had read all collections.
@@ -56,22 +62,22 @@ class driven_layout {
   actors::runtime_settings make_settings(const workload& s, const system_declaration& system, std::uint64_t seed);
   result<outcome> run_rule(const actors::rule_call& call);
   std::string make_token();
-  std::uint64_t choose_number(const actors::number_allocation& a);
+  std::uint64_t choose_id(const actors::id_allocation& a);
   void connect();
   void run_until_idle();
   void switch_contexts(bool running);
   std::vector<stored_row> rows_of(collection_ref collection);
 
-  number_table& numbers_;
+  id_table& ids_;
   const bool follows_;
-  std::size_t request_ = 0;                           // the number of the last one
-  std::map<std::uint16_t, std::size_t> allocations_;  // by context, since then
-  exchange_ptr exchange_;                             // of that request
+  std::size_t request_ = 0;                           // the number of the latest request
+  std::map<std::uint16_t, std::size_t> allocations_;  // by context: the ids allocated since that request
+  exchange_ptr exchange_;                             // the exchange of the latest request
   timestamp decided_at_;
-  std::uint64_t last_number_ = 0;
-  std::string decision_;                          // names the last one
-  std::optional<std::size_t> rule_tokens_;        // that the running rule has taken
-  std::map<std::string, std::size_t> call_keys_;  // by decision
+  std::uint64_t last_id_ = 0;
+  std::string decision_;                          // identifies the latest decision as "context/id/version"
+  std::optional<std::size_t> rule_tokens_;        // how many tokens the running rule has drawn; nullopt outside a rule
+  std::map<std::string, std::size_t> call_keys_;  // by decision: how many keys of calls were generated
   std::vector<std::uint16_t> down_;
   const actors::runtime_settings settings_;
   testing::local_shards shards_;

@@ -16,7 +16,8 @@ namespace {
 constexpr milliseconds visitor_patience{10'000};
 constexpr int webhook_tries_max = 20;
 
-// Of a store that cannot be read, nothing is known: its node is about to die.
+// The sequence before which all the node's records are durable. If the store cannot be read, the node is about to crash, and the maximum is
+// returned so that no violation is reported.
 std::uint64_t durable_before(const testing::virtual_node& node) try {
   return storage::next_sequence(*node.disk()->read());
 } catch (const storage::storage_error&) { return std::numeric_limits<std::uint64_t>::max(); }
@@ -74,7 +75,7 @@ void external_world::send_when_recorded(system_declaration& system) {
     for (auto& call : system.contexts[context].service->calls)
       call.make_request = [this, context = context, make = call.make_request](const void* c, const call_context& x) {
         auto request = make(c, x);
-        // Its record is assumed to be durable, so the canary is detected only if that record is later lost.
+        // This early call is marked as if its record were durable. So the deliberate bug is detected only if the record is later lost.
         send({context, request, 0, std::numeric_limits<std::uint64_t>::max()}, visitor_patience, [](const exchange_report&) {});
         return request;
       };
@@ -87,7 +88,7 @@ void external_world::send(sent_request what, milliseconds time_limit, std::funct
   sent_.push_back(std::move(what));
   a->time_out = action_queue_.after(time_limit, [this, a] { end(*a, {.failure_reason = "no response in time"}); });
   if (reach_ == reach::down) return end_soon(a, {.failure_reason = "could not connect", .may_have_been_sent = false});
-  if (!strikes(fault_kind::lose_requests)) {
+  if (!fires(fault_kind::lose_requests)) {
     action_queue_.after(std::min(latency(), time_limit), [this, a] { arrive(a); });
     return;
   }
@@ -122,8 +123,8 @@ void external_world::arrive_with_key(const attempt_ptr& a, const std::string& ke
   auto& s = *a->to;
   const auto& rules = *s.fake->keys;
   if (const auto known = s.keys.find(key); known != s.keys.end()) {
-    const auto what = "a try of " + a->request.method + " " + a->request.target + " with the key " + key;
-    found_.expect(known->second.request == a->request, what, " has other bytes than the first");
+    const auto what = "an attempt of " + a->request.method + " " + a->request.target + " with the idempotency key " + key;
+    found_.expect(known->second.request == a->request, what, " differs from the first attempt with that key");
     if (action_queue_.now_ms() < known->second.forgotten_at_ms) {
       note(*a, known->second.response ? "response replayed" : "repeated while running");
       return respond(a, known->second.response.value_or(rules.while_running));
@@ -132,13 +133,13 @@ void external_world::arrive_with_key(const attempt_ptr& a, const std::string& ke
   }
   s.keys[key] = {a->request, action_queue_.now_ms() + rules.lifetime.count()};
   const auto finish = [this, a, key](http_response response) { respond(a, *(a->to->keys[key].response = std::move(response))); };
-  if (strikes(fault_kind::store_errors)) {
+  if (fires(fault_kind::store_errors)) {
     const bool completes = !one_in(3);
     note(*a, completes ? "error stored, completed later" : "error stored");
     if (completes) after(up_to(milliseconds(one_in(4) ? 120'000 : 500)), [this, a] { execute_action(*a->to, a->request); });
     return finish(rules.internal_error);
   }
-  action_queue_.after(strikes(fault_kind::slow_service) ? up_to(milliseconds(3000)) : latency(),
+  action_queue_.after(fires(fault_kind::slow_service) ? up_to(milliseconds(3000)) : latency(),
                       [this, a, finish] { finish(execute_action(*a->to, a->request)); });
 }
 
@@ -155,9 +156,9 @@ http_response external_world::execute_action(service& s, http_request request) {
 }
 
 void external_world::respond(const attempt_ptr& a, http_response response) {
-  if (reach_ == reach::up && !strikes(fault_kind::lose_responses)) {
-    // It may show a state that a webhook has overtaken since.
-    const auto delay = strikes(fault_kind::slow_service) ? up_to(milliseconds(1000)) : milliseconds(0);
+  if (reach_ == reach::up && !fires(fault_kind::lose_responses)) {
+    // A delayed response may report an older state than a webhook that arrives before it.
+    const auto delay = fires(fault_kind::slow_service) ? up_to(milliseconds(1000)) : milliseconds(0);
     action_queue_.after(delay, [this, a, response = std::move(response)] { end_soon(a, testing::report_of(response)); });
     return;
   }
@@ -179,11 +180,11 @@ void external_world::end(attempt& a, exchange_report report) {
 }
 
 void external_world::send_webhook(std::function<http_request()> make) {
-  if (strikes(fault_kind::lose_webhooks)) {
+  if (fires(fault_kind::lose_webhooks)) {
     note("webhook lost");
     return count("webhook lost");
   }
-  if (!strikes(fault_kind::shuffle_webhooks)) return deliver_webhook(make, latency(), 0);
+  if (!fires(fault_kind::shuffle_webhooks)) return deliver_webhook(make, latency(), 0);
   const bool twice = one_in(2);
   count(twice ? "webhook sent twice" : "webhook late");
   for (int copies = twice ? 2 : 1; copies > 0; --copies) deliver_webhook(make, up_to(milliseconds(one_in(4) ? 7'200'000 : 1000)), 0);
@@ -237,7 +238,7 @@ void external_world::begin_quiet_day() {
   for (const auto& [context, s] : services_) s.fake->begin_quiet_day();
 }
 
-void external_world::note_restore() {
+void external_world::on_restore() {
   note("node: restored");
   count("restored");
   sent_.clear();
@@ -258,7 +259,7 @@ void external_world::after(milliseconds delay, std::function<void()> action) {
   planned_until_ms_ = std::max(planned_until_ms_, action_queue_.after(delay, std::move(action)).first);
 }
 
-bool external_world::strikes(fault_kind kind) {
+bool external_world::fires(fault_kind kind) {
   const auto rate = one_in_.find(kind);
   return rate != one_in_.end() && one_in(rate->second);
 }

@@ -1,5 +1,6 @@
-// The external services of a run, and the network between them and the nodes. The fakes behave correctly, and this class adds the faults.
-// It checks what only a service can see: each attempt of a key has the same bytes, and none comes after the key is forgotten.
+// Simulates the external services of a run, and the network between those services and the nodes. The test's fake services behave
+// correctly, and this class adds the faults. It also checks what only a service can observe: all attempts with one idempotency key have the
+// same bytes, and no attempt arrives after the service has forgotten the key.
 #pragma once
 
 #include <chrono>
@@ -26,48 +27,48 @@ class external_world final : public testing::service_environment {
  public:
   enum class reach : std::uint8_t {
     up,
-    silent,  ///< services carry out requests, and no response arrives
-    down,    ///< they refuse connections
+    silent,  ///< services execute requests, but no response arrives
+    down,    ///< services refuse connections
   };
 
-  /// Makes the fakes of those services that `settings` use. `elapsed_ms`: since the run began.
+  /// Creates a fake for each service that is in use with `settings`. `elapsed_ms` returns the virtual time since the run began.
   external_world(const workload& s, const system_declaration& system, const system_settings& settings, std::uint64_t seed,
                  std::optional<canary> broken, std::function<std::int64_t()> elapsed_ms, violations& found);
 
   bool has_services() const noexcept { return !services_.empty(); }
-  /// By service.
+  /// The secrets of each fake, by the service's name.
   std::map<std::string, service_secrets> secrets() const;
-  /// For the calls of one node, which outlives it.
+  /// Returns the transport through which `node` sends its calls. The node must outlive the transport.
   std::shared_ptr<service_transport> transport_of(testing::virtual_node& node, shard_id shard);
-  /// For the canary call_before_commit.
+  /// Implements the deliberate bug call_before_commit: each call is also sent as soon as its request is built, before its record commits.
   void send_when_recorded(system_declaration& system);
 
-  /// Runs the due actions. Webhooks and browsers may reach any node.
+  /// Runs the actions that are due. Each webhook or browser request goes to a random node from `facades`.
   void take_step(const std::function<std::vector<transport*>()>& facades);
   /// Returns nullopt if no action is scheduled.
   std::optional<std::chrono::milliseconds> until_next() const { return action_queue_.until_next(); }
   bool waits_for_a_node() const noexcept { return !visits_.empty(); }
-  /// When the last action that a fake has planned is due, since the run began.
+  /// The due time of the last action that a fake has scheduled, in milliseconds since the run began.
   std::int64_t planned_until_ms() const noexcept { return planned_until_ms_; }
 
-  /// From now on, a fault of services affects some requests or webhooks.
+  /// Activates a service fault. From now on, the fault affects a random share of the requests or webhooks.
   void begin(const fault& f) { one_in_[f.kind] = 2 + f.pick % 6; }
   void end_faults() { one_in_.clear(); }
   void set_reach(reach now) noexcept { reach_ = now; }
-  /// The longest of all services; a day if none has keys.
+  /// The longest time for which any service remembers an idempotency key. One day if no service supports such keys.
   std::chrono::milliseconds key_lifetime() const;
   int quiet_days() const;
   void begin_quiet_day();
   void end_quiet_day(const testing::system_data& now) const { run_checks(&testing::fake_service::end_quiet_day, now); }
 
-  /// The records of the calls so far may be lost.
-  void note_restore();
+  /// Call this after a restore. The restore may have lost the records of earlier calls, so those calls are no longer checked.
+  void on_restore();
   bool has_seen_restore() const { return cases_.contains("restored"); }
 
   /// Runs the fakes' own checks.
   void check(const testing::system_data& end) const { run_checks(&testing::fake_service::check, end); }
   const std::vector<sent_request>& sent() const noexcept { return sent_; }
-  /// One line for each request that a service carried out, each fault and each webhook.
+  /// One line for each request that a service executed, for each fault and for each webhook.
   const std::vector<std::string>& transcript() const noexcept { return transcript_; }
   const std::map<std::string, std::uint64_t>& cases() const noexcept { return cases_; }
 
@@ -83,7 +84,7 @@ class external_world final : public testing::service_environment {
   struct known_key {
     http_request request;
     std::int64_t forgotten_at_ms = 0;
-    std::optional<http_response> response = {};  // nullopt: it is running
+    std::optional<http_response> response = {};  // nullopt while the service is still executing the request
   };
   struct service {
     const context_declaration* declared = nullptr;
@@ -94,15 +95,15 @@ class external_world final : public testing::service_environment {
   struct attempt {
     service* to = nullptr;
     http_request request;
-    std::function<void(exchange_report)> done;  // empty: it has ended
+    std::function<void(exchange_report)> done;  // empty once the attempt has ended
     action_queue::entry time_out = {};
   };
   using attempt_ptr = std::shared_ptr<attempt>;
-  // A request to a node.
+  // An HTTP request that a service or a browser sends to a node, such as a webhook.
   struct visitor {
     std::function<http_request()> make;
     std::function<void(const std::optional<http_response>&)> then;
-    exchange_ptr x = {};  // null: it is not sent yet
+    exchange_ptr x = {};  // null until the request is sent
     std::int64_t gives_up_at_ms = 0;
   };
   class node_transport;
@@ -118,7 +119,7 @@ class external_world final : public testing::service_environment {
   void deliver_webhook(const std::function<http_request()>& make, std::chrono::milliseconds delay, int tries);
 
   void run_checks(void (testing::fake_service::*which)(const testing::system_data&) const, const testing::system_data& data) const;
-  bool strikes(fault_kind kind);
+  bool fires(fault_kind kind);
   std::chrono::milliseconds up_to(std::chrono::milliseconds longest);
   std::chrono::milliseconds latency() { return up_to(std::chrono::milliseconds(4)); }
   void note(const std::string& line);

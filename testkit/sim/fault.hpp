@@ -1,7 +1,8 @@
-// The faults of a run. The list is generated from the seed or given explicitly, and can be shrunk. Pure.
+// The faults of a run. The list of faults is generated from the seed or given explicitly, and can be shrunk. These functions have no side
+// effects; fault_driver applies the faults.
 //
-// Some kinds act on the node from outside (killed actors, the disk, the clock); the injected kinds use its own fault registry. Others apply
-// only to files, clusters or external services.
+// Some kinds of fault act on the node from outside, for example on its actors, its disk or its clock. The inject_* kinds use the node's own
+// fault registry. The remaining kinds apply only to files, clusters or external services.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +16,7 @@ namespace crema::sim {
 
 enum class fault_kind : std::uint8_t {
   crash,        ///< kill -9 of the node
-  kill_entity,  ///< an actor of that kind, when it is about to run
+  kill_entity,  ///< each kill_* fault kills an actor of that kind that is about to run
   kill_partition,
   kill_bulkhead,
   kill_projector,
@@ -26,38 +27,40 @@ enum class fault_kind : std::uint8_t {
   commit_lost,    ///< a commit fails and is not on the disk
   commit_kept,    ///< a commit fails, but is on the disk
   disk_full,      ///< every write fails for a while, also after a restart
-  disk_slow,      ///< no commit for a while
+  disk_slow,      ///< the disk completes no commit for a while
   clock_forward,  ///< the wall clock jumps
   clock_back,
-  stop_context,  ///< for a while
+  stop_context,  ///< a context is stopped for a while
   sink_fails,    ///< notifications fail for a while
-  inject_crash,  ///< an entity ends in the middle of a message
+  inject_crash,  ///< an entity crashes while it handles a message
   inject_throw,
   inject_slow,
   inject_hang,
-  inject_drop,  ///< on the route between two contexts
+  inject_drop,  ///< drops messages on the route between two contexts
   inject_delay,
   inject_repeat,
   inject_reorder,
-  inject_full,     ///< a mailbox
-  inject_stall,    ///< a projector
+  inject_full,     ///< a mailbox is full
+  inject_stall,    ///< a projector stalls
   cut_power,       ///< during an upcoming file operation, and maybe again during the restart
   fail_file,       ///< an upcoming file operation fails, for lack of space or spuriously
-  flip_bit,        ///< of the log and of the data file, while no node runs
+  flip_bit,        ///< flips a bit in the log and in the data file while the node is down
   cut_node,        ///< isolates a node for a while
-  cut_connection,  ///< from one node to another, but not back
+  cut_connection,  ///< cuts the link from one node to another, in one direction only
   pause_node,
-  hand_over,         ///< the leader transfers its leadership
-  skip_to_timer,     ///< skips to just before a timer fires, so that it races with requests
-                     ///< draw_faults() never draws skip_to_timer or the kinds below.
-  lose_requests,     ///< from now on, some requests to external services do not arrive, or get 503
-  lose_responses,    ///< some are carried out, and the response is lost or is a proxy's 502
-  slow_service,      ///< some run for seconds, so that a repetition meets them
-  store_errors,      ///< some get an internal error that is stored under their key; most are carried out later
-  lose_webhooks,     ///< some are never sent
-  shuffle_webhooks,  ///< some come late or twice
+  hand_over,  ///< the leader transfers its leadership
+  // draw_faults() never draws skip_to_timer or the kinds below.
+  skip_to_timer,   ///< skips to just before a timer fires, so that it races with requests
+  lose_requests,   ///< from now on, some requests to external services do not arrive, or get 503
+  lose_responses,  ///< some requests are executed, but the response is lost or is a proxy's 502
+  slow_service,    ///< some requests run for seconds, so that a retry arrives meanwhile
+  /// Some requests get an internal error, which is stored under their idempotency key. Most of these requests are executed later.
+  store_errors,
+  lose_webhooks,     ///< some webhooks are never sent
+  shuffle_webhooks,  ///< some webhooks arrive late or twice
   service_outage,    ///< services stop responding, and minutes or days pass before they are back
-  restore,           ///< of one node with one shard: its data go back to an earlier record, and the services remember everything
+  /// Restores the data to an earlier record, while the services keep their state. Only for one node with one shard.
+  restore,
 };
 
 struct fault {
@@ -68,18 +71,18 @@ struct fault {
 };
 using fault_list = std::vector<fault>;
 
-/// "crash@120:7,kill-entity@300:1"; "none" for an empty list.
+/// Formats the faults as KIND@STEP:PICK, for example "crash@120:7,kill-entity@300:1". An empty list gives "none".
 std::string to_text(const fault_list& faults);
-/// Throws std::invalid_argument with a sentence that names what cannot be read.
+/// Parses the result of to_text(). Throws std::invalid_argument, with a message that names the malformed part.
 fault_list parse_faults(std::string_view text);
 std::string_view name_of(fault_kind kind) noexcept;
-/// The kind's name in the node's fault registry. Empty if it is applied from outside.
+/// The kind's name in the node's fault registry. Empty for a kind that acts on the node from outside.
 std::string_view registry_name_of(fault_kind kind) noexcept;
 const std::vector<fault_kind>& all_fault_kinds();
 /// Whether the fault persists until it is healed.
 bool lasts(fault_kind kind) noexcept;
 
-/// Whether it affects some of the requests or webhooks of external services, from its step on.
+/// Whether the fault affects a share of the requests or webhooks of external services, starting at the fault's step.
 bool is_service_message_fault(fault_kind kind) noexcept;
 
 /// Where a system runs. A single node's store is in memory or in files; a cluster always uses files.

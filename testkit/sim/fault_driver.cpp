@@ -42,7 +42,7 @@ std::optional<fault_kind> fault_driver::fire_fault(std::uint64_t step) {
     lasting_.erase(lasting_.begin() + static_cast<std::ptrdiff_t>(i));
     stop();
   }
-  const auto still = std::find_if(waiting_.begin(), waiting_.end(), [&](const fault& f) { return strikes(f); });
+  const auto still = std::find_if(waiting_.begin(), waiting_.end(), [&](const fault& f) { return fires(f); });
   if (still == waiting_.end()) return std::nullopt;
   fired_faults_.push_back(*still);
   waiting_.erase(still);
@@ -54,8 +54,8 @@ void fault_driver::end() {
   waiting_.clear();
   for (auto& l : lasting_) l.stop();
   lasting_.clear();
-  whom_.heal();
-  for (auto* n : whom_.acting()) n->node().remove_faults({});
+  site_.heal();
+  for (auto* n : site_.running_shards()) n->node().remove_faults({});
 }
 
 void fault_driver::last(const fault& f, std::function<void()> stop) {
@@ -63,7 +63,7 @@ void fault_driver::last(const fault& f, std::function<void()> stop) {
   lasting_.push_back({f.step + 1 + f.pick % steps_max, std::move(stop)});
 }
 
-bool fault_driver::strikes(const fault& f) {
+bool fault_driver::fires(const fault& f) {
   if (f.kind == fault_kind::skip_to_timer) return skip_to_timer(f);
   if (is_service_message_fault(f.kind)) {
     services_.begin(f);
@@ -77,7 +77,7 @@ bool fault_driver::strikes(const fault& f) {
   const bool is_of_actors =
       !actor.empty() || !registry_name_of(f.kind).empty() || f.kind == fault_kind::stop_context || f.kind == fault_kind::sink_fails;
   if (is_of_actors) {
-    const auto shards = whom_.acting();
+    const auto shards = site_.running_shards();
     if (shards.empty()) return false;
     auto* const n = shards[f.pick / 7 % shards.size()];
     if (!actor.empty()) return kill(*n, actor, f.pick);
@@ -86,21 +86,21 @@ bool fault_driver::strikes(const fault& f) {
     n->sink->failures_left = static_cast<int>(1 + f.pick % 8);
     return true;
   }
-  if (!whom_.fire_fault(f)) return false;
-  if (lasts(f.kind)) last(f, [this] { whom_.heal(); });
+  if (!site_.fire_fault(f)) return false;
+  if (lasts(f.kind)) last(f, [this] { site_.heal(); });
   return true;
 }
 
 bool fault_driver::skip_to_timer(const fault& f) {
-  const auto left = until_next_timer(whom_.acting());
+  const auto left = until_next_timer(site_.running_shards());
   if (!left) return false;
   const std::chrono::milliseconds early(1 + f.pick % 20);
-  if (*left > early) whom_.pass_time(*left - early);
+  if (*left > early) site_.pass_time(*left - early);
   return true;
 }
 
-// First responses are lost, so that calls which were carried out still wait. Then time passes, up to beyond the life of their keys, and
-// the calls fail for a while longer.
+// An outage has three phases. First, responses are lost, so calls that the service has executed stay unresolved. Then the clock skips
+// ahead, sometimes past the lifetime of the calls' idempotency keys. Finally, connections are refused for some more steps.
 void fault_driver::begin_outage(const fault& f) {
   using namespace std::chrono_literals;
   const auto keys = services_.key_lifetime();
@@ -108,7 +108,7 @@ void fault_driver::begin_outage(const fault& f) {
   services_.set_reach(external_world::reach::silent);
   last(f, [this, length = lengths[f.pick % lengths.size()]] {
     services_.set_reach(external_world::reach::down);
-    whom_.pass_time(length);
+    site_.pass_time(length);
   });
   lasting_.push_back({lasting_.back().ends + f.pick / 7 % 300, [this] { services_.set_reach(external_world::reach::up); }});
 }
@@ -136,9 +136,9 @@ bool fault_driver::stop_context(testing::virtual_node& n, const fault& f) {
 }
 
 void fault_driver::start_contexts() {
-  if (to_start_->empty() || whom_.acting().empty()) return;
+  if (to_start_->empty() || site_.running_shards().empty()) return;
   for (const auto& name : std::exchange(*to_start_, {}))
-    for (auto* n : whom_.acting())
+    for (auto* n : site_.running_shards())
       n->node().switch_context(name, true, [again = to_start_, name](const std::optional<rejection>& why) {
         if (why && std::ranges::count(*again, name) == 0) again->push_back(name);
       });
@@ -148,19 +148,19 @@ namespace {
 
 // The request for the fault registry. The fault's `pick` selects target and severity.
 nlohmann::json registry_fault(const fault& f, const system_declaration& system, const system_settings& settings) {
-  std::vector<std::string> acting, showing;
+  std::vector<std::string> in_use, showing;
   for (const auto& c : system.contexts)
-    if (c.state != nullptr && c.is_used(settings)) acting.push_back(c.name);
+    if (c.state != nullptr && c.is_used(settings)) in_use.push_back(c.name);
   for (const auto& v : system.views) showing.push_back(system.contexts[v.context].name);
-  const auto one = acting[f.pick % acting.size()];
-  const auto other = acting[f.pick / acting.size() % acting.size()];
+  const auto one = in_use[f.pick % in_use.size()];
+  const auto other = in_use[f.pick / in_use.size() % in_use.size()];
   nlohmann::json j{{"kind", registry_name_of(f.kind)}, {"target", one}, {"seed", 1 + f.pick}, {"durationMs", 1 + f.pick % 400}};
   switch (f.kind) {
     case fault_kind::inject_crash: j["rate"] = 0.5; break;
     case fault_kind::inject_throw:
       j["rate"] = 0.5;
       j["count"] = 3;
-      break;  // too few to dead-letter a message
+      break;  // the fault fires too few times to turn a message into a dead letter
     case fault_kind::inject_slow: j["delayMaxMs"] = 30; break;
     case fault_kind::inject_hang: j["count"] = 2; break;
     case fault_kind::inject_full: j["count"] = 3; break;

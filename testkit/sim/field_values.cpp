@@ -24,7 +24,8 @@ std::string letters_of(std::string_view name) {
   return letters;
 }
 
-// "showId", "show_number", "showIds" and "show" refer to shows, and so does a field whose description names "/shows".
+// Guesses the collection whose ids a field holds. For example, fields named "showId", "show_number", "showIds" or "show" refer to the
+// collection of shows, and so does a field whose description mentions "/shows".
 const resource_declaration* collection_named_by(const field_spec& f, const system_declaration& system) {
   auto names = f.aliases;
   names.push_back(f.name);
@@ -40,12 +41,12 @@ const resource_declaration* collection_named_by(const field_spec& f, const syste
 
 // The range of the member's type does not count as a declared limit.
 bool is_declared_limit(std::int64_t limit) {
-  constexpr std::int64_t largest = 1'000'000'000'000'000;  // sums of it still fit
+  constexpr std::int64_t largest = 1'000'000'000'000'000;  // small enough that sums of such values do not overflow
   constexpr std::array<std::int64_t, 3> of_types{INT32_MIN, INT32_MAX, UINT32_MAX};
   return limit >= -largest && limit <= largest && std::ranges::count(of_types, limit) == 0;
 }
 
-// The same form, another value: "A12" gives "A13", "coffee" gives "coffef".
+// Returns a different text of the same format, by changing the last letter or digit: "A12" gives "A13", and "coffee" gives "coffef".
 std::string varied(std::string text, std::int64_t by) {
   const auto last = std::find_if(text.rbegin(), text.rend(), [](unsigned char c) { return c < 128 && std::isalnum(c) != 0; });
   if (last == text.rend()) return text;
@@ -56,7 +57,8 @@ std::string varied(std::string text, std::int64_t by) {
 
 class body_generator {
  public:
-  // Values that must agree, such as a price and a total, are likely to agree in the examples. So some bodies have nothing else.
+  // One body in four prefers the fields' examples throughout. Values that must be consistent, such as a price and a total, are likely to be
+  // consistent in the examples, and unlikely to be so when they are generated.
   body_generator(const value_sources& from, testing::rng& random) : from_(from), random_(random), examples_only_(random.one_in(4)) {}
 
   json object_of(const field_list& fields) {
@@ -73,11 +75,12 @@ class body_generator {
   std::int64_t in_pool() { return random_.between(0, pool_size - 1); }
   static json example_of(const field_spec& f) { return f.example.empty() ? json() : json_or_throw(f.example); }
 
-  // Null: no value is known that the field accepts.
+  // Returns null if no value is known that the field accepts.
   json value_of(const field_spec& f) {
     if (const auto chosen = from_.chosen.find(f.name); chosen != from_.chosen.end()) {
       const auto& one = chosen->second[random_.below(chosen->second.size())];
-      if (f.kind != field_kind::list || one.is_array() || one.is_null()) return one;  // else it is for the items
+      // If the field is a list and the test's value is a single item, the list is built from the test's values.
+      if (f.kind != field_kind::list || one.is_array() || one.is_null()) return one;
       return list_of(f);
     }
     if (f.is_money) return money_of(f);
@@ -120,7 +123,7 @@ class body_generator {
   }
   json list_of(const field_spec& f) {
     const auto fewest = std::max<std::size_t>(f.min_items, random_.one_in(8) ? 0 : 1);
-    constexpr std::size_t edge_max = 100;  // the body has a limit, too
+    constexpr std::size_t edge_max = 100;  // longer lists could exceed the size limit of a request body
     const bool is_full = f.max_items <= edge_max && random_.one_in(edge_one_in);
     const bool may_repeat = random_.one_in(8);
     auto items = json::array();
@@ -141,9 +144,9 @@ class body_generator {
     if (example.is_string()) candidates = {varied(example, in_pool()), example};
     if (f.format != nullptr) candidates.push_back(varied(std::string(f.format->example), in_pool()));
     candidates.push_back(varied(std::string(std::clamp<std::size_t>(1, f.min_length, f.max_length), 'a'), in_pool()));
-    if (f.keep == nullptr) return candidates.front();
+    if (f.sanitize == nullptr) return candidates.front();
     candidates.insert(candidates.end(), {"kim@example.com", "4111111111111111"});
-    const auto kept = std::ranges::find_if(candidates, [&](const auto& c) { return f.keep(c).has_value(); });
+    const auto kept = std::ranges::find_if(candidates, [&](const auto& c) { return f.sanitize(c).has_value(); });
     return kept == candidates.end() ? json() : json(*kept);
   }
 

@@ -12,14 +12,14 @@
 
 namespace crema::sim {
 
-/// By the name of a field, at any depth: the values that it takes in place of generated ones.
+/// The values that a test has chosen in place of generated values, by field name. A name matches a field at any depth of a command.
 using chosen_values = std::map<std::string, std::vector<nlohmann::json>, std::less<>>;
 
 struct value_sources {
   const system_declaration& system;
   const chosen_values& chosen;
-  const client_knowledge& known;  ///< for a field that holds the number of an aggregate
-  const std::string& currency;    ///< of all money; empty: the field's example
+  const client_knowledge& known;  ///< for a field that holds the id of an aggregate
+  const std::string& currency;    ///< the currency of all money fields; if empty, each field's example decides
 };
 
 nlohmann::json generate_body(const record_type& command, const value_sources& from, testing::rng& random);

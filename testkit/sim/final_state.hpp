@@ -12,7 +12,7 @@
 #include "core/ports/system_facade.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/store.hpp"
-#include "testkit/sim/asked.hpp"
+#include "testkit/sim/request_record.hpp"
 #include "testkit/sim/sent_request.hpp"
 #include "testkit/virtual_node.hpp"
 
@@ -23,16 +23,18 @@ struct final_state {
   const system_settings& settings;
   const system_facade& facade;
   const storage::store& store;
-  std::vector<storage::journal_record> journal;  ///< of several shards: merged by sequence, and `store` and `letters` are the first one's
-  const std::vector<asked>& requests;
+  /// The records of all shards, merged by sequence. In contrast, `store` and `letters` belong to the first shard only.
+  std::vector<storage::journal_record> journal;
+  const std::vector<request_record>& requests;
   const std::vector<testing::recording_sink::letter>& letters;
   bool of_cluster = false;
-  bool refusal_may_be_one_event = false;                                  ///< copied from the workload
-  std::int64_t timers_end_ms = std::numeric_limits<std::int64_t>::max();  ///< wall clock: timers that are due later still wait
+  bool rejection_may_be_one_event = false;  ///< whether a rejected transaction may record exactly one event; copied from the workload
+  /// Timers that are due after this wall-clock time need not have fired.
+  std::int64_t timers_end_ms = std::numeric_limits<std::int64_t>::max();
   std::vector<testing::virtual_node*> shards = {};
-  std::vector<sent_request> sent = {};        ///< to external services
+  std::vector<sent_request> sent = {};        ///< the requests that were sent to external services
   std::vector<std::string> of_services = {};  ///< external_world::transcript()
-  bool is_restored = false;                   ///< the journal lacks what a restore has lost
+  bool is_restored = false;                   ///< whether the run had a restore, so that the journal may lack records
 
   template <record Row>
   std::map<std::uint64_t, Row> rows(std::string_view context) const {
@@ -53,9 +55,9 @@ struct final_state {
         if (const auto* found = e.template as<Event>()) all.emplace_back(r.subject.id, *found);
     return all;
   }
-  /// The requests of a verb on a collection's resources that were answered 2xx.
-  std::vector<const asked*> granted(http::method verb, std::string_view collection) const {
-    std::vector<const asked*> all;
+  /// The successful (2xx) requests with this HTTP method to the collection or its resources.
+  std::vector<const request_record*> granted(http::method verb, std::string_view collection) const {
+    std::vector<const request_record*> all;
     for (const auto& a : requests)
       if (a.granted && a.verb == verb && collection_of(a.path) == collection) all.push_back(&a);
     return all;

@@ -17,19 +17,21 @@ namespace {
 
 constexpr std::size_t compared_commands = 40, last_timers = 10, shown_differences_max = 3;
 constexpr std::int64_t command_interval_ms = 250;
-constexpr std::int64_t recovery_ms = 3 * actors::timer_gate::patience.count();  // after a start; circuits close meanwhile
+// The time to wait after a start. Open circuit breakers also close during this time.
+constexpr std::int64_t recovery_ms = 3 * actors::timer_gate::sender_timeout.count();
 constexpr std::int64_t erasure_time_limit_ms = 60'000;
 
-// What both layouts go through. The split chooses it, and notes the response.
+// One step that both compared runs execute. The run with microservices chooses the step and records the response; the run as one process
+// repeats it.
 struct compared_step {
-  std::optional<asked> request;
-  std::vector<std::uint16_t> down;  // the contexts, during the request and the pause
-  timestamp end;                    // of the pause
+  std::optional<request_record> request;
+  std::vector<std::uint16_t> down;  // the contexts that are down during the request and the pause
+  timestamp end;                    // when the pause after the request ends
   timestamp decided_at;
   std::string response;
 };
 
-// Both texts, without a long beginning that they share.
+// Formats the two differing texts for a violation message, and abbreviates a long common prefix.
 std::string contrast(std::string_view whole, std::string_view split) {
   constexpr std::size_t head = 40, before = 60, after = 160;
   const auto common = static_cast<std::size_t>(std::ranges::mismatch(whole, split).in1 - whole.begin());
@@ -42,7 +44,7 @@ std::string contrast(std::string_view whole, std::string_view split) {
 
 struct final_contents {
   driven_layout::contents before_erasure;
-  std::optional<driven_layout::contents> after_erasure;  // nullopt: there was none, or it has not completed
+  std::optional<driven_layout::contents> after_erasure;  // nullopt if there was no erasure, or it did not complete
 };
 
 class layout_comparer {
@@ -73,12 +75,12 @@ class layout_comparer {
   }
 
   final_contents lead() {
-    driven_layout layout(workload_, split_, shards_, seed_, numbers_, false, out_.found);
+    driven_layout layout(workload_, split_, shards_, seed_, ids_, false, out_.found);
     horizon_ = {layout.now().ms + workload_.timers_run_for.value_or(std::chrono::years(1)).count()};
     begin(layout);
     const auto commands = workload_.opening.size() + compared_commands;
     for (std::size_t i = 0; i < commands + last_timers; ++i) {
-      testing::rng random(seed_ * 1'000'003 + i);  // its own, so that a run can shrink
+      testing::rng random(seed_ * 1'000'003 + i);  // a separate generator for each step, so that a run can be shrunk
       compared_step step;
       if (i < commands && !choose_request(layout, random, step)) continue;
       if (!step.down.empty()) layout.begin_outage(step.down);
@@ -96,7 +98,7 @@ class layout_comparer {
   }
 
   final_contents follow() {
-    driven_layout layout(workload_, workload_.declare(), 1, seed_, numbers_, true, out_.found);
+    driven_layout layout(workload_, workload_.declare(), 1, seed_, ids_, true, out_.found);
     begin(layout);
     for (const auto& step : steps_) {
       if (!step.down.empty()) layout.begin_outage(step.down);
@@ -129,7 +131,9 @@ class layout_comparer {
     return true;
   }
 
-  // A long pause ends after one timer or schedule. A microservice that is down would miss a schedule, and a stopped context would not.
+  // Returns when the pause after a request ends. A long pause lasts until the next timer or scheduled command has fired. During an outage,
+  // the pause ends before the next scheduled command, because the two runs would differ: a microservice that is down misses the command,
+  // and a stopped context does not.
   timestamp end_of_pause(driven_layout& layout, bool is_long, bool has_outage) const {
     const auto now = layout.now();
     auto end = is_long ? layout.next_timer().value_or(now) : now;
@@ -188,11 +192,11 @@ class layout_comparer {
   const std::uint64_t seed_;
   testing::rng random_;
   system_declaration split_;
-  shard_id shards_ = 1;  // of each microservice
+  shard_id shards_ = 1;  // the number of shards in each microservice
   timestamp horizon_;    // later timers need not fire
-  driven_layout::number_table numbers_;
+  driven_layout::id_table ids_;
   std::vector<compared_step> steps_;
-  std::string forgotten_;  // the subject of the erasure; empty: there is none
+  std::string forgotten_;  // the subject of the erasure; empty if there is no erasure
   layout_comparison out_;
 };
 

@@ -1,8 +1,10 @@
-// The differential simulation: the same commands, times and outages, first in a random split with random shards, then in one process.
-// Responses, events, rows, notifications and dead letters must agree, also after an erasure.
+// The differential simulation. It runs the same commands and outages at the same times in two layouts: first split into random
+// microservices with a random number of shards, and then as one process. Responses, events, rows, notifications and dead letters must be
+// equal in both layouts, also after an erasure.
 //
-// One process would allocate other numbers, so it is given those of the split. Commands are sent one at a time, and all else that could
-// race is kept apart. A microservice that is down corresponds to stopped contexts.
+// The single process would allocate different ids, so it reuses the ids of the split layout. Commands are sent one at a time, and other
+// sources of races, such as timers, are separated in time. While a microservice is down in the split layout, the single process stops the
+// same contexts.
 #pragma once
 
 #include <cstdint>
@@ -17,10 +19,10 @@ namespace crema::sim {
 struct layout_comparison {
   violations found;
   std::vector<std::string> steps;  ///< one line for each command, outage and pause
-  std::uint64_t operations = 0;    ///< that the workload was asked for
+  std::uint64_t operations = 0;    ///< how many operations were drawn from the workload
 };
 
-/// Of the workload's operations, it leaves out the reads. It does not run the workload's `check`.
+/// Runs the comparison for one seed. The workload's reads are skipped, and the workload's `check` is not run.
 layout_comparison compare_layouts(const workload& s, std::uint64_t seed);
 
 }  // namespace crema::sim

@@ -11,11 +11,13 @@
 
 namespace crema::sim {
 
-/// A workload's `next` function. Each operation has its own random source, so omitting one changes the others as little as possible.
+/// Serves as a workload's `next` function. Each operation has its own random generator, so omitting an operation during shrinking changes
+/// the other operations as little as possible.
 class operation_generator {
  public:
-  /// `system` must declare a verb, and it and `chosen` must outlive this object. `kept` lists the operations to send, from 1, ascending;
-  /// the others are replaced by reads. nullopt keeps all.
+  /// `system` must declare at least one HTTP verb. `system` and `chosen` must outlive this object. `kept` lists the positions of the
+  /// operations to send, starting at 1 and in ascending order. All other operations are replaced by reads. If `kept` is nullopt, all
+  /// operations are sent.
   operation_generator(const system_declaration& system, const chosen_values& chosen, std::string currency, std::uint64_t seed,
                       std::optional<std::vector<std::size_t>> kept);
 
@@ -25,7 +27,7 @@ class operation_generator {
   struct route {
     const resource_declaration* resource;
     const verb_declaration* verb;
-    std::vector<std::string> numbered_by;  // the collections whose numbers its aggregates have
+    std::vector<std::string> id_sources;  // the collections from which the target's id is drawn
   };
 
   const system_declaration& system_;

@@ -9,7 +9,7 @@ namespace {
 
 using edges_by_node = std::vector<std::vector<precedence>>;
 
-// Removes each node that follows no other node, until only cycles and their followers remain.
+// Repeatedly removes the nodes without predecessors. Returns which nodes remain: those on a cycle, and those reachable from a cycle.
 std::vector<bool> nodes_behind_cycles(const edges_by_node& graph) {
   std::vector<std::size_t> predecessors(graph.size()), removed;
   for (const auto& edges : graph)
@@ -25,7 +25,8 @@ std::vector<bool> nodes_behind_cycles(const edges_by_node& graph) {
   return remains;
 }
 
-// A breadth-first search. The nodes from `transactions` on are moments, which add nothing to the length of a path.
+// Finds the shortest cycle through `start` by a breadth-first search. The nodes with an index of `transactions` or more stand for points in
+// time, and add nothing to the length of a path.
 std::vector<precedence> cycle_through(const edges_by_node& graph, std::size_t transactions, transaction_index start) {
   std::vector<const precedence*> reached_by(graph.size());
   for (std::deque<std::size_t> open{start}; !open.empty() && reached_by[start] == nullptr;) {
@@ -54,7 +55,8 @@ void precedence_graph::add(const precedence& p) {
   if (p.first != p.then) edges_.push_back(p);
 }
 
-// An edge from each response to each later request would make the graph quadratic. Instead, each grant is a moment that precedes the next.
+// An edge from each response to each later request would make the graph quadratic in size. Instead, each successful response gets an
+// auxiliary node that stands for its point in time, and each such node precedes the next.
 std::vector<precedence> precedence_graph::shortest_cycle(std::size_t transactions) const {
   std::size_t moments = 0;
   for (const auto& [of, position] : responses_) moments = std::max(moments, position + 1);

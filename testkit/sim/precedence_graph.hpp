@@ -12,13 +12,13 @@ namespace crema::sim {
 
 struct precedence {
   enum class reason : std::uint8_t {
-    changed_first,     ///< both have changed one aggregate, and `change` is the earlier change
+    changed_first,     ///< both transactions changed the same aggregate; `change` is the earlier change
     read_saw,          ///< the answer of `read` depends on `change`
     read_missed,       ///< `read` was answered without `change`, and would have had another answer with it
-    lookup_saw,        ///< `read` has looked up the row that `change` has left
+    lookup_saw,        ///< `read` looked up the row that `change` wrote
     lookup_missed,     ///< `read` has looked up reference data without `change`
     found_none,        ///< `read` has found no aggregate of the context in which `change` has created one
-    caused,            ///< by a policy, a timer or a call
+    caused,            ///< the first transaction caused the second through a policy, a timer or a call
     responded_before,  ///< a client had the first response before the second request was sent
   };
 
@@ -35,11 +35,11 @@ struct precedence {
 
 class precedence_graph {
  public:
-  /// Ignores a transaction that precedes itself.
+  /// Adds an edge. An edge from a transaction to itself is ignored.
   void add(const precedence& p);
-  /// The transaction's response was the grant at this position (see grant::position).
+  /// Records that the transaction's response arrived after `position` other successful responses (see grant::position).
   void add_response(transaction_index of, std::size_t position) { responses_.emplace_back(of, position); }
-  /// The transaction began after the clients had received this many grants.
+  /// Records that the transaction began after the clients had received `grants_before` successful responses.
   void add_request(transaction_index of, std::size_t grants_before) { requests_.emplace_back(of, grants_before); }
 
   /// A cycle with the fewest transactions; empty if there is none. Takes linear time unless there is a cycle.

@@ -9,10 +9,10 @@ namespace crema::sim {
 
 /// A request to an external service, as it left a node.
 struct sent_request {
-  std::uint16_t service = 0;  ///< its context
+  std::uint16_t service = 0;  ///< the index of the service's context
   http_request request;
   shard_id shard = 0;
-  std::uint64_t durable_before = 0;  ///< the node's store had the records before this sequence
+  std::uint64_t durable_before = 0;  ///< when the request was sent, all records before this sequence were durable
 };
 
 }  // namespace crema::sim

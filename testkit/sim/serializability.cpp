@@ -21,7 +21,8 @@ value answer_of(const outcome& o) { return o.answer || o.events.empty() ? o.answ
 // What a part of a transaction has decided and read.
 struct observation {
   std::set<precedence> order;
-  std::set<const logged_decision*> last_rounds;  // all in one trace, so in the order of the log
+  // The final decision of each step. All belong to one trace, so the pointers sort in the order of the decision log.
+  std::set<const logged_decision*> last_rounds;
 
   void add(observation other) {
     order.merge(other.order);
@@ -29,7 +30,7 @@ struct observation {
   }
   void keep_common(const observation& other) {
     std::erase_if(order, [&](const precedence& p) { return !other.order.contains(p); });
-    // A last round may be decided several times, so it is known by its span.
+    // A step's final decision may be logged several times, so decisions are compared by their span id and not by their address.
     std::erase_if(last_rounds,
                   [&](const logged_decision* d) { return std::ranges::count(other.last_rounds, d->span, &logged_decision::span) == 0; });
   }
@@ -38,12 +39,13 @@ struct observation {
 struct replayed_transaction {
   std::span<const logged_decision> trace;
   std::span<const committed_step* const> steps;
-  const logged_decision* coordinator = nullptr;  // its last round
-  const asked* request = nullptr;                // null: a message has begun it
+  const logged_decision* coordinator = nullptr;  // the coordinator's last round
+  const request_record* request = nullptr;       // null if a durable message began the transaction
   observation observed = {};
 };
 
-// A round is decided several times if it waits. Only the last of these decisions has sent its asks.
+// Collects the rounds that led to the decision `last`. A rule runs in rounds: it sends asks, and runs again with their replies. A round
+// that waits for a lock is decided several times, and only its last decision has sent its asks.
 decision_rounds rounds_of(const logged_decision& last, std::span<const logged_decision> trace) {
   decision_rounds rounds{&last};
   for (const auto* d = &last; d != trace.data() && !rounds.front()->replies.empty();) {
@@ -67,8 +69,8 @@ class serial_replay {
     for (transaction_index t = 0; t < transactions_.size(); ++t) replay_transaction(t);
     for (const auto& a : end_.requests) add_request(a);
     check_order();
-    if (end_.is_restored) return;  // the states that a restore has lost were committed, too
-    for (const auto& a : end_.requests) check_refusal(a);
+    if (end_.is_restored) return;  // the check would not know the committed states that a restore has lost
+    for (const auto& a : end_.requests) check_rejection(a);
   }
 
  private:
@@ -82,7 +84,7 @@ class serial_replay {
     return history_.name_of(s.record.subject.context, s.record.subject.id) + " in record " + std::to_string(s.record.sequence);
   }
   std::string decision_name(const logged_decision& d) const {
-    return testing::to_string(d.command) + " at " + history_.name_of(d.context, d.inputs.id);
+    return testing::to_string(d.command) + " at " + history_.name_of(d.context, d.aggregate_id());
   }
 
   void replay_transaction(transaction_index t) {
@@ -106,13 +108,14 @@ class serial_replay {
     replayed.answer = answer_of(*s.decision.decided);
     auto& observed = transactions_[t].observed;
     if (s.only_reads()) return observed.add(observe_read(t, s.decision));
-    // The transaction of a rejection has aborted. Its participants' steps are dropped, and its reads were not held until this record.
+    // If the record stores a rejection, the transaction has aborted. The participants' steps were dropped, and the transaction's shared
+    // locks were released before this record, so its reads are not ordered.
     if (!s.records_rejection()) observed.last_rounds.insert(&s.decision);
     const auto rounds = rounds_of(s.decision, transactions_[t].trace);
     std::vector<value> replies;
     for (std::size_t i = 0; i < rounds.size(); ++i) {
       const auto o = history_.decide_again(*rounds[i], s.before, replies);
-      if (!o) throw std::runtime_error("it is refused as " + testing::to_string(o.why()));
+      if (!o) throw std::runtime_error("it is rejected as " + testing::to_string(o.why()));
       if (i + 1 == rounds.size()) {
         const auto& events = o->asks.empty() ? o->events : o->if_rejected;
         if (!are_same_events(events, s.record.events)) throw std::runtime_error("it records " + listed(events));
@@ -131,14 +134,15 @@ class serial_replay {
                ", but when the transactions are replayed one after the other, ", e.what());
   }
 
-  // Returns the reply in the replay. `got` is the reply in the run, which may have another running total if the step has overlapped.
+  // Returns the reply to `ask` in the replay. `got` is the reply in the original run. The two may differ if the participant's step has
+  // overlapped with other steps, for example in a running total.
   value reply_to(transaction_index t, const logged_decision& asking, const logged_decision& next_round, const ask_request& ask,
                  const value& got, observation& observed) {
     replayed_step* participant = nullptr;
     for (const auto* const s : transactions_[t].steps) {
       auto& replayed = replayed_[s];
       if (replayed.asked_by == &ask) return replayed.answer;
-      if (replayed.asked_by != nullptr || s->record.asker_span != std::bit_cast<std::uint64_t>(asking.span) ||
+      if (replayed.asked_by != nullptr || s->record.caller_span != std::bit_cast<std::uint64_t>(asking.span) ||
           !testing::same(s->decision.command, ask.command) || ask.to.value_or(s->record.subject.id) != s->record.subject.id)
         continue;
       replay(t, *s);
@@ -151,14 +155,16 @@ class serial_replay {
       participant->asked_by = &ask;
       return participant->answer;
     }
-    // The log does not say whose ask a decision answers, but a read lies between the two rounds of its asker.
+    // The asked command only read, so it has no journal record. Its decision is searched for in the log, between this round and the next
+    // round of the asking rule.
     auto read = observe_any_read(t, {&asking + 1, &next_round}, [&](const logged_decision& d) {
       const bool has_key = end_.system.contexts[d.context].key_of != nullptr;
-      return testing::same(d.command, ask.command) && (has_key || d.inputs.id == ask.to.value_or(asking.inputs.id)) &&
+      return testing::same(d.command, ask.command) && (has_key || d.aggregate_id() == ask.to.value_or(asking.aggregate_id())) &&
              is_same_or_both_empty(d.decided->answer, got);
     });
     if (!read)
-      throw std::runtime_error("no step and no committed state answers its " + testing::to_string(ask.command) + " with " + listed({got}));
+      throw std::runtime_error("neither a committed step nor a committed state answers the ask " + testing::to_string(ask.command) +
+                               " with " + listed({got}));
     observed.add(std::move(*read));
     return got;
   }
@@ -175,7 +181,8 @@ class serial_replay {
     return observed;
   }
 
-  // Several decisions may be the read, for example those of an aborted attempt. Returns what they have in common; nullopt if none fits.
+  // Several logged decisions may match one read, for example if an attempt was aborted. Returns what all matching decisions have in common,
+  // or nullopt if no decision matches.
   template <class Predicate>
   std::optional<observation> observe_any_read(transaction_index t, std::span<const logged_decision> among, const Predicate& may_be_it) {
     std::optional<observation> common;
@@ -185,13 +192,13 @@ class serial_replay {
         auto observed = observe_read(t, d);
         if (common) observed.keep_common(*common);
         common = std::move(observed);
-      } catch (const std::runtime_error&) { continue; }  // it has depended on a step that was dropped
+      } catch (const std::runtime_error&) { continue; }  // this decision depended on a step that was dropped
     }
     return common;
   }
 
-  // A request can have several transactions, because clients and nodes retry it. At most one of them has produced the response.
-  void add_request(const asked& a) {
+  // A request can have several transactions, because clients and nodes retry it. At most one of these transactions produced the response.
+  void add_request(const request_record& a) {
     std::vector<transaction_index> accepted, with_key;
     std::size_t with_changes = 0;
     for (const auto& [t, coordinator] : coordinators_by_trace_[a.trace().trace_id]) {
@@ -218,7 +225,7 @@ class serial_replay {
     const auto t = transactions_.size();
     transactions_.push_back({trace, {}, &*read, &a});
     auto observed = observe_any_read(t, trace, is_coordinator);
-    if (!observed) return found_.add(transaction_name(t), " has only read, but no committed states give its answers");
+    if (!observed) return found_.add(transaction_name(t), " was read-only, but its answers match no committed states");
     transactions_[t].observed = std::move(*observed);
     graph_.add_request(t, a.grants_before);
     graph_.add_response(t, a.granted->position);
@@ -300,7 +307,7 @@ class serial_replay {
     return "a client had the response of " + first + " before " + then + " was sent";
   }
 
-  // Whether its state is a committed one, or results from one by the steps of its own trace.
+  // Whether the decision was made on a committed state, or on a state that earlier steps of the same trace derived from a committed state.
   bool depends_on_committed(const logged_decision& d, const std::vector<logged_decision>& trace) const {
     for (const auto* const aggregate : history_.aggregates_of(d))
       for (const auto& state : aggregate->states)
@@ -313,21 +320,23 @@ class serial_replay {
     });
   }
 
-  // A refusal that no rule has made is the runtime's.
-  void check_refusal(const asked& a) const {
+  // Checks that a rule's rejection did not depend on an uncommitted step. A rejection that matches no logged decision came from the
+  // runtime, and is not checked.
+  void check_rejection(const request_record& a) const {
     if (a.last_status / 100 != 4) return;
     const auto& trace = log_.of_trace(a.trace());
-    const auto has_refused = [&](const logged_decision& d) { return !d.decided && d.decided.why().detail == a.last_problem; };
-    const auto is_justified = [&](const logged_decision& d) { return has_refused(d) && depends_on_committed(d, trace); };
-    found_.expect(std::ranges::none_of(trace, has_refused) || std::ranges::any_of(trace, is_justified), "request ", a.number,
-                  " was refused because of a step that did not commit: ", a.last_problem);
+    const auto has_rejected = [&](const logged_decision& d) { return !d.decided && d.decided.why().detail == a.last_problem; };
+    const auto is_justified = [&](const logged_decision& d) { return has_rejected(d) && depends_on_committed(d, trace); };
+    found_.expect(std::ranges::none_of(trace, has_rejected) || std::ranges::any_of(trace, is_justified), "request ", a.number,
+                  " was rejected because of a step that did not commit: ", a.last_problem);
   }
 
   const final_state& end_;
   const decision_log& log_;
   violations& found_;
   const committed_history history_;
-  std::vector<replayed_transaction> transactions_;  // those of the history, and then those that have no record
+  // The transactions of the history, followed by the read-only transactions that have no record.
+  std::vector<replayed_transaction> transactions_;
   std::map<const committed_step*, replayed_step> replayed_;
   std::map<decltype(trace_context::trace_id), std::vector<std::pair<transaction_index, const committed_step*>>> coordinators_by_trace_;
   precedence_graph graph_;
@@ -344,9 +353,10 @@ void check_overlap_promises(const std::vector<testing::virtual_node*>& shards, v
     return std::ranges::any_of(n->shared().metrics.read(),
                                [](const auto& m) { return m.name == "crema_overlap_violations_total" && m.value > 0; });
   };
-  found.expect(std::ranges::none_of(shards, has_counted),
-               "a command that is declared to overlap was accepted while other steps were pending, and refused when it committed: it "
-               "depends on their outcome, so remove it from overlaps(). CREMA_LOG=1 names it");
+  found.expect(
+      std::ranges::none_of(shards, has_counted),
+      "a command that is declared to overlap was accepted while other steps were pending, but was rejected when it committed. The command "
+      "depends on the outcome of those steps, so remove it from overlaps(). Repeat the run with CREMA_LOG=1 to see the command's name");
 }
 
 }  // namespace crema::sim

@@ -1,10 +1,11 @@
 // Checks that the committed transactions are strictly serializable (docs/testing.md#serializability).
 //
 // Start here. The check has three parts:
-// - Each step runs through its rule again, on the state that its predecessors have left, and with the answers that its participants give
-//   in this replay. It must come to the same asks, events and answer. The replay also finds the transaction's reads in the decision log.
-// - Changes, reads, lookups, causes and real time say which transactions precede which others (conflicts.hpp). That order must have no
-//   cycle.
+// - Each step is decided again, on the state that the preceding steps produced, and with the answers that its participants give in this
+//   replay. The rule must produce the same asks, events and answer as in the run. The replay also finds the transaction's reads in the
+//   decision log.
+// - Changes, reads, lookups, causes and real time determine which transactions must precede which others (conflicts.hpp). The resulting
+//   graph must have no cycle.
 // - Steps that may overlap are not ordered among each other, so they must commute.
 #pragma once
 
@@ -14,11 +15,12 @@
 
 namespace crema::sim {
 
-/// Also checks that lookups are stable, that a request with an idempotency key commits once, and that no rejection that a client has
-/// received depends on a dropped step. Each record of `end.journal` must have its `shard`.
+/// Runs the check described above. Also checks that lookups return the same result in all rounds of a decision, that a request with an
+/// idempotency key commits only once, and that no client received a rejection that depends on a dropped step. The member `shard` must be
+/// set in each record of `end.journal`.
 void check_serializable(const final_state& end, const decision_log& decisions, violations& found);
 
-/// No node has found, since it started, that a command breaks the promise of `overlaps`.
+/// Checks that no node has detected, since its last start, that commands which are declared to commute (`overlaps`) do not commute.
 void check_overlap_promises(const std::vector<testing::virtual_node*>& shards, violations& found);
 
 }  // namespace crema::sim

@@ -8,7 +8,8 @@
 
 namespace crema::sim {
 
-/// `fails` tests a list. Removes halves first, then single items. The result still fails, and no single item can be removed from it.
+/// Returns a sublist of `items` for which `fails` still returns true, and from which no single item can be removed. Tries to remove half of
+/// the list first, then ever smaller parts, and finally single items.
 template <class Item, class Fails>
 std::vector<Item> shrink(std::vector<Item> items, const Fails& fails) {
   for (std::size_t size = std::max<std::size_t>(1, (items.size() + 1) / 2); !items.empty();) {

@@ -42,7 +42,7 @@ void simulated_import::take_step(transport* to) {
 void simulated_import::read_response(const http::response& r) {
   const auto outcome = json_or_discarded(r.body);
   if (r.status != 200) {
-    found_.add("the import was answered ", r.status, " ", r.body);
+    found_.add("the import failed with the status ", r.status, " ", r.body);
     next_ = lines_.size() + 1;
   } else if (!outcome.contains("stopped")) {
     next_ = batch_end_;

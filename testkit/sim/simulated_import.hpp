@@ -1,5 +1,5 @@
-// The import with which a run may begin (workload::imported). It sends batches as `crema import` does, but it never asks which lines are
-// done: after a lost connection it begins again at the first line, so the shards alone must prevent duplicates.
+// The import with which a run may begin (workload::imported). It sends batches as `crema import` does, but never asks which lines are
+// already imported. After a lost connection it starts again at the first line, which tests that the shards alone prevent duplicates.
 #pragma once
 
 #include <cstdint>
@@ -14,19 +14,19 @@ namespace crema::sim {
 
 class simulated_import {
  public:
-  /// `s` and `found` outlive it.
+  /// `s` and `found` must outlive this object.
   simulated_import(const workload& s, std::uint64_t batch_lines, violations& found);
 
-  /// Whether all lines are done, or one was rejected, which is a violation.
+  /// Whether all lines are imported, or the import has stopped with a violation because a line was rejected.
   bool has_ended() const noexcept { return next_ > lines_.size(); }
   /// The number of the first line that is not known to be done.
   std::uint64_t next_line() const noexcept { return next_; }
-  /// Reads the response, if it is there. Otherwise sends a batch through `to`, if none is in flight and `to` is not null.
+  /// Processes the response to the batch in flight, if it has arrived. If no batch is in flight and `to` is not null, sends the next batch.
   void take_step(transport* to);
   /// Why the last batch has to be sent again.
   const std::string& last_failure() const noexcept { return last_failure_; }
 
-  /// Each line with a command has exactly one record.
+  /// Checks that each line with a command has exactly one record in the journal.
   void check(const final_state& end) const;
 
  private:

@@ -29,13 +29,19 @@ using testing::rng;
 
 namespace {
 
-constexpr std::uint64_t steps = 1500;                // scheduler steps during which clients send requests
-constexpr std::uint64_t steps_of_schedules = 50;     // enough for a due schedule to fire; quiescence does not wait for schedules
-constexpr milliseconds rest_limit{20 * 60 * 1000};   // of virtual time, without what is skipped for a timer
-constexpr std::chrono::hours timer_delay_max{6};     // a node adopts a jump of the clock late; all jumps of a run are less than this
-constexpr std::chrono::minutes clock_error_max{25};  // with services: two clocks differ by less than the hour that calls leave as a margin
-constexpr std::chrono::hours service_retry_max{12};  // a call whose error is stored is repeated for days
-constexpr std::uint64_t rest_steps_max = 500000;     // also catches a livelock in which time does not advance
+constexpr std::uint64_t steps = 1500;  // scheduler steps during which clients send requests
+// Enough steps for a scheduled command that is due to fire; the test for idleness does not wait for such commands.
+constexpr std::uint64_t steps_of_schedules = 50;
+// The virtual time within which the system must become idle, not counting the time that is skipped for timers.
+constexpr milliseconds rest_limit{20 * 60 * 1000};
+// How late a timer may fire. A node adopts a clock jump with a delay, and all jumps of a run add up to less than this.
+constexpr std::chrono::hours timer_delay_max{6};
+// The largest clock error in a run with external services. Two clocks then differ by less than an hour, which is the safety margin that
+// calls leave before an idempotency key expires.
+constexpr std::chrono::minutes clock_error_max{25};
+// The longest backoff of a call. A call is retried for days if the service has stored an error under its key.
+constexpr std::chrono::hours service_retry_max{12};
+constexpr std::uint64_t rest_steps_max = 500000;  // also catches a livelock in which time does not advance
 
 // Independent random streams: adding or removing a fault does not change the clients' operations.
 enum class stream : std::uint64_t {
@@ -55,13 +61,13 @@ enum class stream : std::uint64_t {
 std::uint64_t seed_of(std::uint64_t seed, stream s) { return seed * 0x9E3779B97F4A7C15ULL + static_cast<std::uint64_t>(s); }
 
 // A run's configuration. Some seeds use tiny limits, one record per commit, or passivation of every aggregate.
-struct furniture {
+struct run_configuration {
   actors::runtime_settings node;
-  std::uint64_t ask_one_in = 1, commit_one_in = 1, time_one_in = 1, hear_one_in = 1;
+  std::uint64_t ask_one_in = 1, commit_one_in = 1, time_one_in = 1, receive_one_in = 1;
 };
 
-// Mostly with short time-outs and pauses, so that calls are repeated while faults fire.
-void furnish_service(actors::context_settings& own, rng& random) {
+// Chooses the settings of an external service. Most seeds get short timeouts and backoffs, so that calls are retried while faults fire.
+void configure_service(actors::context_settings& own, rng& random) {
   own.bulkhead = actors::service_bulkhead;
   if (!random.one_in(5)) own.bulkhead.call_timeout = milliseconds(random.between(30, 500));
   if (random.one_in(4)) own.bulkhead.concurrent_max = static_cast<std::uint32_t>(random.between(1, 3));
@@ -71,13 +77,13 @@ void furnish_service(actors::context_settings& own, rng& random) {
   own.service.rate_per_second = random.one_in(5) ? 100 : 0;
 }
 
-furniture configure_system(const workload& s, std::uint64_t seed, const fault_list& faults) {
+run_configuration configure_system(const workload& s, std::uint64_t seed, const fault_list& faults) {
   rng random(seed_of(seed, stream::composition));
-  furniture f;
+  run_configuration f;
   auto& n = f.node;
   n.seed = seed;
   n.faults_enabled = std::any_of(faults.begin(), faults.end(), [](const auto& one) { return !registry_name_of(one.kind).empty(); });
-  n.poison_attempts = 100;      // a dead letter is a violation
+  n.poison_attempts = 100;      // many attempts, because the checks report any dead letter as a violation
   n.sort_rows_max = 1'000'000;  // checks read all rows of all shards as one page
   n.partitions = static_cast<std::uint16_t>(1U << random.below(3));
   n.batch_items_max = random.one_in(3) ? 1 : 4096;
@@ -93,13 +99,14 @@ furniture configure_system(const workload& s, std::uint64_t seed, const fault_li
   const auto system = s.declare();
   for (const auto& setting : system.settings) n.system[setting.name] = setting.default_value;
   s.configure_system(n.system, random);
-  // Time that is skipped for a timer also passes for a client that will ask again, and for a notification that will be tried again.
+  // The simulation may skip months to reach a timer. Idempotency keys and notifications must not expire meanwhile, because a client or a
+  // notification may still be retried.
   if (s.timers_run_for) n.idempotency_ttl = n.notify_age_max = std::chrono::years(100);
   rng limits(seed_of(seed, stream::limits));
   for (const auto& c : system.contexts) {
     auto& own = n.contexts[c.name];
     if (c.service) {
-      furnish_service(own, limits);
+      configure_service(own, limits);
       continue;
     }
     if (!c.is_used(n.system)) continue;
@@ -109,13 +116,14 @@ furniture configure_system(const workload& s, std::uint64_t seed, const fault_li
     own.bulkhead.queued_max = static_cast<std::uint32_t>(random.between(0, 3));
     own.bulkhead.call_timeout = milliseconds(random.between(5, 200));
     own.bulkhead.open_time = milliseconds(random.between(5, 500));
-    // Unlike a fault, the delay never ends. It must leave a chain the time to take its asks through one slot.
+    // This configured slowness of a context lasts for the whole run, unlike an injected fault. It must be short enough that a transaction
+    // can finish its asks even if the context runs only one ask at a time.
     own.slow_max = std::min(own.slow_max, std::min(own.bulkhead.call_timeout, n.ask_time_limit) / 4);
   }
   f.ask_one_in = 4 + random.below(30);
   f.commit_one_in = 2 + random.below(30);
   f.time_one_in = 4 + random.below(60);
-  f.hear_one_in = 1 + random.below(10);
+  f.receive_one_in = 1 + random.below(10);
   return f;
 }
 
@@ -164,30 +172,31 @@ class seeded_run {
   seeded_run(const workload& s, const run_plan& plan)
       : workload_(s),
         plan_(plan),
-        furniture_(configure_system(s, plan.seed, plan.faults)),
+        configuration_(configure_system(s, plan.seed, plan.faults)),
         system_(declare(s, plan)),
         schedule_(seed_of(plan.seed, stream::schedule)),
         simulated_clients_(s, system_, seed_of(plan.seed, stream::simulated_clients), !plan.faults.empty(), out_.found),
         external_world_(
-            s, system_, furniture_.node.system, seed_of(plan.seed, stream::services), plan.broken,
+            s, system_, configuration_.node.system, seed_of(plan.seed, stream::services), plan.broken,
             [this] { return site_ ? site_->now_ms() - began_ms_ : 0; }, out_.found) {}
 
-  ~seeded_run() { site_.reset(); }  // its actors call the outside until they end
+  // Stops the simulated nodes first, because their actors use external_world_ until they stop.
+  ~seeded_run() { site_.reset(); }
 
-  // Reading corrupt data throws, but no run should ever read any.
-  run_result go() {
+  // Reading corrupt data throws storage_error. No run should ever read corrupt data, so the exception is reported as a violation.
+  run_result execute() {
     try {
       site_ = make_site();
       began_ms_ = site_->now_ms();
       fault_driver fault_driver(plan_.faults, *site_, external_world_);
       if (!workload_.imported.empty()) run_import();
-      if (out_.found.none()) live(fault_driver);
+      if (out_.found.none()) run_workload(fault_driver);
       out_.fired_faults = fault_driver.fired_faults();
       site_->add_cross_shard_asks(out_.cross_shard_asks);
       out_.conflicts = decisions_.conflicts(system_);
       out_.cases = external_world_.cases();
     } catch (const storage::storage_error& e) { out_.found.add("the stored data cannot be read: ", e.what()); }
-    if (!out_.found.none()) out_.limits = chosen_limits(furniture_.node, system_);
+    if (!out_.found.none()) out_.limits = chosen_limits(configuration_.node, system_);
     return std::move(out_);
   }
 
@@ -206,9 +215,9 @@ class seeded_run {
     const auto lines = static_cast<std::uint64_t>(std::ranges::count(workload_.imported, '\n')) + 1;
     auto crashes_left = plan_.faults.empty() ? 0 : random.below(3);
     auto crash_line = random.below(lines), steps_to_crash = random.below(steps_to_crash_max);
-    for (std::uint64_t reached = 0, stalled = 0; !sender.has_ended() || site_->acting().size() < shards_; ++out_.steps) {
+    for (std::uint64_t reached = 0, stalled = 0; !sender.has_ended() || site_->running_shards().size() < shards_; ++out_.steps) {
       if (std::exchange(reached, sender.next_line()) != sender.next_line()) stalled = 0;
-      if (++stalled > rest_steps_max) return out_.found.add("the import does not get beyond line ", reached, ": ", sender.last_failure());
+      if (++stalled > rest_steps_max) return out_.found.add("the import is stuck at line ", reached, ": ", sender.last_failure());
       const auto facades = site_->facades();
       sender.take_step(facades.empty() || !random.one_in(8) ? nullptr : facades[random.below(facades.size())]);
       if (crashes_left > 0 && sender.next_line() + batch_lines > crash_line && steps_to_crash-- == 0) {
@@ -220,47 +229,47 @@ class seeded_run {
       external_world_.take_step([this] { return site_->facades(); });
       site_->take_step(some_time());
     }
-    for (auto* const shard : site_->acting())
+    for (auto* const shard : site_->running_shards())
       for (const auto& r : read_journal(*shard->disk(), shard->system()))
         if (!r.events.empty() && r.version == r.events.size())
-          simulated_clients_.learn_of(system_.contexts[r.subject.context].resource->collection, r.subject.id);
+          simulated_clients_.add_known_aggregate(system_.contexts[r.subject.context].resource->collection, r.subject.id);
   }
 
-  void live(fault_driver& fault_driver) {
+  void run_workload(fault_driver& fault_driver) {
     const auto stretch = plan_.stretch * (plan_.is_on_cluster() || plan_.splits ? shards_ : 1);  // each shard takes steps
     for (std::uint64_t step = 0; step < steps * stretch; ++step) {
       if (step % stretch == 0 && fault_driver.fire_fault(step / stretch) == fault_kind::restore) {
         simulated_clients_.forget_responses();
-        external_world_.note_restore();
+        external_world_.on_restore();
       }
       fault_driver.start_contexts();
-      if (schedule_.one_in(furniture_.time_one_in)) site_->pass_time(some_time());
+      if (schedule_.one_in(configuration_.time_one_in)) site_->pass_time(some_time());
       take_step(some_time());
     }
     fault_driver.end();
     simulated_clients_.stop_generating();
     if (workload_.timers_run_for) timers_end_ms_ = site_->now_ms() + workload_.timers_run_for->count();
-    come_to_rest(fault_driver);
+    run_until_quiescent(fault_driver);
     external_world_.end_faults();
     for (int day = 0; day < external_world_.quiet_days() && out_.found.none(); ++day) pass_quiet_day(fault_driver);
-    if (out_.found.none()) check_overlap_promises(site_->acting(), out_.found);
+    if (out_.found.none()) check_overlap_promises(site_->running_shards(), out_.found);
     if (out_.found.none()) {  // the checks must also hold after a recovery
       site_->restart();
-      come_to_rest(fault_driver);
+      run_until_quiescent(fault_driver);
     }
-    look();
+    run_final_checks();
   }
 
   void pass_quiet_day(fault_driver& fault_driver) {
     external_world_.begin_quiet_day();
-    come_to_rest(fault_driver);
+    run_until_quiescent(fault_driver);
     site_->pass_time(std::chrono::days(1));
     if (timers_end_ms_) *timers_end_ms_ += milliseconds(std::chrono::days(1)).count();
     for (std::uint64_t step = 0; step < steps_of_schedules; ++step) take_step(some_time());
-    come_to_rest(fault_driver);
+    run_until_quiescent(fault_driver);
     if (!out_.found.none()) return;
-    auto now = state_of(*site_->acting().front(), site_->facade());
-    now.shards = site_->acting();
+    auto now = state_of(*site_->running_shards().front(), site_->facade());
+    now.shards = site_->running_shards();
     external_world_.end_quiet_day(data_at_end(now));
   }
 
@@ -272,19 +281,19 @@ class seeded_run {
       if (plan_.broken == canary::call_before_commit) external_world_.send_when_recorded(system);
       return system;
     };
-    p.actors = furniture_.node;
+    p.actors = configuration_.node;
     p.actors.run_rule = [this](const actors::rule_call& call) {
       return leaks_ ? leaks_->run_rule(call) : stale_reads_ ? stale_reads_->run_rule(call) : decisions_.run_rule(call);
     };
     if (plan_.broken == canary::read_old_state) stale_reads_.emplace(decisions_);
-    if (plan_.broken && is_of_intents(*plan_.broken)) leaks_.emplace(*plan_.broken, system_, decisions_);
+    if (plan_.broken && leaks_intents(*plan_.broken)) leaks_.emplace(*plan_.broken, system_, decisions_);
     p.costly_event = workload_.costly_event;
     p.broken = plan_.broken;
     p.disk_seed = seed_of(plan_.seed, stream::disk);
     p.transport_seed = seed_of(plan_.seed, stream::transport);
-    p.commit_one_in = furniture_.commit_one_in;
+    p.commit_one_in = configuration_.commit_one_in;
     p.transport_of = [this](testing::virtual_node& node, shard_id shard) { return external_world_.transport_of(node, shard); };
-    p.webhooks = testing::webhook_dependencies_of(furniture_.node.system, external_world_.secrets());
+    p.webhooks = testing::webhook_dependencies_of(configuration_.node.system, external_world_.secrets());
     if (workload_.uses_tokens) p.server.tokens = required_tokens();
     if (external_world_.has_services()) p.clock_error_max = clock_error_max;
     if (plan_.splits) shards_ = total_shards(p.declare(), plan_.shards);
@@ -296,25 +305,25 @@ class seeded_run {
   void take_step(milliseconds pause) {
     ++out_.steps;
     simulated_clients_.time_out_requests(site_->now_ms());
-    if (schedule_.one_in(furniture_.ask_one_in)) simulated_clients_.ask(site_->facades(), site_->now_ms());
+    if (schedule_.one_in(configuration_.ask_one_in)) simulated_clients_.ask(site_->facades(), site_->now_ms());
     if (leaks_) leaks_->show_in(simulated_clients_.exchanges());
-    if (schedule_.one_in(furniture_.hear_one_in)) simulated_clients_.hear(site_->now_ms());
+    if (schedule_.one_in(configuration_.receive_one_in)) simulated_clients_.receive_response(site_->now_ms());
     external_world_.take_step([this] { return site_->facades(); });
     site_->take_step(std::clamp(external_world_.until_next().value_or(pause), milliseconds(1), pause));
   }
   milliseconds some_time() { return milliseconds(1 + schedule_.below(5)); }
 
-  bool somebody_waits() const {
-    const auto is_open = [](const exchange_ptr& x) { return !x->cut && x->answers == 0; };  // its client may have given up
+  bool has_pending_requests() const {
+    const auto is_open = [](const exchange_ptr& x) { return !x->cut && x->answers == 0; };  // even if the client has given up
     return !simulated_clients_.content() || external_world_.waits_for_a_node() ||
            (plan_.splits && std::ranges::any_of(simulated_clients_.exchanges(), is_open));
   }
   std::string why_not_converged() {
-    auto lacks = somebody_waits() ? "a client is still waiting" : site_->why_not_converged();
-    return lacks.empty() && external_world_.until_next() ? "a service still has something to do" : lacks;
+    auto lacks = has_pending_requests() ? "a client is still waiting" : site_->why_not_converged();
+    return lacks.empty() && external_world_.until_next() ? "an external service still has a scheduled action" : lacks;
   }
   // After the faults end, the system must become quiescent within a bound of virtual time. Time steps grow while only timers remain.
-  void come_to_rest(fault_driver& fault_driver) {
+  void run_until_quiescent(fault_driver& fault_driver) {
     constexpr milliseconds shortest{1}, longest{30000};
     const bool has_calls = external_world_.has_services();
     const milliseconds allowed = has_calls ? 3 * external_world_.key_lifetime() + std::chrono::days(3) : rest_limit;
@@ -333,33 +342,34 @@ class seeded_run {
         limit_ms = site_->now_ms() + allowed.count();
       }
       if (has_calls) skip_back_off();
-      pause = somebody_waits() || site_->works() ? shortest : std::min(pause * (has_calls ? 4 : 2), longest);
+      pause = has_pending_requests() || site_->works() ? shortest : std::min(pause * (has_calls ? 4 : 2), longest);
       take_step(pause);
     }
     out_.found.expect(lacks.empty(), "the system does not become idle: ", lacks);
   }
-  // A node's periodic work keeps pauses short, so a back-off of hours would take more steps than a run has.
+  // Skips ahead to the next retry of a call. A node's periodic work keeps the time steps short, so waiting for a backoff of several hours
+  // would exceed the run's limit of steps.
   void skip_back_off() {
-    if (somebody_waits() || site_->works()) return;
-    const auto shards = site_->acting();
+    if (has_pending_requests() || site_->works()) return;
+    const auto shards = site_->running_shards();
     if (const auto next = until_next_try(shards))
       site_->pass_time(std::max(milliseconds(0),
                                 std::min({*next, until_next_timer(shards).value_or(*next), external_world_.until_next().value_or(*next)})));
   }
   /// How long until the next timer or the next action of a service, if nothing else is left to do.
   std::optional<milliseconds> only_time_left() {
-    if (somebody_waits()) return std::nullopt;
+    if (has_pending_requests()) return std::nullopt;
     const auto lacks = site_->why_not_converged();
     if (lacks.empty()) return external_world_.until_next();
     if (!lacks.ends_with(timers_wait)) return std::nullopt;
-    return std::min(*until_next_timer(site_->acting()), external_world_.until_next().value_or(milliseconds::max()));
+    return std::min(*until_next_timer(site_->running_shards()), external_world_.until_next().value_or(milliseconds::max()));
   }
 
-  void look() {
+  void run_final_checks() {
     out_.requests = simulated_clients_.requests().size();
-    out_.lives = site_->lives();
+    out_.process_starts = site_->process_starts();
     for (const auto& a : simulated_clients_.requests()) out_.granted += a.granted ? 1 : 0;
-    const auto shards = site_->acting();
+    const auto shards = site_->running_shards();
     if (shards.empty()) return;
     if (plan_.tamper) plan_.tamper(*shards.front()->disk());
     auto end = state_of(*shards.front(), site_->facade());
@@ -377,7 +387,8 @@ class seeded_run {
     if (plan_.show) plan_.show(end);
     out_.records = end.journal.size();
     out_.hash = hash_of(end);
-    for (const auto& x : simulated_clients_.exchanges()) {  // a response that has waited for other shards may be late, but is durable
+    // A response that waited for other shards may come after its node has died. That is correct if its record is durable.
+    for (const auto& x : simulated_clients_.exchanges()) {
       if (shards_ == 1 || !x->granted_after_cut) continue;
       x->granted_after_cut = std::ranges::none_of(end.journal, [&](const storage::journal_record& r) {
         return r.subject.context == x->plan->command.context && std::pair(r.subject.id, r.version) == x->row;
@@ -390,7 +401,7 @@ class seeded_run {
       for (const auto check : {check_shown_rows, check_shown_feed}) check(end, simulated_clients_.exchanges(), out_.found);
     if (!check_views_complete(by_shard, out_.found)) return;
     if (shards.size() > 1 && out_.found.none()) {
-      std::optional<transport> of_leaders;  // a node would wait for the other microservices
+      std::optional<transport> of_leaders;  // bypasses the nodes, which would wait for the other microservices
       auto& api = plan_.splits ? of_leaders.emplace(site_->facade(), shards.front()->clock(), plan_.seed) : *site_->facades().front();
       api.confirms_reads = false;  // all replicas are up to date
       check_same_as_one_shard(by_shard, api, out_.found);
@@ -401,11 +412,11 @@ class seeded_run {
     workload_.check(end, out_.found);
     site_->check(out_.found);
   }
-  /// Without its journal.
+  /// The final state as one node sees it. The member `journal` is left empty.
   final_state state_of(testing::virtual_node& n, const system_facade& facade) const {
-    final_state end{n.system(),        furniture_.node.system, facade, *n.disk(), {}, simulated_clients_.requests(),
+    final_state end{n.system(),        configuration_.node.system, facade, *n.disk(), {}, simulated_clients_.requests(),
                     n.sink->delivered, plan_.is_on_cluster()};
-    end.refusal_may_be_one_event = workload_.refusal_may_be_one_event;
+    end.rejection_may_be_one_event = workload_.rejection_may_be_one_event;
     if (timers_end_ms_) end.timers_end_ms = n.shared().time.wall().ms;
     end.shards = {&n};
     end.is_restored = external_world_.has_seen_restore();
@@ -424,20 +435,20 @@ class seeded_run {
 
   const workload& workload_;
   const run_plan& plan_;
-  shard_id shards_ = plan_.shards;  // of all microservices
+  shard_id shards_ = plan_.shards;  // the total over all microservices
   run_result out_;
-  const furniture furniture_;
+  const run_configuration configuration_;
   const system_declaration system_;
   decision_log decisions_;
-  std::optional<leaking_intents> leaks_;    // of a canary
-  std::optional<stale_reads> stale_reads_;  // of a canary
+  std::optional<leaking_intents> leaks_;    // set only for the canaries that leak intents
+  std::optional<stale_reads> stale_reads_;  // set only for the canary read_old_state
   rng schedule_;
   simulated_clients simulated_clients_;
   std::optional<simulated_import> import_;
   std::int64_t began_ms_ = 0;                  // by the site's clock
   std::optional<std::int64_t> timers_end_ms_;  // by the site's clock
   std::unique_ptr<site> site_;                 // declared after the clients, whose requests it may still hold
-  external_world external_world_;              // after the site, whose clock a fake may read when it is made
+  external_world external_world_;              // declared after the site, whose clock a fake's constructor may read
 };
 
 }  // namespace
@@ -471,7 +482,8 @@ fault_list with_restore(fault_list faults, std::uint64_t seed) {
   return faults;
 }
 
-// Files take twice as long. Seven has no factor in common with the number of Crema's own systems, so each gets its share.
+// A run on files takes twice as long, so only one seed in seven uses files. Seven has no factor in common with the number of Crema's own
+// systems, so every system gets runs on files.
 place place_of_seed(std::uint64_t seed, std::size_t nodes) {
   constexpr std::uint64_t on_files_one_in = 7;
   return nodes > 1 ? place::on_cluster : seed % on_files_one_in == 0 ? place::on_files : place::in_memory;
@@ -481,7 +493,7 @@ void remove_placements(system_declaration& system) {
   for (auto& c : system.contexts)
     if (!c.parent) c.placement_hash = nullptr;
   for (auto& v : system.views)
-    if (v.placement && (v.placement->kind == placement_kind::placed_by || v.placement->kind == placement_kind::lives_with))
+    if (v.placement && (v.placement->kind == placement_kind::placed_by || v.placement->kind == placement_kind::colocated_with))
       v.placement.reset();
 }
 
@@ -500,6 +512,6 @@ void split_at_random(system_declaration& system, std::uint64_t seed) {
   if (groups.size() > 1) split_into_microservices(system, {groups});
 }
 
-run_result run(const workload& s, const run_plan& plan) { return seeded_run(s, plan).go(); }
+run_result run(const workload& s, const run_plan& plan) { return seeded_run(s, plan).execute(); }
 
 }  // namespace crema::sim

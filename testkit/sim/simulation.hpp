@@ -1,7 +1,7 @@
 // One simulation run: a node or a cluster in virtual time, with faulty disks, clients, a random scheduler and faults, all driven by one
 // seed. Only one thing runs at a time.
 //
-// Start here: run(). The same workload, seed and faults give the same run to the byte; `hash` verifies that.
+// Start here: run(). The same workload, seed and faults reproduce a run byte for byte, which run_result::hash lets a test verify.
 #pragma once
 
 #include <cstdint>
@@ -21,32 +21,36 @@ namespace crema::sim {
 struct run_plan {
   std::uint64_t seed = 1;
   fault_list faults;
+  /// The deliberate bug to plant, if any.
   std::optional<canary> broken;
   bool on_files = false;  ///< use the production store, on files, instead of one in memory
-  std::size_t nodes = 1;  ///< of a cluster, whose stores are on files
-  /// Called with the disk as the run left it, before it is checked: for tests that tamper with it.
+  std::size_t nodes = 1;  ///< the number of nodes; a cluster always stores its data in files
+  /// Called with the first shard's store before the final checks. A test can corrupt the store here, to prove that a check detects it.
   std::function<void(storage::store&)> tamper = {};
   /// Called with the run's final state.
   std::function<void(const final_state&)> show = {};
   shard_id shards = 1;
-  std::uint64_t stretch = 1;        ///< multiplies the run's length, with the same faults; for workloads that need many requests
-  bool ignores_placements = false;  ///< so that chains, views and books cross shards
-  /// Splits the system into random microservices, each with `shards`. In a cluster, one of them may have three nodes; the others have one,
-  /// and there is a gateway.
+  std::uint64_t stretch = 1;  ///< multiplies the run's length, with the same faults; for workloads that need many requests
+  /// Removes the rules that keep related data in one shard, so that transactions, views and invariants cross shards.
+  bool ignores_placements = false;
+  /// Splits the system into random microservices, each with `shards` shards. In a cluster, one microservice may have three nodes, every
+  /// other microservice has one node, and one more node is a gateway.
   bool splits = false;
-  bool is_standalone = false;  ///< the one node is assembled as `crema serve` does it: a cluster of one, on files
+  /// Assembles the single node as `crema serve` does: as a cluster of one node, with its data in files.
+  bool is_standalone = false;
 
   bool is_on_cluster() const noexcept { return nodes > 1 || is_standalone; }
 };
 
 struct run_result {
   violations found;
-  std::vector<std::string> limits;  ///< of a run that fails: "NAME=VALUE" for each setting that the seed chose, unless it is the default
-  std::uint64_t hash = 0;           ///< of every journal record, every request and every answer
-  std::uint64_t requests = 0, granted = 0, records = 0, steps = 0, lives = 0;
+  /// Only for a failed run: "NAME=VALUE" for each setting for which the seed chose a value other than the default.
+  std::vector<std::string> limits;
+  std::uint64_t hash = 0;  ///< a hash of every journal record, request and response
+  std::uint64_t requests = 0, granted = 0, records = 0, steps = 0, process_starts = 0;
   std::vector<fault> fired_faults;
   std::map<std::string, std::uint64_t> cases;             ///< counts of the cases that external services saw
-  std::map<std::string, std::uint64_t> cross_shard_asks;  ///< by "asker -> partner"
+  std::map<std::string, std::uint64_t> cross_shard_asks;  ///< how many asks went to another shard, by "caller -> participant"
   std::map<std::string, std::uint64_t> conflicts;         ///< see decision_log::conflicts()
 };
 
@@ -58,12 +62,13 @@ fault_list with_skips_to_timers(fault_list faults, std::uint64_t seed);
 fault_list with_service_faults(fault_list faults, std::uint64_t seed);
 /// Adds a restore to half of the seeds.
 fault_list with_restore(fault_list faults, std::uint64_t seed);
-/// Where a seed runs by default.
+/// Where a seed runs by default: in a cluster if there are several nodes, and otherwise in memory or, for one seed in seven, on files.
 place place_of_seed(std::uint64_t seed, std::size_t nodes);
-/// So that chains, views and books cross shards.
+/// Removes the placements (the rules that keep related data in one shard) from the declaration, so that transactions, views and invariants
+/// cross shards.
 void remove_placements(system_declaration& system);
 
-/// The microservices of a run that `splits`. A system with one context stays whole.
+/// Splits the system into random microservices (see run_plan::splits). A system with only one context is not split.
 void split_at_random(system_declaration& system, std::uint64_t seed);
 run_result run(const workload& s, const run_plan& plan);
 

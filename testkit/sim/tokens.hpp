@@ -1,4 +1,4 @@
-// The tokens of simulated clients. They are signed with a key that is generated once for the process. One thread.
+// The bearer tokens of simulated clients. The tokens are signed with a key that is generated once for each process. Not thread-safe.
 #pragma once
 
 #include <string>
@@ -9,11 +9,11 @@
 
 namespace crema::sim {
 
-/// A server with these settings requires a token, and accepts those below.
+/// Settings with which a server requires a token, and accepts the tokens from token_for() and staff_token().
 identity::token_settings required_tokens();
-/// It is valid at any virtual time. `owned`: the claims of ownership.
+/// Returns a token with these roles that is valid at any virtual time. `owned` lists the claims that decide which rows the user owns.
 const std::string& token_for(const std::vector<std::string>& roles, const std::vector<std::pair<std::string, std::string>>& owned = {});
-/// Allows everything.
+/// Returns a token with the roles of manager and operator, which permits every request.
 const std::string& staff_token();
 
 }  // namespace crema::sim

@@ -126,7 +126,8 @@ void transport::route_now(const exchange_ptr& x) try {
   answer(
       *x, [&] { return render(e.why(), x->request); }, false);
 } catch (const storage::storage_error& e) {
-  // A read may come between a failed write and the end of the node. Corrupt data is still a violation.
+  // An I/O error is expected if the read comes after a failed write and before the node exits. Any other storage error, such as corruption,
+  // fails the run.
   if (e.code() != storage::storage_errc::io) throw;
   const problem failed{problem_code::internal, e.what()};
   x->store_failed = true;
@@ -153,8 +154,8 @@ void transport::execute_action(const exchange_ptr& x, action todo) {
 
 void transport::ask(const exchange_ptr& x, ask_plan plan) {
   using process::sender_quarantine;
-  if (const auto retry_after_ms = refuses_senders
-                                      ? sender_quarantine::of_process().refused_for_ms(plan.command.sender, sender_quarantine::steady_ms())
+  if (const auto retry_after_ms = rejects_senders
+                                      ? sender_quarantine::of_process().rejected_for_ms(plan.command.sender, sender_quarantine::steady_ms())
                                       : std::nullopt)
     return answer(
         *x,
@@ -169,13 +170,14 @@ void transport::ask(const exchange_ptr& x, ask_plan plan) {
     const auto respond = [x, at, a] {
       const auto make = [&] {
         try {
-          return answered(*at, x->request, *x->plan, a);
+          return render_command_response(*at, x->request, *x->plan, a);
         } catch (const query_rejected& e) { return render(e.why(), x->request); }
       };
       x->row = {a.resource.id, a.resource.version};
-      answer(*x, make, !a.refused);
+      answer(*x, make, !a.rejected);
     };
-    !x->cut&& a.refused&& facade_.queries_wait({}) ? run_blocking(respond) : respond();  // to say why, its row may be read
+    // Rendering a rejection may read the aggregate's row.
+    !x->cut&& a.rejected&& facade_.queries_wait({}) ? run_blocking(respond) : respond();
   });
 }
 

@@ -1,7 +1,8 @@
 // The HTTP API without sockets. It parses, routes and executes request bytes like a session (http/connection/). The client may read the
 // response at any later time, and loses it if the connection breaks first.
 //
-// Belongs to one run of a node: create it after the start, and destroy it before the stop.
+// A transport is valid only until its node stops or restarts. Create the transport after the node has started, and destroy it before the
+// node stops.
 #pragma once
 
 #include <cstdint>
@@ -17,18 +18,18 @@
 
 namespace crema::sim {
 
-/// One request in flight.
+/// One attempt of an HTTP request, with its response.
 struct exchange {
   http::request request;
   std::optional<http::ask_plan> plan;
-  bool kept = false;                            ///< its endpoint's responses are cacheable
-  std::optional<http::response> answer;         ///< once it is there
-  int answers = 0;                              ///< responses from the node: 1, or 0 if it died first
-  bool cut = false;                             ///< the connection broke first
-  bool lacked_majority = false;                 ///< a read was refused, as the node could not confirm that it is current
-  bool store_failed = false;                    ///< after an I/O error, before the node has ended
+  bool kept = false;                            ///< whether the endpoint's responses may be cached
+  std::optional<http::response> answer;         ///< the response, once it has arrived
+  int answers = 0;                              ///< how many responses the node sent: 1, or 0 if the node died first
+  bool cut = false;                             ///< whether the connection broke before the response arrived
+  bool lacked_majority = false;                 ///< a read was rejected, as the node could not confirm that it is current
+  bool store_failed = false;                    ///< whether a read failed with an I/O error shortly before the node exited
   bool granted_after_cut = false;               ///< the node reported success after the connection broke
-  std::pair<std::uint64_t, std::uint64_t> row;  ///< the number and version in the response to a command
+  std::pair<std::uint64_t, std::uint64_t> row;  ///< the id and version in the response to a command
 };
 using exchange_ptr = std::shared_ptr<exchange>;
 
@@ -42,12 +43,15 @@ class transport {
 
   /// Sends one complete request. The caller must step the node to execute it.
   exchange_ptr send(std::string_view bytes);
-  /// Runs what handlers have left for the present time, such as the next round of a barrier.
+  /// Runs the delayed work of handlers that is now due, such as the next round of a barrier.
   void run_due();
 
-  bool confirms_reads = true;    ///< false: for a canary
-  bool refuses_senders = false;  ///< by the quarantine of the process, which has the real clock
-  /// Runs work that waits for other nodes. It must end before this is destroyed.
+  /// Whether a read first confirms that the node's data is current. The deliberate bug read_without_asking clears this.
+  bool confirms_reads = true;
+  /// Whether commands of quarantined (blocked) senders are rejected. The list of those senders is shared by the whole process, and uses the
+  /// real clock, not the virtual clock.
+  bool rejects_senders = false;
+  /// Runs work that waits for other nodes. The work must finish before the transport is destroyed.
   std::function<void(std::function<void()>)> run_blocking = [](const std::function<void()>& work) { work(); };
   /// Breaks all connections.
   void close();
@@ -65,11 +69,12 @@ class transport {
   system_facade& facade_;
   const actors::clock& time_;
   http::router systems_;
-  std::uint64_t id_state_;  // of the generator for trace ids
+  std::uint64_t id_state_;  // the state of the generator of trace ids
   std::vector<exchange_ptr> open_;
-  std::multimap<std::int64_t, std::function<void(std::int64_t)>> delayed_;  // by the steady clock
+  std::multimap<std::int64_t, std::function<void(std::int64_t)>> delayed_;  // delayed work, by its due time on the steady clock
   bool is_closed_ = false;
-  std::shared_ptr<bool> open_token_ = std::make_shared<bool>();  // until close(); work may be handed in after the transport has gone
+  // Reset by close(). Callbacks hold a weak pointer to it, because they may run after the transport was destroyed.
+  std::shared_ptr<bool> open_token_ = std::make_shared<bool>();
 };
 
 }  // namespace crema::sim

@@ -10,7 +10,7 @@ namespace crema::sim {
 
 class violations {
  public:
-  /// Further violations are dropped.
+  /// At most this many violations are kept. Later violations are dropped.
   static constexpr std::size_t kept_max = 20;
 
   template <class... Parts>

@@ -1,4 +1,4 @@
-// A system's simulation workload: its clients' operations, and its final invariants. It is generated from the declaration
+// A system's simulation workload: its clients' operations, and its final checks. It is generated from the declaration
 // (operation_generator.hpp), or written by hand, as in behaviors/cafeteria/tests/workload.cpp.
 #pragma once
 
@@ -22,24 +22,27 @@
 
 namespace crema::sim {
 
-/// A client operation.
+/// One HTTP request that the workload wants a simulated client to send.
 struct client_operation {
   http::method verb = http::method::get;
   std::string path;
-  nlohmann::json body = {};                 ///< null: none
-  const record_type* command = nullptr;     ///< its command type, if the workload names it
-  std::string role = {}, owner_field = {};  ///< the grant that it uses, in a run with tokens. No role: it is sent by staff
+  nlohmann::json body = {};              ///< the request's body; null if there is none
+  const record_type* command = nullptr;  ///< its command type, if the workload names it
+  /// In a run with tokens: the sender's role, and the field that names a row's owner. An empty role means a staff member.
+  std::string role = {}, owner_field = {};
 };
 
-/// The clients' shared knowledge: the numbers of created aggregates by collection, and the request count.
+/// The clients' shared knowledge: the ids of created aggregates by collection, and the request count.
 struct client_knowledge {
   std::map<std::string, std::vector<std::uint64_t>> made;
-  /// By collection and action: the aggregates whose last response had that link. A change that is under way takes them out.
+  /// By collection and action: the ids of the aggregates whose last response had a link to that action. An aggregate is removed when a
+  /// client begins to change it.
   std::map<std::pair<std::string, std::string>, std::set<std::uint64_t>> offering;
+  /// How many requests the clients have begun, including reads.
   std::size_t asked = 0;
-  std::size_t operation_count = 0;  ///< of those, the ones that the workload's `next` has made
+  std::size_t operation_count = 0;  ///< how many of the requests came from the workload's `next` function
 
-  /// The number of an aggregate in the collection, usually a recent one; 1 if none is known.
+  /// The id of an aggregate in the collection, usually a recent one; 1 if none is known.
   std::uint64_t some(const std::string& collection, testing::rng& random) const {
     const auto at = made.find(collection);
     if (at == made.end() || at->second.empty()) return 1;
@@ -63,15 +66,16 @@ struct workload {
   /// Runs once the system is quiescent.
   std::function<void(const final_state& end, violations& found)> check;
 
-  /// Set: a timer that is due later than this after the faults have ended need not fire.
+  /// If set, timers need to fire only if they are due within this time after the faults have ended.
   std::optional<std::chrono::milliseconds> timers_run_for = {};
-  /// False: a refused chain records nothing, or several events (`recording_if_rejected`). Then a record of one event proves success.
-  bool refusal_may_be_one_event = false;
+  /// Whether a rejected transaction may record exactly one event (`recording_if_rejected`). If false, the checks treat a record with one
+  /// event as proof that its request succeeded.
+  bool rejection_may_be_one_event = false;
   /// A workload with services must set `timers_run_for`.
   testing::fake_services::factories services = {};
-  bool follows_links = false;  ///< the clients keep client_knowledge::offering
+  bool follows_links = false;  ///< whether the clients maintain client_knowledge::offering
   bool uses_tokens = false;    ///< the nodes require a token
-  /// An event that an external service causes, and whose loss is costly, such as a payment. Most restores aim at one.
+  /// An event that an external service causes, and whose loss is costly, such as a payment. Most restores are chosen to lose such an event.
   const record_type* costly_event = nullptr;
   rule_canaries canaries = {};
   std::string imported = {};  ///< JSON lines, which are imported before all requests

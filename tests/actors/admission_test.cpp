@@ -70,15 +70,15 @@ struct station : testing::stepped_shards {
   testing::stepped_node& full;
 };
 
-TEST_CASE("admission: given a full disk, then an ask that would write is refused, and an ask that only reads is answered") {
+TEST_CASE("admission: given a full disk, then an ask that would write is rejected, and an ask that only reads is answered") {
   station n("tank");
   n.disk->set_space_available(false);
   const auto end = n.end_of_journal();
   const auto writes = n.sell_litres(5), reads = n.sell_litres(0);
   n.wait(1s);
   REQUIRE((writes->done() && !writes->ok()));
-  CHECK(writes->answer->refused->kind == rejection_kind::overloaded);
-  CHECK_THAT(writes->answer->refused->detail, Contains("The microservice 'tank' refuses changes") && Contains("data.reserveBytes"));
+  CHECK(writes->answer->rejected->kind == rejection_kind::overloaded);
+  CHECK_THAT(writes->answer->rejected->detail, Contains("The microservice 'tank' rejects changes") && Contains("data.reserveBytes"));
   CHECK(reads->ok());
   CHECK(n.end_of_journal() == end);
 

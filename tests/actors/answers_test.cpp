@@ -41,8 +41,8 @@ struct office : stepped_shards {
   }
   command_response succeed(const value& command, std::uint8_t key, std::optional<std::uint64_t> id = {}) {
     auto response = request(command, key, id);
-    INFO((response.refused ? response.refused->detail : ""));
-    REQUIRE_FALSE(response.refused);
+    INFO((response.rejected ? response.rejected->detail : ""));
+    REQUIRE_FALSE(response.rejected);
     return response;
   }
   plan between_both(plan p) const {
@@ -83,7 +83,7 @@ TEST_CASE("answers: given a transaction that only reads, then its client gets th
   const auto existing = o.succeed(o.new_job("job", {.records = true}), 0).resource.id;
   const auto id = GENERATE(false, true) ? std::optional(existing) : std::nullopt;
   const auto read = id ? value::of(compose<rerun>(o.between_both({.answers = true}))) : o.new_job("job", {.answers = true});
-  o.succeed(read, 2, id);  // a shard reserves numbers before its first ask to another one
+  o.succeed(read, 2, id);  // a shard reserves ids before its first ask to another one
   o.wait(2s);
   const auto before = o.records().size();
 
@@ -193,7 +193,7 @@ TEST_CASE("answers: given a stored answer with a person's address, when she is e
   o.wait(2s);
   o.restore(total_shards(o.system(), 2), {}, {"email=ann@x"});
   CHECK_FALSE(o.has_in_journal("ann@x"));
-  CHECK(o.request(hers, 1).refused.value().field == "Idempotency-Key");
+  CHECK(o.request(hers, 1).rejected.value().field == "Idempotency-Key");
   CHECK(o.succeed(his, 2).answer.as<statement>()->email == "bob@x");
   CHECK(o.balance_of_ann() == 80);
 }
@@ -217,7 +217,7 @@ TEST_CASE("answers: given a stored answer whose type the program no longer has, 
   tx->commit();
   o[0].start();
 
-  CHECK(o.request(pay, 1).refused.value().kind == rejection_kind::internal);
+  CHECK(o.request(pay, 1).rejected.value().kind == rejection_kind::internal);
   CHECK(o.balance_of_ann() == 70);
   o.check_at_rest();
   o.restore(1, {}, {"email=ann@x"});

@@ -1,4 +1,4 @@
-// What shares a commit of the journal: the records of a chain, which are linked with each other, and steps that nobody waits for.
+// What shares a commit of the journal: the records of a transaction, which are linked with each other, and steps that nobody waits for.
 #include <catch2/catch.hpp>
 
 #include "actors/journal/journal.hpp"
@@ -16,7 +16,7 @@ append_request step_of(std::uint64_t cup, std::size_t events = 1) {
 
 append_request asked_step_of(std::uint64_t cup) {
   auto request = step_of(cup);
-  request.record->asker_span = 1;
+  request.record->caller_span = 1;
   return request;
 }
 
@@ -41,29 +41,29 @@ struct pumped_journal {
 
 }  // namespace
 
-TEST_CASE("append_all: the root comes first, and it and its partners name each other") {
+TEST_CASE("append_all: the coordinator comes first, and it and its participants name each other") {
   pumped_journal j;
-  auto root = step_of(1, 2);
-  root.not_before = 10;
-  root.record->partners = {{1, 9}};  // an intent in another shard
-  REQUIRE(j.append_all(std::move(root), asked_step_of(2), asked_step_of(3), asked_step_of(2)));
-  CHECK(j.stored(10)->partners == std::vector<record_ref>{{1, 9}, {0, 12}, {0, 13}, {0, 14}});
-  CHECK_FALSE(j.stored(10)->root.has_value());
-  for (const std::uint64_t partner : {12U, 13U, 14U}) CHECK(j.stored(partner)->root == record_ref{0, 10});
+  auto coordinator = step_of(1, 2);
+  coordinator.not_before = 10;
+  coordinator.record->participant_steps = {{1, 9}};  // an intent in another shard
+  REQUIRE(j.append_all(std::move(coordinator), asked_step_of(2), asked_step_of(3), asked_step_of(2)));
+  CHECK(j.stored(10)->participant_steps == std::vector<record_ref>{{1, 9}, {0, 12}, {0, 13}, {0, 14}});
+  CHECK_FALSE(j.stored(10)->coordinator.has_value());
+  for (const std::uint64_t participant : {12U, 13U, 14U}) CHECK(j.stored(participant)->coordinator == record_ref{0, 10});
   CHECK(j.stored(13)->previous == 0);
   CHECK(j.stored(14)->previous == 12);
 }
 
-TEST_CASE("append_all: steps whose root is in another shard keep that root") {
+TEST_CASE("append_all: steps whose coordinator is in another shard keep that coordinator") {
   pumped_journal j;
   auto first = asked_step_of(2), second = asked_step_of(3);
-  first.record->root = second.record->root = record_ref{1, 9};
+  first.record->coordinator = second.record->coordinator = record_ref{1, 9};
   REQUIRE(j.append_all(std::move(first), std::move(second)));
-  CHECK(j.stored(1)->partners.empty());
-  CHECK(j.stored(2)->root == record_ref{1, 9});
+  CHECK(j.stored(1)->participant_steps.empty());
+  CHECK(j.stored(2)->coordinator == record_ref{1, 9});
 }
 
-TEST_CASE("append_all: if one record is refused, then none is appended") {
+TEST_CASE("append_all: if one record is rejected, then none is appended") {
   pumped_journal j;
   auto stale = asked_step_of(2);
   stale.guard = fence{{small::cups, 2}, 1};
@@ -73,7 +73,7 @@ TEST_CASE("append_all: if one record is refused, then none is appended") {
   CHECK_FALSE(j.log.pump());
 }
 
-TEST_CASE("append_all: the limit of a commit never divides a chain") {
+TEST_CASE("append_all: the limit of a commit never divides a transaction") {
   pumped_journal j;
   j.settings.batch_items_max = 2;
   REQUIRE(j.append_all(step_of(7)));
@@ -83,13 +83,13 @@ TEST_CASE("append_all: the limit of a commit never divides a chain") {
   CHECK(storage::next_sequence(*j.disk->read()) == 5);
 }
 
-TEST_CASE("journal: bookkeeping waits longest for a commit, until something follows from a record") {
+TEST_CASE("journal: a control record waits longest for a commit, until something follows from a record") {
   pumped_journal j;
   CHECK(j.log.linger() == std::nullopt);
   auto receipt = step_of(1);
-  receipt.deferrable = receipt.is_bookkeeping = true;
+  receipt.deferrable = receipt.is_control_record = true;
   REQUIRE(j.log.append(std::move(receipt)));
-  CHECK(j.log.linger() == journal::bookkeeping_linger);
+  CHECK(j.log.linger() == journal::control_record_linger);
 
   int calls = 0;
   j.log.when_durable(1, [&] { ++calls; });

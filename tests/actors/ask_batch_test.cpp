@@ -78,7 +78,7 @@ walk walking(std::int64_t first, std::int64_t last, std::vector<std::string> wor
 struct depot : testing::stepped_node {
   explicit depot(std::int64_t count = 3, actors::runtime_settings s = {}) : stepped_node(declare_depot(), std::move(s)) {
     run_until_idle();
-    REQUIRE_FALSE(ask("tour", {}, walking(1, count, {"new"})).refused);
+    REQUIRE_FALSE(ask("tour", {}, walking(1, count, {"new"})).rejected);
     for (int i = 0; i < 3; ++i) advance(1min);
     REQUIRE(active_bins() == 0);
   }
@@ -105,7 +105,7 @@ TEST_CASE("ask batches: asks that read or change idle aggregates start no actor,
 
 TEST_CASE("ask batches: an ask that needs an actor gets one, and the later asks to its aggregate follow it") {
   depot n;
-  REQUIRE_FALSE(n.ask("tour", {}, walking(3, 4, {"a", "ask", "b"})).refused);
+  REQUIRE_FALSE(n.ask("tour", {}, walking(3, 4, {"a", "ask", "b"})).rejected);
   CHECK(n.note_of(3) == "new a ask b ");
   CHECK(n.note_of(4) == "a ask b ");
   CHECK(n.active_bins() == 2);
@@ -113,16 +113,16 @@ TEST_CASE("ask batches: an ask that needs an actor gets one, and the later asks 
 
 TEST_CASE("ask batches: the first rejection is the response, and no step remains") {
   depot n;
-  CHECK(n.ask("tour", {}, walking(1, 3, {"reject"})).refused.value().detail == "Bin 2 is sealed.");
+  CHECK(n.ask("tour", {}, walking(1, 3, {"reject"})).rejected.value().detail == "Bin 2 is sealed.");
   CHECK(n.note_of(1) == "new ");
-  CHECK(n.node().holds({}).at("holds").empty());
+  CHECK(n.node().locks({}).at("locks").empty());
 }
 
 TEST_CASE("ask batches: a rule that throws is supervised, and its ask becomes a dead letter") {
   depot n;
   const auto sent = n.send("tour", {}, walking(1, 1, {"a", "throw"}));
   for (int i = 0; i < 100 && !sent->done(); ++i) n.advance(10ms);
-  CHECK(sent->answer.value().refused.value().kind == rejection_kind::failed);
+  CHECK(sent->answer.value().rejected.value().kind == rejection_kind::failed);
   CHECK(n.bins().restarts == actors::runtime_settings().poison_attempts);
   CHECK(n.rows_in(storage::table::deadletters) == 1);
   CHECK(n.note_of(1) == "new ");
@@ -160,7 +160,7 @@ TEST_CASE("ask batches: given that the aggregate's actor takes the latch during 
   };
   depot n(1, s);
   running = &n;
-  REQUIRE_FALSE(n.ask("tour", {}, walking(1, 1, {word})).refused);
+  REQUIRE_FALSE(n.ask("tour", {}, walking(1, 1, {word})).rejected);
   CHECK(decisions == 2);
   CHECK(n.note_of(1) == (word == "a" ? "new a " : "new "));
 }
@@ -168,14 +168,14 @@ TEST_CASE("ask batches: given that the aggregate's actor takes the latch during 
 TEST_CASE("ask batches: the asks beyond the limit of a batch go to actors") {
   constexpr auto limit = static_cast<std::int64_t>(actors::ask_batch::decided_max);
   depot n(limit + 1);
-  REQUIRE_FALSE(n.ask("tour", {}, walking(1, limit + 1, {"read"})).refused);
+  REQUIRE_FALSE(n.ask("tour", {}, walking(1, limit + 1, {"read"})).rejected);
   CHECK(n.active_bins() == 1);
 }
 
-TEST_CASE("ask batches: a stopped context refuses them") {
+TEST_CASE("ask batches: a stopped context rejects them") {
   depot n;
   n.switch_context("bin", false);
-  CHECK(n.ask("tour", {}, walking(1, 3, {"read"})).refused.value().kind == rejection_kind::stopped);
+  CHECK(n.ask("tour", {}, walking(1, 3, {"read"})).rejected.value().kind == rejection_kind::stopped);
 }
 
 }  // namespace crema::ask_batch_test

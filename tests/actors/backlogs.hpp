@@ -19,7 +19,7 @@ inline backlog_outcome change_backlog(stepped_node& n, const backlog_change& cha
 /// Replays or drops one dead letter, without stepping.
 inline void resolve_dead_letter(actors::shard& n, std::uint64_t id, bool replay, const actors::shard::done_handler& done) {
   n.change_backlog({backlog::dead_letters, replay ? backlog_action::retry : backlog_action::drop, {.ids = {entry_id{id}}}},
-                   [done](const backlog_outcome& o) { done(o.entries.at(0).refused); });
+                   [done](const backlog_outcome& o) { done(o.entries.at(0).rejected); });
 }
 
 inline nlohmann::json only_dead_letter(stepped_node& n) {
@@ -31,7 +31,7 @@ inline nlohmann::json only_dead_letter(stepped_node& n) {
 /// Replays or drops it, and runs the node until it is idle. Returns the rejection, if any.
 inline std::optional<rejection> resolve_only_letter(stepped_node& n, backlog_action action) {
   const entry_id id{only_dead_letter(n)["id"].get<std::uint64_t>()};
-  return change_backlog(n, {backlog::dead_letters, action, {.ids = {id}}}).entries.at(0).refused;
+  return change_backlog(n, {backlog::dead_letters, action, {.ids = {id}}}).entries.at(0).rejected;
 }
 
 }  // namespace crema::testing

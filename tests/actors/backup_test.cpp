@@ -36,7 +36,7 @@ struct backup {
       : node(test_system(), few_partitions(), std::make_shared<copying_store>(failure)) {
     node.node().backup({"/backups/1"}, [this](std::optional<rejection> why) { told.set_value(std::move(why)); });
   }
-  std::optional<rejection> refusal() {
+  std::optional<rejection> backup_rejection() {
     auto answer = told.get_future();
     REQUIRE(answer.wait_for(std::chrono::seconds(20)) == std::future_status::ready);
     return answer.get();
@@ -55,7 +55,7 @@ TEST_CASE("backup: given a running backup, when the node stops, then the backup 
       b.node.node().cancel_backups();
     else
       b.node.stop();
-    const auto why = b.refusal();
+    const auto why = b.backup_rejection();
     REQUIRE(why);
     CHECK(why->kind == rejection_kind::stopped);
   }
@@ -63,7 +63,7 @@ TEST_CASE("backup: given a running backup, when the node stops, then the backup 
 
 TEST_CASE("backup: a full disk is reported as a temporary overload, and any other failure as an error of the directory") {
   backup full(storage::storage_errc::full), unsupported(storage::storage_errc::unsupported);
-  const auto no_capacity = full.refusal(), not_empty = unsupported.refusal();
+  const auto no_capacity = full.backup_rejection(), not_empty = unsupported.backup_rejection();
   CHECK(no_capacity->kind == rejection_kind::overloaded);
   CHECK(no_capacity->retry_after_ms > 0);
   CHECK(no_capacity->detail == "it does not fit; make room.");

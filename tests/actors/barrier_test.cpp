@@ -100,7 +100,7 @@ names names_of(const barrier& b) {
 
 }  // namespace
 
-TEST_CASE("barrier: given a canceled order, when the barrier ends, then its saga, its views and the books are complete") {
+TEST_CASE("barrier: given a canceled order, when the barrier ends, then its saga, its views and the invariants are complete") {
   const auto in = GENERATE(testing::layouts());
   const auto seed = GENERATE(range(1U, 9U));
   slow_cafeteria shards(in, seed);
@@ -112,7 +112,7 @@ TEST_CASE("barrier: given a canceled order, when the barrier ends, then its saga
   shards.check_is_canceled(order);
   CHECK(shards.rows<cafeteria::sale>("sale").begin()->second.sum_amt == 0);
   CHECK(shards.rows_in(storage::table::outbox) == 0);
-  for (shard_id s = 0; s < shards.size(); ++s) CHECK(shards[s].node().inspect("books").at("status") == "balanced");
+  for (shard_id s = 0; s < shards.size(); ++s) CHECK(shards[s].node().inspect("invariants").at("status") == "satisfied");
 }
 
 TEST_CASE("barrier: given orders that keep arriving, then it ends although the outbox is never empty") {
@@ -154,7 +154,7 @@ TEST_CASE("barrier: given a stalled view, then it waits for the view, and names 
   n.run_until_idle();
   REQUIRE(n.node().add_fault({{"target", "customercenter/projector"}, {"kind", "stall"}, {"durationMs", 400}}));
   n.run_until_idle();
-  REQUIRE_FALSE(n.ask("order", {}, coffee).refused);
+  REQUIRE_FALSE(n.ask("order", {}, coffee).rejected);
   barrier b(1);
   probe_five_times(n, b);
   CHECK(names_of(b) == names{"view mypages: behind", "view salePages: behind"});
@@ -166,7 +166,7 @@ TEST_CASE("barrier: given a stalled view, then it waits for the view, and names 
 TEST_CASE("barrier: given a failed view, then it names the view as blocked, and waits for it again after a restart") {
   testing::plain_node n;
   testing::fault always("view:a");
-  REQUIRE_FALSE(n.ask("account", {}, testing::deposit{1, "a"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, testing::deposit{1, "a"}).rejected);
   n.advance(100ms);
   barrier b(1);
   probe_five_times(n, b);
@@ -202,7 +202,8 @@ TEST_CASE("barrier: given a failed view of another microservice's events, then i
   CHECK_THAT(b.pending().begin()->error, Catch::Contains("view:a"));
 }
 
-TEST_CASE("barrier: given a silent shard that owes no amounts, when all amounts are counted, then the books are reported as balanced") {
+TEST_CASE(
+    "barrier: given a silent shard that owes no amounts, when all amounts are counted, then the invariants are reported as satisfied") {
   slow_cafeteria shards(testing::layout(1, true));
   shards.wait(1s);
   shards.intercepts = [silent = shards.shard_of("customercenter").shared().settings.place.shard](const testing::shard_message& b) {
@@ -213,15 +214,15 @@ TEST_CASE("barrier: given a silent shard that owes no amounts, when all amounts 
   shards.wait(3s);
   shards.switch_context("drink", true);
 
-  // The earliest moment at which the books would let a barrier end.
+  // The earliest moment at which the invariants would let a barrier end.
   const auto is_counted = [&] {
     for (shard_id s = 0; s < shards.size(); ++s)
-      if (!shards[s].shared().books.has_counted(shards[s].shared().journal.durable())) return false;
+      if (!shards[s].shared().invariants.has_counted(shards[s].shared().journal.durable())) return false;
     return !shards.rows<cafeteria::drink>("drink").empty();
   };
   for (int step = 0; step < 10'000 && !is_counted(); ++step) shards.run_steps(1);
   REQUIRE(is_counted());
-  for (shard_id s = 0; s < shards.size(); ++s) CHECK(shards[s].node().inspect("books").at("status") == "balanced");
+  for (shard_id s = 0; s < shards.size(); ++s) CHECK(shards[s].node().inspect("invariants").at("status") == "satisfied");
 }
 
 TEST_CASE("barrier: given timers, then it waits for one that is due, and not for a later one") {
@@ -248,7 +249,7 @@ TEST_CASE("barrier: given a backlog at the limit of listed traces, then one more
   const auto backlog_of = [&](std::size_t count) {
     const auto r = n.shared().records.new_record({});
     storage::stored_message m{.to = {n.system().context_named("order").index, 1, {}}, .payload = value::of(cafeteria::cancel_order{})};
-    m.ref.where = n.shared().locations.lane_of(m.to);
+    m.ref.where = n.shared().locations.queue_of(m.to);
     r->messages.assign(count, m);
     n.shared().journal.append({.record = r});  // without a dispatch, so the messages stay
     n.run_until_idle();

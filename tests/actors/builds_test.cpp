@@ -9,7 +9,7 @@
 #include "recovery/restore/restore.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
-#include "tests/actors/books.hpp"
+#include "tests/actors/at_rest_checks.hpp"
 #include "tests/actors/health.hpp"
 #include "tests/actors/test_system.hpp"
 #include "tests/builds/box_office.hpp"
@@ -120,7 +120,7 @@ class office : public stepped_node {
 /// Ten orders of 2,500 by Ann.
 disk_ptr data_of(const edition& e) {
   office n(e);
-  for (std::uint64_t i = 0; i < old_orders; ++i) REQUIRE_FALSE(n.ask("order", {}, office::order_of(2500)).refused);
+  for (std::uint64_t i = 0; i < old_orders; ++i) REQUIRE_FALSE(n.ask("order", {}, office::order_of(2500)).rejected);
   return n.disk();
 }
 
@@ -146,7 +146,7 @@ std::set<std::string> keys_of(const storage::store& s, table t) {
 
 }  // namespace
 
-TEST_CASE("builds: given ten orders, when a second view is added to a context, then it is refused until it has all 27,500") {
+TEST_CASE("builds: given ten orders, when a second view is added to a context, then it is rejected until it has all 27,500") {
   office n({.sales = true}, data_of({}));
   const auto eleventh = n.send("order", {}, office::order_of(2500));
   std::set<std::string> details;
@@ -162,7 +162,7 @@ TEST_CASE("builds: given ten orders, when a second view is added to a context, t
   CHECK(details.size() > 3);
   CHECK_THAT(*details.begin(), Contains("/sales is being built: 0 % (0 of 10 journal offsets)"));
 
-  REQUIRE_FALSE(n.ask("order", {}, office::order_of(1)).refused);
+  REQUIRE_FALSE(n.ask("order", {}, office::order_of(1)).rejected);
   CHECK(n.revenue() == 27'501);
   n.check_finished();
 }
@@ -189,26 +189,26 @@ TEST_CASE("builds: while a view is built, the node is ready, the context's other
   CHECK_THAT(n.node().metrics(), Contains("crema_builds_unfinished 0\n") && Contains("crema_build_progress_ratio{name=\"sales\"} 1\n"));
 }
 
-TEST_CASE("duties: a build is overdue after a minute without a step, however long it takes as a whole") {
+TEST_CASE("background jobs: a build is overdue after a minute without a step, however long it takes as a whole") {
   office n({.sales = true}, data_of({}), 1);
   for (int step = 0; step < 3; ++step) {
     n.pass_time(std::chrono::seconds(50));
-    CHECK_THAT(testing::overdue_duties(n), !Contains("views/sales"));
+    CHECK_THAT(testing::overdue_jobs(n), !Contains("views/sales"));
     REQUIRE(n.round());
     n.run_actors();
   }
   n.pass_time(std::chrono::seconds(61));
   REQUIRE_FALSE(n.builds().empty());
-  CHECK_THAT(testing::overdue_duties(n), Contains("views/sales"));
+  CHECK_THAT(testing::overdue_jobs(n), Contains("views/sales"));
   n.run_until_idle();
-  CHECK(testing::overdue_duties(n).empty());  // also before its projector has taken it over
+  CHECK(testing::overdue_jobs(n).empty());  // also before its projector has taken it over
 }
 
 TEST_CASE("builds: a view is rebuilt when its fields, its events or its version change, and not otherwise") {
   auto disk = data_of({.sales = true});
   {
     office n({.sales = true}, disk);
-    REQUIRE_FALSE(n.ask("order", 1, cancel{}).refused);
+    REQUIRE_FALSE(n.ask("order", 1, cancel{}).rejected);
   }
   const auto revenue_of = [&](const edition& e, bool is_rebuilt) {
     office n(e, copy_of(*disk));
@@ -365,7 +365,7 @@ TEST_CASE("builds: given a projection that throws on an old event, then the view
   auto disk = data_of({});
   {
     office n({}, disk);
-    REQUIRE_FALSE(n.ask("order", {}, office::order_of(13)).refused);
+    REQUIRE_FALSE(n.ask("order", {}, office::order_of(13)).rejected);
   }
   {
     office n({.orders_by = search::by_price, .sales = true, .throws_at_price = 13}, disk);
@@ -376,10 +376,10 @@ TEST_CASE("builds: given a projection that throws on an old event, then the view
     }
     CHECK_THAT(n.list("sales").why().detail, Contains("10 of 11") && Contains("step failed"));
     CHECK(testing::health_of(n).at("builds").at("unfinished").at(0).at("state") == "failed");
-    CHECK_THAT(overdue_duties(n), Contains("views/sales: "));
+    CHECK_THAT(overdue_jobs(n), Contains("views/sales: "));
     CHECK_THAT(storage::to_text(n.verify()), Contains("FAULT: /sales is incomplete") && Contains("1 fault "));
     CHECK(n.check_finder("orders", "findBy", "price", std::int64_t{13}));
-    REQUIRE_FALSE(n.ask("order", {}, office::order_of(1)).refused);
+    REQUIRE_FALSE(n.ask("order", {}, office::order_of(1)).rejected);
     CHECK(n.list("tickets")->total == old_orders + 2);
     CHECK(n.node().ready());
   }
@@ -399,10 +399,10 @@ TEST_CASE("builds: given a view that throws on a new event and a crash at any co
     while (n.list("orders")->total == old_orders) n.round();
     for (int i = 0; i < commits; ++i) n.round();
 
-    office mended({.sales = true, .sales_by_price = builds_finder}, copy_of(*n.disk()));
-    mended.finish();
-    CHECK(mended.revenue() == 25'013);
-    mended.check_finished();
+    office repaired({.sales = true, .sales_by_price = builds_finder}, copy_of(*n.disk()));
+    repaired.finish();
+    CHECK(repaired.revenue() == 25'013);
+    repaired.check_finished();
 
     n.finish();
     CHECK_FALSE(n.revenue());
@@ -414,7 +414,7 @@ TEST_CASE("builds: a projection that searches a new finder waits until its index
   auto disk = data_of({.sales = true});
   {
     office n({.sales = true}, disk);
-    REQUIRE_FALSE(n.ask("order", {}, office::order_of(13)).refused);  // the last row to be indexed
+    REQUIRE_FALSE(n.ask("order", {}, office::order_of(13)).rejected);  // the last row to be indexed
   }
   office n({.sales = true, .compares_prices = true}, disk);
   for (const auto amount : {13, 1}) n.send("order", {}, office::order_of(amount));
@@ -422,7 +422,7 @@ TEST_CASE("builds: a projection that searches a new finder waits until its index
   CHECK(n.revenue() == 25'014);
 }
 
-TEST_CASE("builds: a partner's step is shown once, at whichever point of the build it commits, and a dropped one never") {
+TEST_CASE("builds: a participant's step is shown once, at whichever point of the build it commits, and a dropped one never") {
   const auto with_bookings = [] {
     auto s = testing::test_system();
     s.views[0].projections = {{&type_of<testing::booked>(), [](row_store& store, const void* e, const event_meta&) {
@@ -433,8 +433,8 @@ TEST_CASE("builds: a partner's step is shown once, at whichever point of the bui
   };
   stepped_node old(testing::test_system(), small_steps());
   old.run_until_idle();
-  for (int i = 0; i < 5; ++i) REQUIRE_FALSE(old.ask("account", {}, testing::transfer{1, "kept", "cash"}).refused);
-  const testing::fault refused("replied:dropped");
+  for (int i = 0; i < 5; ++i) REQUIRE_FALSE(old.ask("account", {}, testing::transfer{1, "kept", "cash"}).rejected);
+  const testing::fault rejected("replied:dropped");
   old.send("account", {}, testing::transfer{100, "dropped", "cash"});
   old.advance(milliseconds(1000));
   old.stop();
@@ -502,11 +502,11 @@ TEST_CASE("builds: a follower of another version rejects a view or finder that t
   const auto disk = after({.orders_by = search::by_buyer, .sales = true}, data_of({}));
   const auto system = declaration({.orders_by = search::by_price, .tickets_by_price = true, .sales = true, .wider_rows = true});
   const actors::stored_queries follower(system, *disk, {});
-  const auto refuses = [](const result<page>& read) { return !read && read.why().kind == rejection_kind::building; };
-  CHECK(refuses(follower.list({true, 1}, {})));
+  const auto rejects = [](const result<page>& read) { return !read && read.why().kind == rejection_kind::building; };
+  CHECK(rejects(follower.list({true, 1}, {})));
   CHECK_THROWS_WITH(follower.get({true, 1}, 1), Contains("declares this view or finder differently"));
-  CHECK(refuses(follower.find({false, 0}, system.contexts[0].resource->finders[0], {std::int64_t{2500}}, {})));
-  CHECK(refuses(follower.find({true, 0}, system.views[0].resource.finders[1], {std::int64_t{2500}}, {})));
+  CHECK(rejects(follower.find({false, 0}, system.contexts[0].resource->finders[0], {std::int64_t{2500}}, {})));
+  CHECK(rejects(follower.find({true, 0}, system.views[0].resource.finders[1], {std::int64_t{2500}}, {})));
   CHECK(follower.list({true, 0}, {})->total == old_orders);
 }
 

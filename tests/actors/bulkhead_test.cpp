@@ -1,4 +1,4 @@
-// The bulkhead in front of a slow partner, in virtual time.
+// The bulkhead in front of a slow participant, in virtual time.
 #include <caf/send.hpp>
 
 #include "actors/supervision/services.hpp"
@@ -40,9 +40,9 @@ std::shared_ptr<stepped_node::pending> transfer_of_a_new_account(stepped_node& n
   return p;
 }
 
-bool is_refused(const stepped_node::pending& p) {
-  return p.answers == 1 && p.answer->refused && p.answer->refused->kind == rejection_kind::overloaded &&
-         p.answer->refused->retry_after_ms > 0;
+bool is_rejected(const stepped_node::pending& p) {
+  return p.answers == 1 && p.answer->rejected && p.answer->rejected->kind == rejection_kind::overloaded &&
+         p.answer->rejected->retry_after_ms > 0;
 }
 
 }  // namespace
@@ -53,9 +53,9 @@ TEST_CASE("bulkhead: given one slot and one queued ask, when a third arrives, th
   CHECK(n.bulkhead().in_flight == 1);
   CHECK(n.bulkhead().queued == 1);
   REQUIRE(c->answers == 1);
-  CHECK(c->answer->refused->kind == rejection_kind::overloaded);
-  CHECK(c->answer->refused->retry_after_ms > 0);
-  CHECK(n.bulkhead().refused == 1);
+  CHECK(c->answer->rejected->kind == rejection_kind::overloaded);
+  CHECK(c->answer->rejected->retry_after_ms > 0);
+  CHECK(n.bulkhead().rejected == 1);
   n.advance(milliseconds(101));
   CHECK(a->ok());
   CHECK_FALSE(b->done());
@@ -85,7 +85,7 @@ TEST_CASE("bulkhead: given a limit of two errors in a row, then the second timeo
   };
   const auto time_out = [&] {
     REQUIRE(n.node().add_fault({{"target", "ledger"}, {"kind", "slow"}, {"delayMinMs", 600}, {"delayMaxMs", 600}, {"count", 1}}));
-    REQUIRE(transfer_within(milliseconds(1200))->answer.value().refused.value().kind == rejection_kind::timed_out);
+    REQUIRE(transfer_within(milliseconds(1200))->answer.value().rejected.value().kind == rejection_kind::timed_out);
   };
   time_out();
   CHECK(transfer_within(milliseconds(1))->ok());
@@ -93,7 +93,7 @@ TEST_CASE("bulkhead: given a limit of two errors in a row, then the second timeo
   CHECK(n.bulkhead().state == actors::circuit_state::closed);
   time_out();  // after 500 ms, so the circuit has been open for 700 ms
   n.advance(milliseconds(9250));
-  CHECK(is_refused(*transfer_within(milliseconds(100))));
+  CHECK(is_rejected(*transfer_within(milliseconds(100))));
   CHECK(transfer_within(milliseconds(1))->ok());
   CHECK(n.bulkhead().state == actors::circuit_state::closed);
   CHECK(all_rows<ledger>(n, "ledger").size() == 2);
@@ -101,16 +101,16 @@ TEST_CASE("bulkhead: given a limit of two errors in a row, then the second timeo
   check_at_rest(n);
 }
 
-TEST_CASE("bulkhead: given queued asks that can no longer finish, then they are refused without being handled") {
+TEST_CASE("bulkhead: given queued asks that can no longer finish, then they are rejected without being handled") {
   bulkhead_node n(gated(milliseconds(450), 1, 10));
   const auto a = transfer_of_a_new_account(n, "a"), b = transfer_of_a_new_account(n, "b"), c = transfer_of_a_new_account(n, "c");
   const auto hasty = transfer_of_a_new_account(n, "d", milliseconds(100));
   n.advance(milliseconds(110));
-  CHECK(is_refused(*hasty));  // although it is queued behind asks with later deadlines
+  CHECK(is_rejected(*hasty));  // although it is queued behind asks with later deadlines
   n.advance(milliseconds(345));
   CHECK(a->ok());
-  CHECK(is_refused(*b));  // 50 ms are left, and the partner has just needed 450
-  CHECK(is_refused(*c));
+  CHECK(is_rejected(*b));  // 50 ms are left, and the participant has just needed 450
+  CHECK(is_rejected(*c));
   CHECK(n.bulkhead().passed == 1);
   CHECK(n.bulkhead().window_failed == 0);
   CHECK(all_rows<ledger>(n, "ledger").size() == 1);
@@ -118,17 +118,18 @@ TEST_CASE("bulkhead: given queued asks that can no longer finish, then they are 
   check_at_rest(n);
 }
 
-TEST_CASE("bulkhead: given an ask with less time than the partner recently needed, then it is refused at once, but not for ever") {
+TEST_CASE("bulkhead: given an ask with less time than the participant recently needed, then it is rejected at once, but not for ever") {
   bulkhead_node n(gated(milliseconds(200)));
   transfer_of_a_new_account(n, "a");
   n.advance(milliseconds(200));
-  CHECK(is_refused(*transfer_of_a_new_account(n, "b", milliseconds(199))));
+  CHECK(is_rejected(*transfer_of_a_new_account(n, "b", milliseconds(199))));
   n.advance(milliseconds(500));
   CHECK_FALSE(transfer_of_a_new_account(n, "c", milliseconds(199))->done());
   CHECK(n.bulkhead().passed == 2);
 }
 
-TEST_CASE("bulkhead: given an ask that times out because it was queued, then it keeps its slot and does not count against the partner") {
+TEST_CASE(
+    "bulkhead: given an ask that times out because it was queued, then it keeps its slot and does not count against the participant") {
   auto s = gated(milliseconds(10));
   s.faults_enabled = true;
   s.contexts["ledger"].bulkhead.consecutive_errors = 1;
@@ -142,7 +143,7 @@ TEST_CASE("bulkhead: given an ask that times out because it was queued, then it 
   n.advance(milliseconds(510));
   CHECK(a->ok());
   REQUIRE(b->done());
-  CHECK(b->answer->refused->kind == rejection_kind::timed_out);
+  CHECK(b->answer->rejected->kind == rejection_kind::timed_out);
   CHECK(n.bulkhead().in_flight == 1);
   n.advance(milliseconds(100));
   CHECK(n.bulkhead().state == actors::circuit_state::closed);
@@ -150,7 +151,7 @@ TEST_CASE("bulkhead: given an ask that times out because it was queued, then it 
   check_at_rest(n);
 }
 
-TEST_CASE("bulkhead: given handlers that hang, then they keep their slots, and the refusals open the circuit") {
+TEST_CASE("bulkhead: given handlers that hang, then they keep their slots, and the rejections open the circuit") {
   auto s = gated(milliseconds(0), 2, 0);
   s.faults_enabled = true;
   bulkhead_node n(s);
@@ -194,10 +195,10 @@ TEST_CASE("bulkhead: given queued work whose client has gone, then it is dropped
   client->gone = true;
   n.advance(milliseconds(101));
   CHECK(begun->ok());
-  CHECK(is_refused(*in_bulkhead));
-  CHECK(is_refused(*behind_aggregate));
+  CHECK(is_rejected(*in_bulkhead));
+  CHECK(is_rejected(*behind_aggregate));
   CHECK(n.bulkhead().passed == 1);
-  CHECK(n.bulkhead().refused == 1);
+  CHECK(n.bulkhead().rejected == 1);
   check_at_rest(n);
 }
 
@@ -206,7 +207,7 @@ TEST_CASE("bulkhead: given a queue of new requests, then the ask of a request th
   const auto running = transfer_of_a_new_account(n, "a"), queued = transfer_of_a_new_account(n, "b");
   auto& transactions = n.shared().transactions;
   const auto asker = transactions.begin({}, transactions.next_age(), {});
-  auto message = std::make_shared<actors::delivery>(n.shared().dispatcher, actors::delivery::ask{.chain = asker});
+  auto message = std::make_shared<actors::delivery>(n.shared().dispatcher, actors::delivery::ask{.transaction = asker});
   message->to = {0, ++n.shared().contexts[0].last_id, {}};
   message->payload = value::of(transfer{1, "t", "c"});
   n.shared().dispatcher.deliver(std::move(message));  // an account that was itself asked now asks a ledger
@@ -220,7 +221,7 @@ TEST_CASE("bulkhead: given a queue of new requests, then the ask of a request th
   transactions.abort(*asker);
 }
 
-TEST_CASE("bulkhead: given a crashed partition, then an ask waits for its restart if that leaves enough time, and is refused otherwise") {
+TEST_CASE("bulkhead: given a crashed partition, then an ask waits for its restart if that leaves enough time, and is rejected otherwise") {
   auto s = gated(milliseconds(10));
   s.partitions = 1;
   s.backoff_min = s.backoff_max = milliseconds(200);  // with jitter, at least 100
@@ -228,8 +229,8 @@ TEST_CASE("bulkhead: given a crashed partition, then an ask waits for its restar
   caf::anon_send_exit(n.shared().directory.partition({ledgers, 0}).get(), caf::exit_reason::kill);
   n.run_until_idle();
   const auto hasty = transfer_of_a_new_account(n, "a", milliseconds(90)), patient = transfer_of_a_new_account(n, "b");
-  REQUIRE(is_refused(*hasty));
-  CHECK(hasty->answer->refused->retry_after_ms >= 100);
+  REQUIRE(is_rejected(*hasty));
+  CHECK(hasty->answer->rejected->retry_after_ms >= 100);
   CHECK(n.bulkhead().queued == 1);
   n.advance(milliseconds(220));
   CHECK(patient->ok());
@@ -248,7 +249,8 @@ TEST_CASE("bulkhead: given partitions that keep crashing, then the circuit opens
 }
 
 TEST_CASE(
-    "bulkhead: given a partner that does not answer in time, when enough calls failed, then the circuit opens, rejects at once, probes, "
+    "bulkhead: given a participant that does not answer in time, when enough calls failed, then the circuit opens, rejects at once, "
+    "probes, "
     "and closes") {
   auto s = gated(milliseconds(0), 100, 100);
   s.contexts["ledger"].slow_min = s.contexts["ledger"].slow_max = milliseconds(600);
@@ -256,27 +258,27 @@ TEST_CASE(
   std::vector<std::shared_ptr<stepped_node::pending>> first;
   for (int i = 0; i < 6; ++i) first.push_back(transfer_of_a_new_account(n, "l" + std::to_string(i)));
   n.advance(milliseconds(505));
-  for (const auto& p : first) CHECK(p->answer->refused->kind == rejection_kind::timed_out);
+  for (const auto& p : first) CHECK(p->answer->rejected->kind == rejection_kind::timed_out);
   CHECK(n.bulkhead().state == actors::circuit_state::open);
   const auto why = n.bulkhead().opening.get();
   REQUIRE(why);
   CHECK(why->window.calls == 4);  // enough calls to compute the rates
   CHECK(why->window.failed == 4);
   CHECK(why->last_error == "'ledger' did not answer in time.");
-  const auto refused = transfer_of_a_new_account(n, "x");
-  REQUIRE(refused->answers == 1);
-  CHECK(refused->answer->refused->kind == rejection_kind::overloaded);
-  CHECK(refused->answer->refused->retry_after_ms >= 990);
-  CHECK(refused->answer->refused->retry_after_ms <= 1000);
+  const auto rejected = transfer_of_a_new_account(n, "x");
+  REQUIRE(rejected->answers == 1);
+  CHECK(rejected->answer->rejected->kind == rejection_kind::overloaded);
+  CHECK(rejected->answer->rejected->retry_after_ms >= 990);
+  CHECK(rejected->answer->rejected->retry_after_ms <= 1000);
   n.advance(milliseconds(1010));
   // A failed probe opens the circuit again.
   const auto bad = transfer_of_a_new_account(n, "x");
   CHECK(n.bulkhead().state == actors::circuit_state::half_open);
   n.advance(milliseconds(505));
-  CHECK(bad->answer->refused->kind == rejection_kind::timed_out);
+  CHECK(bad->answer->rejected->kind == rejection_kind::timed_out);
   CHECK(n.bulkhead().state == actors::circuit_state::open);
   CHECK(n.bulkhead().opening.get()->window.calls == 1);
-  CHECK(transfer_of_a_new_account(n, "x")->answer->refused->kind == rejection_kind::overloaded);
+  CHECK(transfer_of_a_new_account(n, "x")->answer->rejected->kind == rejection_kind::overloaded);
   n.advance(milliseconds(2000));
   CHECK(all_rows<ledger>(n, "ledger").empty());
   check_accounts(n);
@@ -284,7 +286,7 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "bulkhead: given an open circuit, when the partner recovers, then the required successful probes close it, and further asks wait") {
+    "bulkhead: given an open circuit, when the participant recovers, then the required successful probes close it, and further asks wait") {
   bulkhead_node n(gated(milliseconds(10), 100, 100));
   {
     fault always("book:t");
@@ -299,7 +301,7 @@ TEST_CASE(
   CHECK(n.bulkhead().state == actors::circuit_state::half_open);
   const auto c = transfer_of_a_new_account(n, "c");
   REQUIRE(c->answers == 1);
-  CHECK(c->answer->refused->kind == rejection_kind::overloaded);
+  CHECK(c->answer->rejected->kind == rejection_kind::overloaded);
   n.advance(milliseconds(20));
   CHECK(a->ok());
   CHECK(b->ok());
@@ -326,20 +328,20 @@ TEST_CASE("bulkhead: given an open circuit and no free slot, then an ask is reje
   CHECK(n.bulkhead().queued == 0);  // the queued asks were rejected too
   const auto p = transfer_of_a_new_account(n, "y");
   REQUIRE(p->answers == 1);
-  CHECK(p->answer->refused->kind == rejection_kind::overloaded);
+  CHECK(p->answer->rejected->kind == rejection_kind::overloaded);
   n.advance(milliseconds(2000));
   for (const auto& q : slow) CHECK(q->answers == 1);
   check_accounts(n);
   check_at_rest(n);
 }
 
-TEST_CASE("bulkhead: given a stopped partner, when it is asked often, then each is rejected at once and the circuit stays closed") {
+TEST_CASE("bulkhead: given a stopped participant, when it is asked often, then each is rejected at once and the circuit stays closed") {
   bulkhead_node n(gated(milliseconds(10), 100, 100));
   n.switch_context("ledger", false);
   for (int i = 0; i < 30; ++i) {
     const auto p = transfer_of_a_new_account(n, "l");
     REQUIRE(p->answers == 1);
-    CHECK(p->answer->refused->kind == rejection_kind::stopped);
+    CHECK(p->answer->rejected->kind == rejection_kind::stopped);
   }
   CHECK(n.bulkhead().state == actors::circuit_state::closed);
   n.switch_context("ledger", true);
@@ -349,25 +351,26 @@ TEST_CASE("bulkhead: given a stopped partner, when it is asked often, then each 
   check_at_rest(n);
 }
 
-TEST_CASE("bulkhead: a partner's business rejection does not count as a failure") {
+TEST_CASE("bulkhead: a participant's business rejection does not count as a failure") {
   bulkhead_node n(gated(milliseconds(0), 100, 100));
   for (int i = 0; i < 30; ++i) {
     const auto a = n.ask("account", {}, transfer{-1, "t", "l"});
-    CHECK(a.refused->kind == rejection_kind::conflict);
+    CHECK(a.rejected->kind == rejection_kind::conflict);
   }
   CHECK(n.bulkhead().state == actors::circuit_state::closed);
   check_at_rest(n);
 }
 
 TEST_CASE(
-    "deadlines: given a caller with less time than the chain may take, then the partner's time is cut to the caller's, and nothing late is "
+    "deadlines: given a caller with less time than the transaction may take, then the participant's time is cut to the caller's, and "
+    "nothing late is "
     "kept") {
   bulkhead_node n(gated(milliseconds(100), 10, 10));
   const auto p = n.send("account", {}, transfer{1, "t", "l"}, {}, {}, milliseconds(60));
   n.run_until_idle();
   n.advance(milliseconds(66));
   REQUIRE(p->answers == 1);
-  CHECK(p->answer->refused->kind == rejection_kind::timed_out);
+  CHECK(p->answer->rejected->kind == rejection_kind::timed_out);
   n.advance(milliseconds(2000));
   CHECK(all_rows<ledger>(n, "ledger").empty());
   CHECK(all_rows<account>(n, "account").empty());
@@ -376,7 +379,7 @@ TEST_CASE(
 
 TEST_CASE("deadlines: given a request that expires while queued, then it is rejected without being handled") {
   bulkhead_node n(gated(milliseconds(200), 10, 10));
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "open"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "open"}).rejected);
   const auto slow = n.send("account", 1, transfer{1, "t", "l"});
   const auto late = n.send("account", 1, deposit{5, "late"}, {}, {}, milliseconds(100));
   const auto patient = n.send("account", 1, deposit{5, "patient"});
@@ -385,7 +388,7 @@ TEST_CASE("deadlines: given a request that expires while queued, then it is reje
   CHECK(slow->ok());
   CHECK(patient->ok());
   REQUIRE(late->answers == 1);
-  CHECK(late->answer->refused->kind == rejection_kind::timed_out);
+  CHECK(late->answer->rejected->kind == rejection_kind::timed_out);
   CHECK(n.row<account>("account", 1)->tags == "open,t,patient,");
 }
 

@@ -1,4 +1,4 @@
-// The cafeteria on a whole node in virtual time: chains, sagas and stopped contexts.
+// The cafeteria on a whole node in virtual time: transactions, sagas and stopped contexts.
 #include "behaviors/cafeteria/cafeteria.hpp"
 
 #include "actors/supervision/services.hpp"
@@ -7,7 +7,7 @@
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/payment.hpp"
 #include "behaviors/cafeteria/sale.hpp"
-#include "recovery/tables/history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/store.hpp"
 #include "tests/actors/stepped_node.hpp"
@@ -40,16 +40,16 @@ TEST_CASE("node: given a Bloom filter, when a new customer orders, then the inde
     if (kind != testing::read_kind::count && t == storage::table::index) ++looks;
   };
   const auto counted = std::make_shared<testing::observed_store>(storage::make_memory_store(), count_looks);
-  stepped_node n(crema::cafeteria::cafeteria(), {}, storage::make_filtered_store(counted, 65536, storage::learning::at_opening));
+  stepped_node n(crema::cafeteria::cafeteria(), {}, storage::make_filtered_store(counted, 65536, storage::filter_loading::at_opening));
   n.run_until_idle();
   looks = 0;
-  for (int i = 0; i < 20; ++i) REQUIRE_FALSE(n.ask("order", {}, place_order{"0101234567" + std::to_string(i), "coffee", 1, 1000}).refused);
+  for (int i = 0; i < 20; ++i) REQUIRE_FALSE(n.ask("order", {}, place_order{"0101234567" + std::to_string(i), "coffee", 1, 1000}).rejected);
   CHECK(n.rows_in(storage::table::views) == 2 * 20);
   CHECK(looks == 0);
   n.crash();  // clears the cached customers
   n.run_until_idle();
   looks = 0;
-  REQUIRE_FALSE(n.ask("order", {}, place_order{"01012345670", "coffee", 1, 1000}).refused);
+  REQUIRE_FALSE(n.ask("order", {}, place_order{"01012345670", "coffee", 1, 1000}).rejected);
   CHECK(n.row<sale>("sale", 1)->sum_amt == 2000);
   CHECK(looks > 0);
 }
@@ -66,7 +66,7 @@ TEST_CASE("node: given a placed order, then no response is sent before the commi
   CHECK(n.row<order>("order", 1).has_value());
 }
 
-TEST_CASE("node: given an order that was not committed, when the node crashes, then nothing of it is left and the number is used again") {
+TEST_CASE("node: given an order that was not committed, when the node crashes, then nothing of it is left and the id is used again") {
   stepped_node n(crema::cafeteria::cafeteria());
   n.run_until_idle();
   (void)n.send("order", {}, coffee());
@@ -83,8 +83,8 @@ TEST_CASE(
     stepped_node n(crema::cafeteria::cafeteria());
     n.run_until_idle();
     n.switch_context("drink", false);
-    for (int i = 0; i < 3; ++i) CHECK_FALSE(n.ask("order", {}, coffee()).refused);
-    CHECK_FALSE(n.ask("order", 2, cancel_order{}).refused);
+    for (int i = 0; i < 3; ++i) CHECK_FALSE(n.ask("order", {}, coffee()).rejected);
+    CHECK_FALSE(n.ask("order", 2, cancel_order{}).rejected);
     CHECK_FALSE(n.row<drink>("drink", 1));
     CHECK(n.rows_in(storage::table::outbox) > 0);
     if (crashed) n.crash();
@@ -105,7 +105,7 @@ TEST_CASE("node: given a slow payment, when it answers within its time, then the
     const auto p = n.send("order", {}, coffee());
     n.advance(milliseconds(605));
     REQUIRE(p->done());
-    CHECK_FALSE(p->answer->refused);
+    CHECK_FALSE(p->answer->rejected);
   }
   SECTION("too late") {
     stepped_node n(crema::cafeteria::cafeteria(), slowed(milliseconds(700), milliseconds(610)));
@@ -113,8 +113,8 @@ TEST_CASE("node: given a slow payment, when it answers within its time, then the
     const auto p = n.send("order", {}, coffee());
     n.advance(milliseconds(620));
     REQUIRE(p->done());
-    REQUIRE(p->answer->refused);
-    CHECK(p->answer->refused->kind == rejection_kind::timed_out);
+    REQUIRE(p->answer->rejected);
+    CHECK(p->answer->rejected->kind == rejection_kind::timed_out);
     n.advance(milliseconds(2000));
     CHECK(n.event_names().empty());
     CHECK(n.rows_in(storage::table::outbox) == 0);
@@ -132,7 +132,7 @@ TEST_CASE("node: given a sale that replies after its caller timed out, then noth
   const auto p = n.send("order", {}, coffee());
   n.advance(milliseconds(1000));
   REQUIRE(p->done());
-  CHECK(p->answer->refused->kind == rejection_kind::timed_out);
+  CHECK(p->answer->rejected->kind == rejection_kind::timed_out);
   CHECK_FALSE(n.row<order>("order", 1));
   CHECK_FALSE(n.row<payment>("payment", 1));
   CHECK_FALSE(n.row<sale>("sale", 1));
@@ -158,7 +158,7 @@ TEST_CASE("node: given an idempotency key, when the request comes again, also af
   CHECK(n.ask("order", {}, coffee(), key).resource.id == first.resource.id);
   auto other = key;
   other.fingerprint = 43;
-  CHECK(n.ask("order", {}, coffee(), other).refused->kind == rejection_kind::invalid);
+  CHECK(n.ask("order", {}, coffee(), other).rejected->kind == rejection_kind::invalid);
   CHECK_FALSE(n.row<order>("order", 2));
 }
 
@@ -183,14 +183,14 @@ TEST_CASE("node: given more aggregates than may be active, when orders come, the
   s.active_max = 128;  // more than twice the partitions: each keeps its latest one
   stepped_node n(crema::cafeteria::cafeteria(), s);
   n.run_until_idle();
-  for (int i = 0; i < 200; ++i) CHECK_FALSE(n.ask("order", {}, coffee(1)).refused);
+  for (int i = 0; i < 200; ++i) CHECK_FALSE(n.ask("order", {}, coffee(1)).rejected);
   CHECK(n.shared().active <= 192);
   n.advance(milliseconds(1000));
   CHECK(n.shared().active <= 128);
   CHECK(n.row<sale>("sale", 1)->sum_amt == 200);
 }
 
-TEST_CASE("node: given a waiting notification, when a new history begins, then it keeps its id, and a later one names the new history") {
+TEST_CASE("node: given a waiting notification, when a new timeline begins, then it keeps its id, and a later one names the new timeline") {
   const std::shared_ptr<storage::store> disk = storage::make_memory_store();
   stepped_node n(crema::cafeteria::cafeteria(), {}, disk);
   n.sink->failures_left = 1;
@@ -201,7 +201,7 @@ TEST_CASE("node: given a waiting notification, when a new history begins, then i
   n.stop();
   {
     const auto tx = disk->write();
-    storage::begin_history(*tx, 0xfeed);
+    storage::begin_timeline(*tx, 0xfeed);
     tx->commit();
   }
   n.start();

@@ -99,24 +99,24 @@ TEST_CASE("health: given a service that cannot be called, then health says why, 
     CHECK(n.problems() == json::array({"carrier cannot be called. Calls wait: carrier.apiKeyFile is not set."}));
     CHECK_THAT(n.node().metrics(), Contains("crema_service_misconfigured{context=\"carrier\"} 1"));
   }
-  SECTION("refused credentials, until they are accepted") {
+  SECTION("rejected credentials, until they are accepted") {
     n.carrier->answers = scripted_carrier::always(401);
     n.book_and_wait("a");
     CHECK(n.problems() ==
-          json::array({"carrier cannot be called. Calls wait: the service refuses the credentials of carrier.apiKeyFile (wrong key)."}));
+          json::array({"carrier cannot be called. Calls wait: the service rejects the credentials of carrier.apiKeyFile (wrong key)."}));
     n.carrier->answers = scripted_carrier::always(200);
     n.wait(2min);
     CHECK(n.problems().empty());
   }
-  SECTION("three refusals, until a call of that type succeeds") {
+  SECTION("three rejections, until a call of that type succeeds") {
     const auto problems_after = [&](const char* label, unsigned status) {
       n.carrier->answers = scripted_carrier::always(status);
       n.book_and_wait(label);
       return n.problems();
     };
     for (const unsigned status : {422U, 200U, 422U, 402U, 422U}) CHECK(problems_after("a", status).empty());
-    CHECK(problems_after("a", 422) == json::array({"carrier keeps refusing calls. The service keeps refusing book_parcel: no contract"}));
-    CHECK_THAT(n.node().metrics(), Contains("crema_service_refusing{context=\"carrier\"} 1"));
+    CHECK(problems_after("a", 422) == json::array({"carrier keeps rejecting calls. The service keeps rejecting book_parcel: no contract"}));
+    CHECK_THAT(n.node().metrics(), Contains("crema_service_rejecting{context=\"carrier\"} 1"));
     CHECK(problems_after("read", 200).size() == 1);
     CHECK(problems_after("a", 200).empty());
   }
@@ -177,7 +177,7 @@ TEST_CASE("operators: given calls in their back-off, when one or all are retried
   };
   CHECK(retry({.ids = {second}}).done == 1);
   CHECK(n.results_of(1) + n.results_of(2) + n.results_of(3) == "booked b, ");
-  CHECK(retry({.ids = {second}}).entries.at(0).refused.value().kind == rejection_kind::not_found);
+  CHECK(retry({.ids = {second}}).entries.at(0).rejected.value().kind == rejection_kind::not_found);
   CHECK(retry({.error = "status 500"}).done == 0);
   CHECK(retry({.context = n.service(), .error = "status 503"}).done == 2);
   CHECK(n.calls().empty());
@@ -360,10 +360,10 @@ TEST_CASE("service faults: given repeats, then only a repeatable request is sent
 
 TEST_CASE("service faults: given an invalid target, then the rejection lists the valid targets") {
   operated_node n;
-  const auto refusal = [&](const char* target, const char* kind) {
+  const auto rejection_text = [&](const char* target, const char* kind) {
     return n.node().add_fault({{"target", target}, {"kind", kind}}).why().detail;
   };
-  CHECK_THAT(refusal("carrier", "throw"), Contains("carrier/requests"));
-  CHECK_THAT(refusal("carrier/responses", "repeat"), Contains("for the results of calls"));
-  CHECK_THAT(refusal("parcel/requests", "drop"), Contains("names no part of 'parcel'"));
+  CHECK_THAT(rejection_text("carrier", "throw"), Contains("carrier/requests"));
+  CHECK_THAT(rejection_text("carrier/responses", "repeat"), Contains("for the results of calls"));
+  CHECK_THAT(rejection_text("parcel/requests", "drop"), Contains("names no part of 'parcel'"));
 }

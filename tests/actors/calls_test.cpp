@@ -49,13 +49,13 @@ TEST_CASE("calls: a call leaves only when its record is durable") {
   CHECK(n.rows_in(storage::table::outbox) == 0);
 }
 
-TEST_CASE("calls: a partner's call is sent only if its caller's chain is confirmed") {
+TEST_CASE("calls: a participant's call is sent only if its caller's transaction is confirmed") {
   shipping_node n;
-  n.shared().contexts[0].last_id = 2;  // a basket asks the parcel with its number, which must be allocated
-  CHECK(n.ask("basket", {}, compose<ship_basket>(label{"regret"})).refused);
+  n.shared().contexts[0].last_id = 2;  // a basket asks the parcel with its id, which must be allocated
+  CHECK(n.ask("basket", {}, compose<ship_basket>(label{"regret"})).rejected);
   n.wait(5s);
   CHECK(n.carrier->requests.empty());
-  CHECK_FALSE(n.ask("basket", {}, compose<ship_basket>(label{"a"})).refused);
+  CHECK_FALSE(n.ask("basket", {}, compose<ship_basket>(label{"a"})).rejected);
   CHECK(n.results_of(2) == "booked a, ");
 }
 
@@ -65,8 +65,8 @@ TEST_CASE("calls: after any failure at any step, each call has one result and on
     CAPTURE(victim, step);
     shipping_node n;
     n.carrier->answers = hang;
-    REQUIRE_FALSE(n.book("a").refused);
-    REQUIRE_FALSE(n.book("b", 1).refused);
+    REQUIRE_FALSE(n.book("a").rejected);
+    REQUIRE_FALSE(n.book("b", 1).rejected);
     REQUIRE(n.carrier->requests.size() == 1);
     n.carrier->answers = script::always(200);
     n.carrier->requests[0].done(script::with_status(200));
@@ -110,7 +110,7 @@ TEST_CASE("calls: only the service's rules make a call fail") {
   CHECK(n.carrier->requests.size() == 2);
 }
 
-TEST_CASE("calls: a result that the decider refuses is a dead letter, also when it is replayed") {
+TEST_CASE("calls: a result that the decider rejects is a dead letter, also when it is replayed") {
   shipping_node n;
   n.book("unwanted");
   CHECK(only_dead_letter(n)["error"] == "Nobody wants this parcel.");
@@ -253,14 +253,14 @@ TEST_CASE("calls: a notification that has waited for a missing key is sent, unle
   CHECK(n.carrier->count("POST") == sent);
 }
 
-TEST_CASE("calls: notifications that fill the outbox of their service refuse the requests that would cause more") {
+TEST_CASE("calls: notifications that fill the outbox of their service reject the requests that would cause more") {
   auto settings = notifying_settings();
   settings.outbox_max = 3;
   shipping_node n(settings, notifying());
   n.carrier->missing = "carrier.apiKeyFile is not set";
-  const auto is_refused = [&] { return n.ask("basket", {}, compose<announce_basket>(label{"a"})).refused.has_value(); };
-  for (int i = 0; i < 3; ++i) CHECK_FALSE(is_refused());
-  CHECK(is_refused());
+  const auto is_rejected = [&] { return n.ask("basket", {}, compose<announce_basket>(label{"a"})).rejected.has_value(); };
+  for (int i = 0; i < 3; ++i) CHECK_FALSE(is_rejected());
+  CHECK(is_rejected());
 }
 
 TEST_CASE("calls: calls that always fail hold up no other, and do not keep the circuit open") {
@@ -271,7 +271,7 @@ TEST_CASE("calls: calls that always fail hold up no other, and do not keep the c
   n.wait(2min);
   for (int i = 0; i < 50; ++i) {
     const auto booked = n.book("urgent");
-    REQUIRE_FALSE(booked.refused);
+    REQUIRE_FALSE(booked.rejected);
     CHECK(n.results_of(booked.resource.id) == "booked urgent, ");
     n.wait(2s);
   }
@@ -283,11 +283,11 @@ TEST_CASE("calls: an open circuit rejects fail-fast calls, and holds the others 
   n.carrier->answers = script::always(503);
   for (int i = 0; i < 3; ++i) n.book("a");
   const auto events = n.event_names().size();
-  const auto refused = n.book("urgent").refused;
-  REQUIRE(refused);
-  CHECK(refused->kind == rejection_kind::overloaded);
-  CHECK(refused->retry_after_ms == 5000);
-  CHECK(n.ask("basket", {}, compose<ship_basket>(label{"urgent"})).refused);
+  const auto rejected = n.book("urgent").rejected;
+  REQUIRE(rejected);
+  CHECK(rejected->kind == rejection_kind::overloaded);
+  CHECK(rejected->retry_after_ms == 5000);
+  CHECK(n.ask("basket", {}, compose<ship_basket>(label{"urgent"})).rejected);
   CHECK(n.event_names().size() == events);
   const auto kept = n.book("b").resource.id;
   n.carrier->answers = script::always(200);
@@ -295,7 +295,7 @@ TEST_CASE("calls: an open circuit rejects fail-fast calls, and holds the others 
   CHECK(n.carrier->requests.size() == 3);
   n.wait(2s);
   CHECK(n.results_of(kept) == "booked b, ");
-  CHECK_FALSE(n.book("urgent").refused);
+  CHECK_FALSE(n.book("urgent").rejected);
   CHECK(circuit(n) == actors::circuit_state::closed);
 }
 
@@ -314,8 +314,8 @@ TEST_CASE("calls: slow answers open the circuit") {
 TEST_CASE("calls: concurrency and queue length are limited") {
   shipping_node n(shipping_settings([](auto& s) { s.bulkhead.concurrent_max = s.bulkhead.queued_max = 2; }));
   n.carrier->answers = hang;
-  for (int i = 0; i < 4; ++i) CHECK_FALSE(n.book("urgent").refused);
-  CHECK(n.book("urgent").refused);
+  for (int i = 0; i < 4; ++i) CHECK_FALSE(n.book("urgent").rejected);
+  CHECK(n.book("urgent").rejected);
   CHECK(n.carrier->requests.size() == 2);
 }
 
@@ -350,7 +350,7 @@ TEST_CASE("calls: while they are paused, only those that read are sent") {
   n.shared().contexts[n.service()].service.paused = true;
   n.book("a");
   n.book("read");
-  CHECK(n.book("urgent").refused);
+  CHECK(n.book("urgent").rejected);
   n.wait(1min);
   CHECK(n.carrier->requests.size() == 1);
   CHECK(n.results_of(2) == "booked read, ");

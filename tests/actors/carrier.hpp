@@ -59,23 +59,23 @@ inline result<outcome> decide(const basket&, const ship_basket& c, const given& 
 
 inline note_result noting(const std::string& what, const label& l) { return compose<note_result>(results{what + " " + l.label}); }
 
-inline call_verdict read_booking(const label& c, const http_response& r, const call_context&) {
+inline call_result read_booking(const label& c, const http_response& r, const call_context&) {
   if (r.body == "garbage") throw std::runtime_error("it is garbage");
   switch (r.status) {
-    case 200: return call_verdict::succeeded(noting("booked", c));
-    case 400: return call_verdict::look_up("already booked");
-    case 401: return call_verdict::unauthorized("wrong key");
-    case 402: return call_verdict::failed(noting("failed", c), "declined");
-    case 422: return call_verdict::refused(noting("refused", c), "no contract");
-    default: return call_verdict::retry("status " + std::to_string(r.status));
+    case 200: return call_result::succeeded(noting("booked", c));
+    case 400: return call_result::look_up("already booked");
+    case 401: return call_result::unauthorized("wrong key");
+    case 402: return call_result::failed(noting("failed", c), "declined");
+    case 422: return call_result::rejected(noting("rejected", c), "no contract");
+    default: return call_result::retry("status " + std::to_string(r.status));
   }
 }
 
-inline call_verdict read_lookup(const label& c, const http_response& r, const call_context& x) {
-  if (r.status == 200) return call_verdict::succeeded(noting("found", c));
-  if (r.status == 206) return call_verdict::follow({"GET", "/parcels?page=next"});
-  if (r.status == 404 && !x.is_repeatable) return call_verdict::failed(noting("missing", c), "not found");
-  return call_verdict::retry("not found yet");
+inline call_result read_lookup(const label& c, const http_response& r, const call_context& x) {
+  if (r.status == 200) return call_result::succeeded(noting("found", c));
+  if (r.status == 206) return call_result::follow({"GET", "/parcels?page=next"});
+  if (r.status == 404 && !x.is_repeatable) return call_result::failed(noting("missing", c), "not found");
+  return call_result::retry("not found yet");
 }
 
 /// `path`: the path that this version of the system requests.
@@ -124,13 +124,13 @@ inline system_declaration notifying() {
           [](const notification& n, const call_context&) {
             return http_request{"POST", "/messages", {}, n.to};
           },
-          [](const notification&, const http_response&, const call_context&) { return call_verdict::succeeded(); })
+          [](const notification&, const http_response&, const call_context&) { return call_result::succeeded(); })
       .repeatable_for(std::chrono::minutes(9))
       .looked_up_by(
           [](const notification&, const call_context&) {
             return http_request{"GET", "/messages"};
           },
-          [](const notification&, const http_response&, const call_context&) { return call_verdict::failed("not found"); });
+          [](const notification&, const http_response&, const call_context&) { return call_result::failed("not found"); });
   return std::move(s).build();
 }
 

@@ -38,8 +38,8 @@ std::string outline(stepped_node& n, std::string_view context, std::uint64_t id)
   return outline(tree["steps"]);
 }
 
-// Checks that each step's cause precedes it in the journal. Nested asks are the exception: a chain's partners follow its root in the order
-// of their decisions.
+// Checks that each step's cause precedes it in the journal. Nested asks are the exception: a transaction's participants follow its
+// coordinator in the order of their decisions.
 void check_order(const json& steps, const json* cause) {
   for (const auto& s : steps) {
     if (s.contains("queuedMs") && s.contains("handledMs")) CHECK(s["queuedMs"] <= s["handledMs"]);
@@ -167,21 +167,23 @@ TEST_CASE("causal tree: given a stopped receiver, then its message is shown as w
   CHECK(drink["handledMs"] >= 700);
 }
 
-TEST_CASE("causal tree: given nothing recorded under a number, then there is no tree") {
+TEST_CASE("causal tree: given nothing recorded under an id, then there is no tree") {
   cafe n;
   (void)n.place();
   CHECK(n.node().causal_tree(0, 2)->write().is_null());
   CHECK(n.node().causal_tree(4, 1)->write().is_null());  // a context that only carries views
 }
 
-TEST_CASE("causal tree: given a chain that fails after its partner's step, then the root shows the refusal, and the partner has no tree") {
+TEST_CASE(
+    "causal tree: given a transaction that fails after its participant's step, then the coordinator shows the rejection, and the "
+    "participant has no tree") {
   plain_node n;
   (void)n.ask("account", {}, deposit{1, "open"});
   fault late("replied:x");
-  CHECK(n.ask("account", 1, transfer{7, "x", "main"}).refused);
+  CHECK(n.ask("account", 1, transfer{7, "x", "main"}).rejected);
   n.advance(milliseconds(100));
   CHECK(n.node().causal_tree(n.system().context_named("ledger").index, 1)->write().is_null());
-  CHECK(outline(n, "account", 1).ends_with("\naccount/1 request:transfer (refused)\n"));
+  CHECK(outline(n, "account", 1).ends_with("\naccount/1 request:transfer (rejected)\n"));
 }
 
 TEST_CASE("causal tree: a timer is pending until it is due, and then starts a trace that is linked to the one that set it") {

@@ -1,5 +1,5 @@
-// Children: each is created once, with a new number, in its parent's shard.
-#include "tests/actors/books.hpp"
+// Children: each is created once, with a new id, in its parent's shard.
+#include "tests/actors/at_rest_checks.hpp"
 #include "tests/actors/club.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
@@ -12,7 +12,7 @@ static system_declaration with_walk_ins() {
   return declaration({.more = [](auto&, auto& visits) { visits.template handles<walk_in>().template on_create<walk_in>(); }});
 }
 
-TEST_CASE("children: given a crash at any step, then each event has exactly one child, and no number is used twice") {
+TEST_CASE("children: given a crash at any step, then each event has exactly one child, and no id is used twice") {
   const bool is_stopped = GENERATE(false, true);
   for (int steps = 0, left = 1; left > 0; ++steps) {
     CAPTURE(is_stopped, steps);
@@ -34,24 +34,24 @@ TEST_CASE("children: given a crash at any step, then each event has exactly one 
   }
 }
 
-TEST_CASE("children: in every layout, they are created, get messages, and keep their numbers across a crash") {
+TEST_CASE("children: in every layout, they are created, get messages, and keep their ids across a crash") {
   testing::stepped_shards all(declaration(), {}, GENERATE(testing::layouts()));
   std::vector<std::uint64_t> members;
   for (const auto* const who : {"Ann", "Bob", "Cy"})
     members.push_back(all.shard_of("member", placement_hash(who)).ask("member", {}, join{who, 1}).resource.id);
   for (const std::size_t expected : {3U, 6U}) {
-    for (const auto id : members) REQUIRE_FALSE(all.owning_shard("member", id).ask("member", id, check_in{}).refused);
+    for (const auto id : members) REQUIRE_FALSE(all.owning_shard("member", id).ask("member", id, check_in{}).rejected);
     all.wait(1s);
     CHECK(all.rows<visit>("visit").size() == expected);
     all.crash();
     all.run_until_idle();
   }
   for (const auto& [id, v] : all.rows<visit>("visit"))
-    CHECK_FALSE(all.owning_shard("visit", id).ask("visit", id, add_guest{"Dee"}).refused);
+    CHECK_FALSE(all.owning_shard("visit", id).ask("visit", id, add_guest{"Dee"}).rejected);
   all.check_at_rest();
 }
 
-TEST_CASE("children: in every layout, parents and requests never take the same number, and each response names its aggregate") {
+TEST_CASE("children: in every layout, parents and requests never take the same id, and each response names its aggregate") {
   const auto in = GENERATE(testing::layouts());
   testing::stepped_shards all(with_walk_ins(), {}, in);
   const auto ann = all.shard_of("member", placement_hash("Ann")).ask("member", {}, join{"Ann", 1}).resource.id;
@@ -77,7 +77,7 @@ TEST_CASE("children: in every layout, parents and requests never take the same n
   all.check_at_rest();
 }
 
-TEST_CASE("children: given a message to a number that no parent has allocated, then it creates nothing") {
+TEST_CASE("children: given a message to an id that no parent has allocated, then it creates nothing") {
   const auto stray = [](system_builder& s, auto& visits) {
     visits.template handles<walk_in>().template on_create<walk_in>();
     s.whenever<joined>().tell<add_guest>().at([](const joined&) { return 1; });
@@ -95,13 +95,13 @@ TEST_CASE("children: a request cannot name a parent, neither with the creation n
   testing::stepped_node n(with_walk_ins());
   n.run_until_idle();
   const auto of_member = compose<walk_in>(name{"Cy"}, member_id{1});
-  CHECK_THAT(n.ask("visit", {}, of_member).refused.value().detail, Contains("Only its parent can create a visit"));
+  CHECK_THAT(n.ask("visit", {}, of_member).rejected.value().detail, Contains("Only its parent can create a visit"));
   const auto orphan = n.ask("visit", {}, compose<walk_in>(name{"Cy"}, member_id{})).resource.id;
-  CHECK_THAT(n.ask("visit", orphan, of_member).refused.value().detail, Contains("Only its parent can create a visit"));
+  CHECK_THAT(n.ask("visit", orphan, of_member).rejected.value().detail, Contains("Only its parent can create a visit"));
 }
 
-TEST_CASE("children: given a number that is in use, then the creation becomes a dead letter and changes nothing") {
-  testing::stepped_node n(with_walk_ins(), {.choose_number = [](const auto&) { return 1U; }});
+TEST_CASE("children: given an id that is in use, then the creation becomes a dead letter and changes nothing") {
+  testing::stepped_node n(with_walk_ins(), {.choose_id = [](const auto&) { return 1U; }});
   n.run_until_idle();
   n.ask("visit", {}, compose<walk_in>(name{"Cy"}, member_id{}));
   n.ask("member", {}, join{"Ann", 1});
@@ -119,7 +119,7 @@ TEST_CASE("children: given restores into other numbers of shards, then old, pend
     for (const bool is_running : {true, false}) {
       for (shard_id s = 0; s < all.size(); ++s) all[s].switch_context("visit", is_running);
       for (std::uint64_t id = 5; id > 0; --id, ++expected)
-        REQUIRE_FALSE(all.owning_shard("member", id).ask("member", id, check_in{}).refused);
+        REQUIRE_FALSE(all.owning_shard("member", id).ask("member", id, check_in{}).rejected);
     }
     all.restore(shards);
     for (shard_id s = 0; s < shards; ++s) all[s].switch_context("visit", true);
@@ -144,7 +144,7 @@ TEST_CASE("children: given an erasure of the parent, then its children lose thei
   CHECK(all.rows<visit>("visit").at(2).name.empty());
 }
 
-TEST_CASE("children: given an erasure of a child that has its parent's number, then the parent keeps its data") {
+TEST_CASE("children: given an erasure of a child that has its parent's id, then the parent keeps its data") {
   testing::stepped_shards all(declaration(), {}, 1);
   all[0].ask("member", {}, join{"Ann", 1});
   all[0].ask("member", 1, check_in{});
@@ -158,11 +158,11 @@ TEST_CASE("children: given a policy that names another parent, then the request 
   const auto wrong = [](system_builder& s, auto&) { s.whenever<joined>().tell<begin_visit>([](const joined&) { return begin_visit{7}; }); };
   testing::stepped_node n(declaration({.more = wrong}), {.partitions = 2, .poison_attempts = 1});
   n.run_until_idle();
-  CHECK(n.ask("member", {}, join{"Ann", 1}).refused);
+  CHECK(n.ask("member", {}, join{"Ann", 1}).rejected);
   CHECK(n.event_names().empty());
 }
 
-TEST_CASE("children: a declaration that would confuse their numbers is refused") {
+TEST_CASE("children: a declaration that would confuse their ids is rejected") {
   const auto with = [](const decltype(edition::more)& more) { return declaration({.more = more}); };
   using visits = context_builder<visit>;
   CHECK_THROWS_WITH(with([](auto&, visits& v) { v.on_create<begin_visit>(); }), Contains("'begin_visit'; give the request another"));

@@ -61,7 +61,7 @@ TEST_CASE("circuit breaker: a request that is retried counts once, although each
   CHECK(b.window().calls == 1);
 }
 
-TEST_CASE("circuit breaker: given a recovered partner with one sick aggregate, then that fails only one probe") {
+TEST_CASE("circuit breaker: given a recovered participant with one sick aggregate, then that fails only one probe") {
   auto b = opened(figures());
   const auto probe = [&](std::int64_t now, std::uint64_t aggregate, call_health result) {
     REQUIRE(b.admit(now));

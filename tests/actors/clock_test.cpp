@@ -33,7 +33,7 @@ TEST_CASE("clock: a small adjustment of the system clock is followed immediately
   CHECK(m.passed() == jump_min.count());
   m.machine.jump(-jump_min);
   CHECK(m.passed() == 0);
-  CHECK(m.clock.look().jumps == 0);
+  CHECK(m.clock.snapshot().jumps == 0);
 }
 
 TEST_CASE("clock: given no time to settle, then the first reading after a jump has the new time") {
@@ -41,21 +41,21 @@ TEST_CASE("clock: given no time to settle, then the first reading after a jump h
   const guarded_clock clock(machine, jump_min, milliseconds(0));
   machine.jump(hours(1));
   CHECK(clock.wall().ms == machine.wall().ms);
-  CHECK(clock.look().jumps == 1);
+  CHECK(clock.snapshot().jumps == 1);
 }
 
 TEST_CASE("clock: given a jump that does not last, then nobody notices it") {
   guarded_machine m;
   m.machine.jump(hours(960));
   CHECK(m.passed() == 0);
-  CHECK(m.clock.look().system_clock_offset_ms == milliseconds(hours(960)).count());
+  CHECK(m.clock.snapshot().system_clock_offset_ms == milliseconds(hours(960)).count());
   m.machine.advance(settle - milliseconds(1));
   CHECK(m.passed() == settle.count() - 1);
   m.machine.jump(-hours(960));
   m.machine.advance(settle);
   CHECK(m.passed() == 2 * settle.count() - 1);
   CHECK(m.clock.jumped_ms() == 0);
-  CHECK(m.clock.look().system_clock_offset_ms == 0);
+  CHECK(m.clock.snapshot().system_clock_offset_ms == 0);
 }
 
 TEST_CASE("clock: given a jump that lasts, ahead or back, then it is followed, and told") {
@@ -66,7 +66,7 @@ TEST_CASE("clock: given a jump that lasts, ahead or back, then it is followed, a
   m.machine.advance(settle);
   CHECK(m.passed() == (by + settle).count());
   CHECK(m.clock.jumped_ms() == by.count());
-  const auto seen = m.clock.look();
+  const auto seen = m.clock.snapshot();
   CHECK(seen.jumps == 1);
   CHECK(seen.last_jump_ms == by.count());
   CHECK(seen.last_jump_at == m.machine.wall());

@@ -85,7 +85,7 @@ inline system_declaration declaration(const edition& e = {}) {
   auto visits = s.context<visit>("visit", "visit", "visits");
   visits.child_of<begin_visit>("member", &visit::member_id);
   visits.handles<begin_visit, add_guest, sum_points>().records<visit_began, guest_added, points_summed>();
-  s.whenever<checked_in>().tell<begin_visit>(number_as<member_id>);
+  s.whenever<checked_in>().tell<begin_visit>(id_as<member_id>);
   auto view = s.view<turnover>("member", "turnover", "turnovers");
   view.version(e.view_version).per_aggregate().on<spent>([fee = e.fee](rows<turnover>& all, const spent& by, const event_meta& m) {
     if (fee < 0) throw std::runtime_error("the fee is negative");

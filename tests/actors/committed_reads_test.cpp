@@ -74,7 +74,7 @@ struct kitchen : testing::stepped_shards {
       facades.push_back(&(*this)[s].node());
       resolver.add({*facades.back(), [this, s](const storage::open_query& wanted, bool, const cluster::open_entries_handler& done) {
                       const auto answer = [=, this] { done(cluster::open_entries_in(*(*this)[s].disk(), wanted)); };
-                      wanted.context || wanted.all_intents || !read_verdicts ? answer() : read_verdicts(answer, done);
+                      wanted.context || wanted.all_intents || !read_commit_decisions ? answer() : read_commit_decisions(answer, done);
                     }});
     }
     router.emplace(cluster::shard_router::parts{.shards = facades, .rows_max = 100, .intents = &resolver});
@@ -121,8 +121,8 @@ struct kitchen : testing::stepped_shards {
       CHECK((pending.none() || pending == shard_mask().set(shards_of(router->system(), dishes, size()).first)));
       *told = std::to_string(sum) + (pending.any() ? ", pending" : "");
     };
-    if (how == "number") {
-      router->fetch(dishes, number_of_key(*router, dishes, key).value(),
+    if (how == "id") {
+      router->fetch(dishes, id_of_key(*router, dishes, key).value(),
                     [tell](const auto& row, shard_mask pending) { tell((*row)->row.template as<dish>()->count, pending); });
       return told;
     }
@@ -135,8 +135,8 @@ struct kitchen : testing::stepped_shards {
     return told;
   }
 
-  /// Optional: takes the place of a read of verdicts, which `answer` would serve.
-  std::function<void(std::function<void()> answer, const cluster::open_entries_handler& done)> read_verdicts;
+  /// Optional: takes the place of a read of commit decisions, which `answer` would serve.
+  std::function<void(std::function<void()> answer, const cluster::open_entries_handler& done)> read_commit_decisions;
   std::vector<testing::shard_message> held_commits;
   process::instant time_of_resolver;
   process::event_loop::step_function step_resolver;
@@ -148,7 +148,7 @@ struct kitchen : testing::stepped_shards {
   std::optional<cluster::shard_router> router;
 };
 
-const char* each_read() { return GENERATE("number", "key", "list", "all events"); }
+const char* each_read() { return GENERATE("id", "key", "list", "all events"); }
 
 TEST_CASE("committed reads: given a transaction that its coordinator shows, then a read of a participant waits for its step") {
   kitchen k;
@@ -190,16 +190,16 @@ TEST_CASE("committed reads: given a committed and an undecided step of one aggre
 TEST_CASE("committed reads: a read of one aggregate ignores the intents of the others") {
   kitchen k;
   k.commit_order("soup");
-  k.read_verdicts = [](const auto&, const auto&) { FAIL("it asks the coordinator's shard"); };
-  CHECK(*k.read(GENERATE("number", "key"), "tea") == "1");
+  k.read_commit_decisions = [](const auto&, const auto&) { FAIL("it asks the coordinator's shard"); };
+  CHECK(*k.read(GENERATE("id", "key"), "tea") == "1");
   CHECK(*k.read("key", "cake") == "0");
 }
 
-TEST_CASE("committed reads: given a verdict that is confirmed while the read asks for it, then the read shows the step") {
+TEST_CASE("committed reads: given a commit decision that is confirmed while the read asks for it, then the read shows the step") {
   kitchen k;
   k.commit_order("soup");
   std::function<void()> answer;
-  k.read_verdicts = [&](std::function<void()> later, const auto&) { answer = std::move(later); };
+  k.read_commit_decisions = [&](std::function<void()> later, const auto&) { answer = std::move(later); };
   const auto soup = k.read(each_read(), "soup");
   k.deliver_commits();
   REQUIRE(k.rows_in(storage::table::outbox) == 0);
@@ -210,7 +210,7 @@ TEST_CASE("committed reads: given a verdict that is confirmed while the read ask
 TEST_CASE("committed reads: given a step that is not recorded in time, or a silent coordinator, then the result names the shard") {
   kitchen k;
   k.commit_order("soup");
-  if (GENERATE(false, true)) k.read_verdicts = [](const auto&, const auto&) {};
+  if (GENERATE(false, true)) k.read_commit_decisions = [](const auto&, const auto&) {};
   const auto soup = k.read(each_read(), "soup");
   k.pass(intent_resolver::wait_max - 10ms);
   CHECK(*soup == "waits");
@@ -223,7 +223,7 @@ TEST_CASE("committed reads: given a step that is not recorded in time, or a sile
 TEST_CASE("committed reads: given a coordinator's shard that cannot be read, then the result names the participant's shard at once") {
   kitchen k;
   k.place_order("soup");
-  k.read_verdicts = [](const auto&, const auto& done) { done(rejection::overloaded("It is down.")); };
+  k.read_commit_decisions = [](const auto&, const auto& done) { done(rejection::overloaded("It is down.")); };
   CHECK(*k.read(each_read(), "soup") == "1, pending");
 }
 

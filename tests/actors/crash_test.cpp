@@ -64,7 +64,7 @@ namespace {
 /// Returns false if the exchange finished before that step.
 bool crash_and_ask_again(int step, std::uint64_t seed) {
   rng random(seed);
-  stepped_node n(rewards::rewards(), lanes_one_by_one());
+  stepped_node n(rewards::rewards(), queues_one_by_one());
   (void)begin_exchange(n);
   for (int taken = 0; taken < step; ++taken)
     if (!n.step()) return false;

@@ -1,4 +1,4 @@
-// Asks, books and views whose parts live in different shards.
+// Asks, invariants and views whose parts live in different shards.
 #include <catch2/catch.hpp>
 
 #include "storage/tables/global_view.hpp"
@@ -40,7 +40,7 @@ struct three_sites : testing::stepped_shards {
     CHECK(units_taken() == ordered);
     CHECK(reported().units == ordered);
     CHECK(reported().orders == std::ssize(orders));
-    for (shard_id shard = 0; shard < size(); ++shard) CHECK((*this)[shard].node().inspect("books")["status"] == "balanced");
+    for (shard_id shard = 0; shard < size(); ++shard) CHECK((*this)[shard].node().inspect("invariants")["status"] == "satisfied");
     check_at_rest();
   }
 };
@@ -78,34 +78,34 @@ TEST_CASE("across shards: an order takes stock in three shards, and its trace an
   for (const auto& step : tree["steps"][0]["steps"])
     if (step["cause"] == "ask") shards.insert(step["shard"].get<int>());
   CHECK(shards == std::multiset{0, 1, 2});
-  CHECK_THAT(w[0].node().metrics(), Contains(R"(crema_cross_shard_asks_total{asker="order",partner="stock"} 2)"));
+  CHECK_THAT(w[0].node().metrics(), Contains(R"(crema_cross_shard_asks_total{caller="order",participant="stock"} 2)"));
 }
 
-TEST_CASE("across shards: given one partner refuses, then the others record nothing") {
+TEST_CASE("across shards: given one participant rejects, then the others record nothing") {
   three_sites w;
   const auto answer = w.place_order({from_site(1), from_site(2, initial_stock + 1), from_site(3)});
   w.wait(1s);
   REQUIRE(answer->done());
-  CHECK(answer->answer->refused->detail == "Not enough of p.");
+  CHECK(answer->answer->rejected->detail == "Not enough of p.");
   CHECK(w.rows<order>("order").empty());
   w.check_whole_or_nothing();
 }
 
-TEST_CASE("across shards: given a silent shard, then its asks are refused at once, and other orders and the view go on") {
+TEST_CASE("across shards: given a silent shard, then its asks are rejected at once, and other orders and the view go on") {
   three_sites w;
   w.cut_off(1);
   const auto first = w.place_order({from_site(1), from_site(2)});
   w.wait(2s, 10ms);
-  CHECK(first->answer->refused->kind == rejection_kind::overloaded);
+  CHECK(first->answer->rejected->kind == rejection_kind::overloaded);
 
   const auto second = w.place_order({from_site(1)}), other = w.place_order({from_site(2, 5)});
   w.run_until_idle();
-  CHECK_THAT(second->answer->refused->detail, Contains("Shard 1 does not answer"));
+  CHECK_THAT(second->answer->rejected->detail, Contains("Shard 1 does not answer"));
   CHECK(other->ok());
   CHECK(w.reported().largest == 5);
   const auto health = testing::health_of(w[0]);
   CHECK(health["asks"]["openCircuits"] == json{1});
-  CHECK(health["duties"]["details"]["views/reports"]["lastError"] == "Shard 1 does not answer.");
+  CHECK(health["backgroundJobs"]["details"]["views/reports"]["lastError"] == "Shard 1 does not answer.");
 
   w.intercepts = {};
   w.wait(1s);
@@ -115,22 +115,22 @@ TEST_CASE("across shards: given a silent shard, then its asks are refused at onc
   w.check_whole_or_nothing();
 }
 
-TEST_CASE("across shards: a book whose amounts are still in another shard is pending, however long that takes") {
+TEST_CASE("across shards: an invariant whose amounts are still in another shard is pending, however long that takes") {
   three_sites w;
   w.wait(1s);
   const auto answer = w.place_order({from_site(1, 9)});
   w.run_until_idle();
   REQUIRE(answer->ok());
   w.cut_off(1);
-  w.wait(2 * w.settings().books_pending, 1s);
-  for (const shard_id shard : {0U, 1U}) CHECK(w[shard].node().inspect("books")["status"] == "pending");
+  w.wait(2 * w.settings().invariants_pending, 1s);
+  for (const shard_id shard : {0U, 1U}) CHECK(w[shard].node().inspect("invariants")["status"] == "pending");
   w.intercepts = {};
   w.wait(1s);
-  CHECK(w[0].node().inspect("books")["books"][0]["right"]["sum"] == 9);
+  CHECK(w[0].node().inspect("invariants")["invariants"][0]["right"]["sum"] == 9);
   w.check_whole_or_nothing();
 }
 
-TEST_CASE("across shards: a chain is recorded whole or not at all after a crash, or in a backup, at any of its steps") {
+TEST_CASE("across shards: a transaction is recorded whole or not at all after a crash, or in a backup, at any of its steps") {
   const auto restored_shards = GENERATE(0U, 1U, 2U, 3U);  // 0: a crash
   bool has_ended = false;
   for (int steps = 0; !has_ended; steps += 2) {
@@ -170,7 +170,7 @@ TEST_CASE("across shards: a view whose context is stopped says that it is behind
   w[0].switch_context("order", false);
   (void)w[1].send("order", {}, compose<place>(site{1}, basket{"Ann", {from_site(3)}}));
   w.wait(61s, 1s);
-  CHECK_THAT(overdue_duties(w[0]), Contains("views/reports: The context 'order' is stopped."));
+  CHECK_THAT(overdue_jobs(w[0]), Contains("views/reports: The context 'order' is stopped."));
 }
 
 TEST_CASE("across shards: a view keeps nothing of a record but the events that it projects, and their order") {

@@ -6,7 +6,7 @@
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "storage/layout/layout.hpp"
-#include "tests/actors/books.hpp"
+#include "tests/actors/at_rest_checks.hpp"
 #include "tests/actors/test_system.hpp"
 #include "tests/support/damaged_store.hpp"
 
@@ -40,11 +40,11 @@ struct node_on_damage : stepped_node {
     advance(milliseconds(1500));
     REQUIRE(shared().active.load() == 0);
   }
-  rejection_kind refusal_of(const std::shared_ptr<pending>& p) {
+  rejection_kind rejection_of(const std::shared_ptr<pending>& p) {
     advance(milliseconds(3000));
     REQUIRE(p->answers == 1);
-    REQUIRE(p->answer->refused);
-    return p->answer->refused->kind;
+    REQUIRE(p->answer->rejected);
+    return p->answer->rejected->kind;
   }
 
   const std::shared_ptr<damaged_store> spoilt;
@@ -67,13 +67,13 @@ TEST_CASE("damaged value: given a state row that cannot be read, then requests t
   n.passivate_all();
   n.spoilt->damage(table::state, storage::row_key({false, stored_id_of("account")}, damaged));
   const auto events = n.event_names().size();
-  CHECK(n.refusal_of(n.send("account", damaged, deposit{1, "lost"})) == rejection_kind::failed);
+  CHECK(n.rejection_of(n.send("account", damaged, deposit{1, "lost"})) == rejection_kind::failed);
   CHECK(n.event_names().size() == events);
   CHECK_THROWS_AS(n.node().get({false, accounts}, damaged), storage::storage_error);
-  CHECK_FALSE(n.ask("account", sound, deposit{1, "fine"}).refused);
+  CHECK_FALSE(n.ask("account", sound, deposit{1, "fine"}).rejected);
   n.spoilt->heal();
   n.advance(milliseconds(1000));
-  CHECK_FALSE(n.ask("account", damaged, deposit{1, "again"}).refused);
+  CHECK_FALSE(n.ask("account", damaged, deposit{1, "again"}).rejected);
   CHECK(n.row<account>("account", damaged)->tags == "open,again,");
 }
 
@@ -82,7 +82,7 @@ TEST_CASE("damaged value: given a message to an aggregate whose row cannot be re
   const auto id = n.opened();
   n.passivate_all();
   n.spoilt->damage(table::state, storage::row_key({false, stored_id_of("shadow")}, id));
-  CHECK_FALSE(n.ask("account", id, deposit{1, "told"}).refused);
+  CHECK_FALSE(n.ask("account", id, deposit{1, "told"}).rejected);
   n.advance(milliseconds(3000));
   const auto letters = n.node().dead_letters({});
   REQUIRE(letters.size() == 1);
@@ -94,14 +94,14 @@ TEST_CASE("damaged value: given a message to an aggregate whose row cannot be re
 TEST_CASE("damaged value: given an index that cannot tell who has a key, then nobody else gets it") {
   node_on_damage n;
   const auto id = n.opened();
-  CHECK_FALSE(n.ask("account", id, transfer{5, "first", "books"}).refused);
+  CHECK_FALSE(n.ask("account", id, transfer{5, "first", "books"}).rejected);
   n.passivate_all();
   n.spoilt->damage(table::index, storage::unique_key(stored_id_of("ledger"), "books"));
-  CHECK(n.refusal_of(n.send("account", id, transfer{5, "second", "books"})) == rejection_kind::failed);
-  CHECK_FALSE(n.ask("account", id, transfer{5, "third", "other books"}).refused);
+  CHECK(n.rejection_of(n.send("account", id, transfer{5, "second", "books"})) == rejection_kind::failed);
+  CHECK_FALSE(n.ask("account", id, transfer{5, "third", "other books"}).rejected);
   CHECK(n.failed_with.empty());
   n.spoilt->heal();
-  CHECK_FALSE(n.ask("account", id, transfer{5, "fourth", "books"}).refused);
+  CHECK_FALSE(n.ask("account", id, transfer{5, "fourth", "books"}).rejected);
   CHECK(n.row<account>("account", id)->booked == 15);
   CHECK(n.row<ledger>("ledger", 1)->entries == 2);
   CHECK(n.rows_in(table::state) == 4);  // account, shadow, and two ledgers
@@ -111,7 +111,7 @@ TEST_CASE("damaged value: given an answer under an idempotency key that cannot b
   node_on_damage n;
   const auto id = n.ask("account", {}, deposit{100, "open"}, key_of(1)).resource.id;
   n.spoilt->damage(table::idempotency, key_on_disk(1));
-  for (int i = 0; i < 3; ++i) CHECK(n.refusal_of(n.send("account", {}, deposit{100, "open"}, key_of(1))) == rejection_kind::internal);
+  for (int i = 0; i < 3; ++i) CHECK(n.rejection_of(n.send("account", {}, deposit{100, "open"}, key_of(1))) == rejection_kind::internal);
   CHECK(n.event_names().size() == 2);  // Deposited, Noted
   n.spoilt->heal();
   const auto again = n.ask("account", {}, deposit{100, "open"}, key_of(1));
@@ -132,8 +132,8 @@ TEST_CASE("damaged value: given a view row that cannot be read, then its next ch
   node_on_damage n;
   const auto damaged = n.opened(), sound = n.opened();
   n.spoilt->damage(table::views, storage::row_key({true, stored_id_of("statement")}, damaged));
-  CHECK_FALSE(n.ask("account", damaged, deposit{1, "a"}).refused);
-  CHECK_FALSE(n.ask("account", sound, deposit{1, "b"}).refused);
+  CHECK_FALSE(n.ask("account", damaged, deposit{1, "a"}).rejected);
+  CHECK_FALSE(n.ask("account", sound, deposit{1, "b"}).rejected);
   n.advance(milliseconds(5000));
   CHECK_THROWS_WITH(n.node().get({true, statements}, sound), Catch::Contains("is incomplete"));
   CHECK(n.failed_with.empty());
@@ -145,7 +145,7 @@ TEST_CASE("damaged value: given an unreadable outbox entry, then startup fails a
   node_on_damage n(spoilt);
   fault never("note:stuck");
   const auto id = n.opened();
-  CHECK_FALSE(n.ask("account", id, deposit{1, "stuck"}).refused);
+  CHECK_FALSE(n.ask("account", id, deposit{1, "stuck"}).rejected);
   n.stop();
   const auto now = disk->read();
   const auto at = now->open(table::outbox);
@@ -162,7 +162,7 @@ TEST_CASE("damaged value: given an unreadable row or checkpoint of a view, then 
   const auto spoilt = std::make_shared<damaged_store>(std::shared_ptr<storage::store>(storage::make_memory_store()));
   stepped_node n(cafeteria::cafeteria(), settings(), spoilt);
   const auto order_of = [&](const char* phone) {
-    CHECK_FALSE(n.ask("order", {}, cafeteria::place_order{phone, "coffee", 1, 10}).refused);
+    CHECK_FALSE(n.ask("order", {}, cafeteria::place_order{phone, "coffee", 1, 10}).rejected);
     n.advance(milliseconds(10000));
   };
   n.run_until_idle();
@@ -173,7 +173,7 @@ TEST_CASE("damaged value: given an unreadable row or checkpoint of a view, then 
     spoilt->damage(table::meta, storage::checkpoint_key(stored_id_of("mypage")));
   n.crash();  // so that the projector does not remember them
   n.run_until_idle();
-  CHECK_FALSE(n.ask("order", 1, cafeteria::cancel_order{}).refused);
+  CHECK_FALSE(n.ask("order", 1, cafeteria::cancel_order{}).rejected);
   order_of("020");
   constexpr std::uint16_t mypages = 0, sale_pages = 2;
   CHECK(n.node().list({true, mypages}, {}).why().kind == rejection_kind::building);
@@ -196,7 +196,7 @@ TEST_CASE("cached states: aggregates that fit into the cache come back without a
   disk->damage(table::state, storage::row_key({false, stored_id_of("account")}, 1));
   const auto again = n.send("account", 1, deposit{1, "d"});
   n.run_until_idle();
-  CHECK((again->answers == 1 && !again->answer->refused) == (s.cached_max == 100));
+  CHECK((again->answers == 1 && !again->answer->rejected) == (s.cached_max == 100));
 }
 
 }  // namespace crema::damaged_value_test

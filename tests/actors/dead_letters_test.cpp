@@ -2,8 +2,8 @@
 #include <nlohmann/json.hpp>
 
 #include "core/messages/completion.hpp"
+#include "tests/actors/at_rest_checks.hpp"
 #include "tests/actors/backlogs.hpp"
-#include "tests/actors/books.hpp"
 #include "tests/actors/health.hpp"
 #include "tests/actors/test_system.hpp"
 
@@ -16,19 +16,19 @@ namespace {
 
 const idempotency_key its_key{{4, 2}, 7};
 
-bool is_rule_mended = false;
+bool is_rule_repaired = false;
 
-// The test system, with a rule that rejects every `Command` until it is mended.
+// The test system, with a rule that rejects every `Command` until it is repaired.
 template <record Command>
 system_declaration rejecting() {
   static command_handler original;
-  is_rule_mended = false;
+  is_rule_repaired = false;
   auto system = test_system();
   auto& handlers = system.contexts[system.receiver_of(type_of<Command>())->index].commands;
   auto& handler = *std::ranges::find(handlers, &type_of<Command>(), &command_handler::type);
   original = handler;
   handler.decide = [](const void* state, const void* command, const given& g) -> result<outcome> {
-    if (!is_rule_mended) return rejection::conflict("Not today.");
+    if (!is_rule_repaired) return rejection::conflict("Not today.");
     return original.decide(state, command, g);
   };
   return system;
@@ -47,7 +47,7 @@ struct post_office : stepped_node {
     REQUIRE(told);
     return *told;
   }
-  void check_refuses(const std::string& reason) {
+  void check_rejects(const std::string& reason) {
     CHECK(letter()["state"] == "given up");
     CHECK_THAT(letter()["reason"].get<std::string>(), Catch::Contains(reason));
     const auto why = replay();
@@ -56,8 +56,8 @@ struct post_office : stepped_node {
     CHECK_THAT(why->detail, Catch::Contains("cannot be replayed") && Catch::Contains(reason));
     CHECK(node().dead_letters({}).size() == 1);
   }
-  /// The rejected command survives a restart and a second rejection. It is handled once its rule is mended.
-  void check_keeps_until_mended(const std::string& command) {
+  /// The rejected command survives a restart and a second rejection. It is handled once its rule is repaired.
+  void check_keeps_until_repaired(const std::string& command) {
     advance(milliseconds(1000));
     check_at_rest(*this);
     crash();
@@ -65,7 +65,7 @@ struct post_office : stepped_node {
     CHECK_FALSE(replay());
     CHECK(letter()["message"] == command);
     CHECK(letter()["error"] == "Not today.");
-    is_rule_mended = true;
+    is_rule_repaired = true;
     CHECK_FALSE(replay());
     CHECK(node().dead_letters({}).empty());
     check_at_rest(*this);
@@ -76,7 +76,7 @@ struct post_office : stepped_node {
     const auto p = send("account", {}, deposit{7, "t"}, key);
     advance(milliseconds(2000));
     REQUIRE(p->done());
-    REQUIRE(completion_of(p->answer->refused) == completion::unknown);  // a replay may still execute it
+    REQUIRE(completion_of(p->answer->rejected) == completion::unknown);  // a replay may still execute it
   }
 };
 
@@ -85,8 +85,8 @@ struct post_office : stepped_node {
 TEST_CASE("dead letters: a timer that its rule rejects is kept, and the trace shows it") {
   post_office n(rejecting<ring>());
   const auto id = n.ask("account", {}, deposit{1, "open"}).resource.id;
-  REQUIRE_FALSE(n.ask("account", id, remind_later{300, "renew"}).refused);
-  n.check_keeps_until_mended("ring");
+  REQUIRE_FALSE(n.ask("account", id, remind_later{300, "renew"}).rejected);
+  n.check_keeps_until_repaired("ring");
   CHECK(n.row<account>("account", id)->tags == "open,(renew),renew,");
   CHECK_THAT(n.node().causal_tree(n.system().context_named("account").index, id)->write().dump(), Catch::Contains("deadLetter"));
 }
@@ -101,13 +101,13 @@ TEST_CASE("dead letters: many are replayed in order and up to the limit, for whi
   n.advance(milliseconds(2000));
   const auto id = n.ask("account", {}, deposit{1, "a"}).resource.id;
   for (const auto* tag : {"b", "c"}) (void)n.ask("account", id, deposit{1, tag});
-  const std::string of_request = "account has failed on requests (info): {\"messages\":1}\n";
+  const std::string of_request = "account could not handle some requests (info): {\"messages\":1}\n";
   CHECK(testing::conditions_of(n) == "shadow could not handle messages (warning): {\"messages\":3}\n" + of_request);
-  is_rule_mended = true;
+  is_rule_repaired = true;
   for (const bool is_dry_run : {true, false}) {
     const auto outcome = change_backlog(n, {backlog::dead_letters, backlog_action::retry, {}, is_dry_run});
     CHECK((outcome.done == 2 && outcome.skipped == 1 && outcome.more == 1));
-    CHECK_THAT(outcome.entries.at(0).refused.value().detail, Catch::Contains("without an Idempotency-Key"));
+    CHECK_THAT(outcome.entries.at(0).rejected.value().detail, Catch::Contains("without an Idempotency-Key"));
   }
   CHECK(change_backlog(n, {backlog::dead_letters, backlog_action::retry}).done == 1);
   CHECK(testing::conditions_of(n) == of_request);
@@ -129,7 +129,7 @@ TEST_CASE("dead letters: the outcome of a drop is unknown if the node stops befo
 TEST_CASE("dead letters: a policy's command that its rule rejects is kept") {
   post_office n(rejecting<note>());
   const auto id = n.ask("account", {}, deposit{7, "t"}).resource.id;
-  n.check_keeps_until_mended("note");
+  n.check_keeps_until_repaired("note");
   CHECK(n.row<shadow>("shadow", id)->sum == 7);
 }
 
@@ -140,11 +140,11 @@ TEST_CASE("dead letters: given an ask, when its caller asked again since, then i
     const fault five_times("book:t", 5);
     const auto p = n.send("account", id, transfer{7, "t", "l"}, its_key);
     n.advance(milliseconds(2000));
-    REQUIRE(p->answer->refused->kind == rejection_kind::failed);
+    REQUIRE(p->answer->rejected->kind == rejection_kind::failed);
   }
-  CHECK_FALSE(n.ask("account", id, transfer{7, "t", "l"}, its_key).refused);
+  CHECK_FALSE(n.ask("account", id, transfer{7, "t", "l"}, its_key).rejected);
   CHECK(n.letter()["kind"] == "ask");
-  n.check_refuses("it is an ask");
+  n.check_rejects("it is an ask");
   CHECK(n.row<ledger>("ledger", 1)->sum == 7);
   check_at_rest(n);
 }
@@ -192,8 +192,8 @@ TEST_CASE("dead letters: given a request whose key was answered since, is used n
   post_office n;
   SECTION("answered") {
     n.give_up(its_key);
-    CHECK_FALSE(n.ask("account", {}, deposit{7, "t"}, its_key).refused);
-    n.check_refuses("already has a response");
+    CHECK_FALSE(n.ask("account", {}, deposit{7, "t"}, its_key).rejected);
+    n.check_rejects("already has a response");
     CHECK(n.rows_in(storage::table::state) == 2);
   }
   SECTION("in use") {
@@ -213,14 +213,14 @@ TEST_CASE("dead letters: given a request whose key was answered since, is used n
     n.clock().advance(std::chrono::hours(24) - milliseconds(3000));
     CHECK(n.letter()["state"] == "replayable");
     n.clock().advance(milliseconds(3001));
-    n.check_refuses("runtime.idempotencyHours");
+    n.check_rejects("runtime.idempotencyHours");
   }
   SECTION("none") {
     const fault five_times("decide:t", 5);
     const auto p = n.send("account", {}, deposit{7, "t"});
     n.advance(milliseconds(2000));
     REQUIRE(p->done());
-    n.check_refuses("without an Idempotency-Key");
+    n.check_rejects("without an Idempotency-Key");
   }
   n.advance(milliseconds(1000));
   check_at_rest(n);

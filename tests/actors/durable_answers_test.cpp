@@ -30,13 +30,13 @@ auto begun(stepped_node& n, Words&&... words) {
 }  // namespace
 
 TEST_CASE(
-    "durable answers: given the last piece went to an order that is not on disk, when another is refused, then it is told after that") {
+    "durable answers: given the last piece went to an order that is not on disk, when another is rejected, then it is told after that") {
   auto settings = few_partitions();
   settings.system["autoShip"] = true;
   stepped_node n(breakfast::breakfast(), settings);
   n.run_until_idle();
-  REQUIRE_FALSE(n.ask("foodCatalog", {}, breakfast::register_catalog{"toast", 1, {}}).refused);
-  REQUIRE_FALSE(n.ask("customer", {}, breakfast::join{{"guest", {}}}).refused);
+  REQUIRE_FALSE(n.ask("foodCatalog", {}, breakfast::register_catalog{"toast", 1, {}}).rejected);
+  REQUIRE_FALSE(n.ask("customer", {}, breakfast::join{{"guest", {}}}).rejected);
 
   const auto a = begun(n, "order", std::nullopt, breakfast::place_order{1, 1, 1});
   const auto b = begun(n, "order", std::nullopt, breakfast::place_order{1, 1, 1});
@@ -47,13 +47,13 @@ TEST_CASE(
     n.run_until_idle();
     CHECK(a->ok());
     REQUIRE(b->answers == 1);
-    CHECK(b->answer->refused->kind == rejection_kind::conflict);
+    CHECK(b->answer->rejected->kind == rejection_kind::conflict);
     CHECK(n.row<breakfast::catalog>("foodCatalog", 1)->stock == 0);
   }
   SECTION("the node dies: nobody was told what is not true") {
     n.crash();
     n.run_until_idle();
-    CHECK((!b->done() || b->answer->refused->kind == rejection_kind::stopped));
+    CHECK((!b->done() || b->answer->rejected->kind == rejection_kind::stopped));
     CHECK(n.row<breakfast::catalog>("foodCatalog", 1)->stock == 1);
   }
   check_at_rest(n);
@@ -69,7 +69,7 @@ TEST_CASE(
   n.run_until_idle();
   CHECK(later->ok());
   REQUIRE(stale->done());
-  CHECK(stale->answer->refused->kind == rejection_kind::stale);
+  CHECK(stale->answer->rejected->kind == rejection_kind::stale);
 
   const auto closed = begun(n, "account", id, close_account{});
   const auto not_there = begun(n, "account", id, deposit{4, "d"});
@@ -77,7 +77,7 @@ TEST_CASE(
   n.run_until_idle();
   CHECK(closed->ok());
   REQUIRE(not_there->done());
-  CHECK(not_there->answer->refused->kind == rejection_kind::not_found);
+  CHECK(not_there->answer->rejected->kind == rejection_kind::not_found);
   check_at_rest(n);
 }
 
@@ -91,7 +91,7 @@ TEST_CASE(
   n.run_until_idle();
   CHECK(first->ok());
   REQUIRE(other->answers == 1);
-  CHECK(other->answer->refused->field == "Idempotency-Key");
+  CHECK(other->answer->rejected->field == "Idempotency-Key");
   check_at_rest(n);
 }
 
@@ -117,7 +117,7 @@ TEST_CASE("durable answers: given no uncommitted changes, then a rejection is se
   const auto id = n.ask("account", {}, deposit{1, "a"}).resource.id;
   CHECK(begun(n, "account", id, deposit{-1, "b"})->done());
   CHECK(begun(n, "account", id + 7, deposit{1, "b"})->done());
-  CHECK(begun(n, "account", id, transfer{-1, "b", "l"})->done());  // its partner rejects
+  CHECK(begun(n, "account", id, transfer{-1, "b", "l"})->done());  // its participant rejects
   CHECK_FALSE(n.commit());
   check_at_rest(n);
 }
@@ -134,13 +134,13 @@ TEST_CASE("durable answers: given a node that others may replace, then it confir
   n.crash();
   n.run_until_idle();
 
-  const auto refused = begun(n, "account", id, deposit{-1, "b"});
-  CHECK_FALSE(refused->done());
+  const auto rejected = begun(n, "account", id, deposit{-1, "b"});
+  CHECK_FALSE(rejected->done());
   asked = 0;
   n.run_until_idle();
   CHECK(asked == 1);
-  REQUIRE(refused->done());
-  CHECK(refused->answer->refused->kind == rejection_kind::conflict);
+  REQUIRE(rejected->done());
+  CHECK(rejected->answer->rejected->kind == rejection_kind::conflict);
 
   leads = false;
   const auto old = begun(n, "account", id, deposit{-1, "c"});

@@ -1,4 +1,4 @@
-// One aggregate's life: found by number or key, gone, asleep and active, at its limits.
+// One aggregate's life: found by id or key, gone, asleep and active, at its limits.
 #include <caf/scheduler/test_coordinator.hpp>
 #include <caf/send.hpp>
 #include <nlohmann/json.hpp>
@@ -25,16 +25,16 @@ idempotency_key key_of(std::uint8_t n) {
 
 }  // namespace
 
-TEST_CASE("node: the history continues after a crash, and a new history begins on an empty disk") {
+TEST_CASE("node: the timeline continues after a crash, and a new timeline begins on an empty disk") {
   stepped_node n(test_system());
-  const std::string history(n.node().history());
-  CHECK(history.size() == 16);
+  const std::string timeline(n.node().timeline());
+  CHECK(timeline.size() == 16);
   n.crash();
-  CHECK(n.node().history() == history);
+  CHECK(n.node().timeline() == timeline);
   actors::runtime_settings other;
   other.seed = 1;
   stepped_node empty(test_system(), other);
-  CHECK(empty.node().history() != history);
+  CHECK(empty.node().timeline() != timeline);
 }
 
 TEST_CASE("entity: given a message that was handled, then it counts as outstanding until what it did can be read") {
@@ -76,12 +76,12 @@ TEST_CASE("entity: given an aggregate that is gone, then it is not found, whethe
     auto s = few_partitions();
     s.idle = milliseconds(500);
     plain_node n(s);
-    REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).refused);
-    REQUIRE_FALSE(n.ask("account", 1, close_account{}).refused);
+    REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).rejected);
+    REQUIRE_FALSE(n.ask("account", 1, close_account{}).rejected);
     if (passivated) n.advance(milliseconds(2000));
     CHECK_FALSE(n.row<account>("account", 1));
-    CHECK(n.ask("account", 1, deposit{1, "b"}).refused->kind == rejection_kind::not_found);
-    CHECK(n.ask("account", 1, close_account{}).refused->kind == rejection_kind::not_found);
+    CHECK(n.ask("account", 1, deposit{1, "b"}).rejected->kind == rejection_kind::not_found);
+    CHECK(n.ask("account", 1, close_account{}).rejected->kind == rejection_kind::not_found);
     check_disk(n);
     check_at_rest(n);
   }
@@ -89,21 +89,21 @@ TEST_CASE("entity: given an aggregate that is gone, then it is not found, whethe
 
 TEST_CASE("entity: given two callers with the same version, when both change the aggregate, then one of them wins and the other is stale") {
   plain_node n;
-  REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).rejected);
   const auto p = n.send("account", 1, deposit{1, "b"}, {}, 1);
   const auto q = n.send("account", 1, deposit{1, "c"}, {}, 1);
   const auto ahead = n.send("account", 1, deposit{1, "d"}, {}, 3);
   n.run_until_idle();
   CHECK(p->ok());
   CHECK(p->answer->resource.version == 2);
-  CHECK(q->answer->refused->kind == rejection_kind::stale);
-  CHECK(ahead->answer->refused->kind == rejection_kind::stale);
+  CHECK(q->answer->rejected->kind == rejection_kind::stale);
+  CHECK(ahead->answer->rejected->kind == rejection_kind::stale);
   CHECK(n.row<account>("account", 1)->tags == "a,b,");
 }
 
-TEST_CASE("entity: given two callers who send back what both have read, when one changes it, then the other is refused") {
+TEST_CASE("entity: given two callers who send back what both have read, when one changes it, then the other is rejected") {
   plain_node n;
-  REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).rejected);
   const auto read = value::of(*n.row<account>("account", 1));
   const auto send = [&](std::vector<std::size_t> fields) {
     command_request r;
@@ -116,12 +116,12 @@ TEST_CASE("entity: given two callers who send back what both have read, when one
   const auto first = send({0}), second = send({0});
   n.run_until_idle();
   CHECK(first->ok());
-  REQUIRE(second->answer->refused);
-  CHECK(second->answer->refused->kind == rejection_kind::invalid);
-  CHECK(second->answer->refused->field == account::fields()[0].name);
+  REQUIRE(second->answer->rejected);
+  CHECK(second->answer->rejected->kind == rejection_kind::invalid);
+  CHECK(second->answer->rejected->field == account::fields()[0].name);
 }
 
-TEST_CASE("entity: given chains under way, when their aggregates would be passivated, then they stay active and finish") {
+TEST_CASE("entity: given transactions under way, when their aggregates would be passivated, then they stay active and finish") {
   auto s = few_partitions();
   s.idle = milliseconds(500);
   s.active_max = 4;
@@ -146,9 +146,9 @@ TEST_CASE("entity: given an aggregate that was passivated with messages on their
   for (int step = 0; step < 60; ++step) {
     CAPTURE(step);
     plain_node n(s);
-    REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+    REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
     n.advance(milliseconds(400));
-    n.pass_time(milliseconds(700));  // the sweep is due
+    n.pass_time(milliseconds(700));  // the passivation is due
     for (int i = 0; i < step; ++i) (void)n.step();
     const auto p = n.send("account", 1, deposit{1, "b"});
     const auto q = n.send("account", 1, deposit{1, "c"});
@@ -169,11 +169,11 @@ TEST_CASE("limits: a request beyond the in-flight limit is rejected, and request
   for (int i = 0; i < 3; ++i) all.push_back(n.send("account", {}, deposit{1, "a"}));
   const auto beyond = n.send("account", {}, deposit{1, "a"});
   REQUIRE(beyond->answers == 1);
-  CHECK(beyond->answer->refused->kind == rejection_kind::overloaded);
-  CHECK(beyond->answer->refused->retry_after_ms > 0);
+  CHECK(beyond->answer->rejected->kind == rejection_kind::overloaded);
+  CHECK(beyond->answer->rejected->retry_after_ms > 0);
   n.run_until_idle();
   CHECK(count_ok(all) == 3);
-  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
   check_at_rest(n);
 }
 
@@ -188,10 +188,10 @@ TEST_CASE("limits: given a disk that is behind, when the journal's queue is full
   }
   const auto beyond = n.send("account", {}, deposit{1, "a"});
   REQUIRE(beyond->answers == 1);
-  CHECK(beyond->answer->refused->kind == rejection_kind::overloaded);
+  CHECK(beyond->answer->rejected->kind == rejection_kind::overloaded);
   n.run_until_idle();
   CHECK(count_ok(all) == static_cast<std::int64_t>(all.size()));
-  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
   check_at_rest(n);
 }
 
@@ -200,13 +200,13 @@ TEST_CASE(
     "freed") {
   const auto plan = std::make_shared<storage::fault_plan>();
   plain_node n(few_partitions(), storage::make_faulty_store(storage::make_memory_store(), plan));
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
   const auto under_way = n.send("account", 1, transfer{1, "t", "l"});
   plan->set_space_available(false);
   const auto beyond = n.send("account", {}, deposit{1, "a"});
   REQUIRE(beyond->answers == 1);
-  CHECK(beyond->answer->refused->kind == rejection_kind::overloaded);
-  CHECK(beyond->answer->refused->detail.find("data.reserveBytes") != std::string::npos);
+  CHECK(beyond->answer->rejected->kind == rejection_kind::overloaded);
+  CHECK(beyond->answer->rejected->detail.find("data.reserveBytes") != std::string::npos);
   CHECK_FALSE(n.node().ready());
   CHECK(n.node().live());
   CHECK(testing::health_of(n)["storage"]["status"] == "DOWN");
@@ -215,7 +215,7 @@ TEST_CASE(
   plan->set_space_available(true);
   CHECK(n.node().ready());
   CHECK(testing::health_of(n)["storage"]["status"] == "UP");
-  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
   check_accounts(n);
   check_at_rest(n);
 }
@@ -225,11 +225,11 @@ TEST_CASE("limits: given a stopped receiver, when its backlog reaches the limit,
   s.outbox_max = 4;
   plain_node n(s);
   n.switch_context("shadow", false);
-  for (int i = 0; i < 4; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
-  CHECK(n.ask("account", {}, deposit{1, "a"}).refused->kind == rejection_kind::overloaded);
+  for (int i = 0; i < 4; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
+  CHECK(n.ask("account", {}, deposit{1, "a"}).rejected->kind == rejection_kind::overloaded);
   n.switch_context("shadow", true);
   n.advance(milliseconds(10));
-  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
   check_accounts(n);
   check_at_rest(n);
 }
@@ -239,19 +239,19 @@ TEST_CASE("limits: a busy aggregate with a full queue rejects requests but never
   s.mailbox_max = 2;
   s.contexts["ledger"].slow_min = s.contexts["ledger"].slow_max = milliseconds(100);
   plain_node n(s);
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
   const auto busy = n.send("account", 1, transfer{1, "t", "l"});
   const auto b = n.send("account", 1, deposit{1, "b"}), c = n.send("account", 1, deposit{1, "c"}),
              d = n.send("account", 1, deposit{1, "d"});
   n.run_until_idle();
   REQUIRE(d->answers == 1);
-  CHECK(d->answer->refused->kind == rejection_kind::overloaded);
+  CHECK(d->answer->rejected->kind == rejection_kind::overloaded);
   n.advance(milliseconds(110));
   CHECK(busy->ok());
   CHECK(b->ok());
   CHECK(c->ok());
   CHECK(n.row<account>("account", 1)->tags == "a,t,b,c,");
-  // A shadow that waits for a partner accepts all durable messages.
+  // A shadow that waits for a participant accepts all durable messages.
   answers all;
   all.push_back(n.send("account", 1, deposit{1, "ask1"}));
   n.run_until_idle();
@@ -272,17 +272,17 @@ TEST_CASE("limits: given idle aggregates, when one more than the limit is active
   plain_node n(s);
   const auto active = [&] { return n.shared().active.load(); };
   std::uint64_t placed = 0;
-  while (active() < 8) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "t" + std::to_string(++placed)}).refused);
+  while (active() < 8) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "t" + std::to_string(++placed)}).rejected);
   CHECK(active() == 8);
-  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "again"}).refused);  // active still, and now the one that was used last
+  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "again"}).rejected);  // active still, and now the one that was used last
   CHECK(active() == 8);
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "one more"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "one more"}).rejected);
   CHECK(active() <= 8);
   CHECK(n.row<account>("account", 1)->balance == 2);
   check_at_rest(n);
 }
 
-TEST_CASE("limits: given more at work than are kept active, when all of them wait, then nobody is refused and all finish") {
+TEST_CASE("limits: given more at work than are kept active, when all of them wait, then nobody is rejected and all finish") {
   auto s = few_partitions();
   s.passivate_above = 4;
   s.contexts["ledger"].slow_min = s.contexts["ledger"].slow_max = milliseconds(1000);
@@ -298,7 +298,7 @@ TEST_CASE("limits: given more at work than are kept active, when all of them wai
 }
 
 TEST_CASE(
-    "limits: given more aggregates active than half over the limit, when a request needs one more, then it is refused, and taken again "
+    "limits: given more aggregates active than half over the limit, when a request needs one more, then it is rejected, and taken again "
     "later") {
   auto s = few_partitions();
   s.active_max = 4;
@@ -311,10 +311,10 @@ TEST_CASE(
   }
   CHECK(n.shared().active >= 6);
   CHECK(all.back()->answers == 1);
-  CHECK(all.back()->answer->refused->kind == rejection_kind::overloaded);
+  CHECK(all.back()->answer->rejected->kind == rejection_kind::overloaded);
   n.advance(milliseconds(3000));
   CHECK(n.shared().active <= 4);
-  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
   check_at_rest(n);
 }
 
@@ -323,7 +323,7 @@ TEST_CASE("idempotency: a key returns the stored response until it expires, and 
   s.idempotency_ttl = milliseconds(1000);
   plain_node n(s);
   const auto first = n.ask("account", {}, deposit{1, "a"}, key_of(1));
-  REQUIRE_FALSE(first.refused);
+  REQUIRE_FALSE(first.rejected);
   n.clock().advance(milliseconds(1000));
   const auto again = n.ask("account", {}, deposit{1, "a"}, key_of(1));
   CHECK(again.replayed);
@@ -341,7 +341,7 @@ TEST_CASE("idempotency: a key returns the stored response until it expires, and 
 TEST_CASE("idempotency: given a clock that is set days ahead, by mistake or at last, then what was answered before it is still known") {
   const auto at_start = GENERATE(false, true);  // a machine that boots before its time is set
   plain_node n(few_partitions());
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}, key_of(1)).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}, key_of(1)).rejected);
   n.clock().jump(std::chrono::hours(40 * 24));
   if (at_start) n.crash();
   n.advance(milliseconds(30'000));  // the clock has followed the jump, and the housekeeper has run
@@ -379,9 +379,9 @@ TEST_CASE("idempotency: given 20,000 keys a second whose time is over, then they
 
 TEST_CASE("idempotency: given a rejected request, when it comes again under its key, then it is retried") {
   plain_node n;
-  CHECK(n.ask("account", {}, deposit{-1, "a"}, key_of(1)).refused);
+  CHECK(n.ask("account", {}, deposit{-1, "a"}, key_of(1)).rejected);
   CHECK(n.rows_in(storage::table::idempotency) == 0);
-  CHECK(n.ask("account", {}, deposit{-1, "a"}, key_of(1)).refused);
+  CHECK(n.ask("account", {}, deposit{-1, "a"}, key_of(1)).rejected);
   check_at_rest(n);
 }
 
@@ -389,9 +389,9 @@ TEST_CASE(
     "idempotency: given a key whose request changed nothing, when it comes again, then the stored response is returned and the aggregate "
     "is as it was") {
   plain_node n;
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
   const transfer only_the_ledger{1, "only the ledger", "l"};
-  REQUIRE_FALSE(n.ask("account", 1, only_the_ledger, key_of(2)).refused);
+  REQUIRE_FALSE(n.ask("account", 1, only_the_ledger, key_of(2)).rejected);
   CHECK(n.ask("account", 1, only_the_ledger, key_of(2)).replayed);
   n.crash();
   n.run_until_idle();

@@ -80,7 +80,7 @@ system_declaration declare() {
       .handles<pin>()
       .records<pinned>()
       .keyed_by<pin>([](const auto&) { return "board"; })
-      .lives_with<pin>([](const auto&) { return std::uint64_t{1}; });
+      .colocated_with<pin>([](const auto&) { return std::uint64_t{1}; });
   s.context("desk");
   s.whenever<arrived>().tell<stamp>().tell<pin>();
   s.whenever<greeted>().tell<stamp>().tell<pin>().notify("desk", [](const greeted& e, const event_meta&) {
@@ -165,7 +165,7 @@ TEST_CASE("erasure: a person leaves records, rows, keys, views, timers and dead 
   CHECK(n.report()["aggregates"] == 3);
   CHECK_FALSE(n.rows<visit>("visit").at(hers).years.has_value());
 
-  CHECK_FALSE(n.first().ask("visit", hers, greet{}).refused);
+  CHECK_FALSE(n.first().ask("visit", hers, greet{}).rejected);
   n.wait(2h, 1h);
   n.check_at_rest();
   n.check_forgotten();
@@ -179,14 +179,14 @@ TEST_CASE("erasure: given a context that is stopped during the erasure, then no 
   salon n(1);
   const auto hers = n.enter("ingeborg@x", "nut allergy");
   n.wait(2min, 1s);
-  REQUIRE_FALSE(n.first().ask("visit", hers, greet{}).refused);
+  REQUIRE_FALSE(n.first().ask("visit", hers, greet{}).rejected);
   n.wait(35s, 1s);  // her visit is passivated for the second time, and so is cached
   REQUIRE(n.first().shared().transactions.find_lock({0, hers, {}}));
   n.first().switch_context("visit", false);
   n.begin("email=ingeborg@x");
   n.finish();
   n.first().switch_context("visit", true);
-  CHECK_FALSE(n.first().ask("visit", hers, greet{}).refused);
+  CHECK_FALSE(n.first().ask("visit", hers, greet{}).rejected);
   n.run_until_idle();
   n.check_forgotten();
 }
@@ -257,9 +257,9 @@ TEST_CASE("erasure: it ends notifications that are retried, and waits visibly fo
   n.begin("email=ingeborg@x");
   n.wait(5s);
   CHECK_THAT(n.report()["waitsFor"].dump(), Contains("pending for 'board'"));
-  CHECK_THAT(overdue_duties(n.first()), !Contains("erasures"));
+  CHECK_THAT(overdue_jobs(n.first()), !Contains("erasures"));
   n.wait(1min, 10s);
-  CHECK_THAT(overdue_duties(n.first()), Contains("erasures: ") && Contains("pending for 'board'"));
+  CHECK_THAT(overdue_jobs(n.first()), Contains("erasures: ") && Contains("pending for 'board'"));
   n.first().sink->failures_left = 0;
   n.first().switch_context("board", true);
   n.finish();
@@ -273,19 +273,19 @@ TEST_CASE("erasure: given a shard that falls silent at any point, then it names 
   n.intercepts = [passed = GENERATE(0, 1, 4)](const testing::shard_message& m) mutable {
     return m.from() == 1 && m.is_about<actors::erasure_copy>() && passed-- <= 0;
   };
-  const auto duty = [&] { return testing::health_of(n[0])["duties"]["details"]["erasures"]; };
+  const auto job = [&] { return testing::health_of(n[0])["backgroundJobs"]["details"]["erasures"]; };
   n.begin("email=ingeborg@example.org");
   n.wait(55s);
   CHECK(n.report()["waitsFor"] == nlohmann::json::array({"Shard 1 does not answer."}));
-  CHECK(duty()["status"] == "UP");
+  CHECK(job()["status"] == "UP");
   n.wait(10s);
-  CHECK(duty()["status"] == "DEGRADED");
-  CHECK(duty()["lastError"] == "Shard 1 does not answer.");
+  CHECK(job()["status"] == "DEGRADED");
+  CHECK(job()["lastError"] == "Shard 1 does not answer.");
 
   n.intercepts = nullptr;
   n.finish();
   CHECK(n.report()["waitsFor"].empty());
-  CHECK(duty()["status"] == "UP");
+  CHECK(job()["status"] == "UP");
 }
 
 TEST_CASE("erasure: it follows a person by her account and her identifying values, and leaves who acted on her visit") {
@@ -371,7 +371,7 @@ TEST_CASE("erasure: it ends while new visits keep naming her") {
   CHECK(n.has("back again"));
 }
 
-TEST_CASE("erasure: a list of erasures spares an aggregate that only has the same number") {
+TEST_CASE("erasure: a list of erasures spares an aggregate that only has the same id") {
   salon original(1), restored(1);
   const auto later = GENERATE(0ms, 100ms);
   original.enter("ingeborg@x", "");
@@ -392,7 +392,7 @@ TEST_CASE("erasure: a list of erasures spares an aggregate that only has the sam
 TEST_CASE("erasure: an invalid subject is rejected with the valid forms") {
   const auto asked = storage::parse_subjects(declare(), {GENERATE("text=a", "email= ", "visit", "visit/x", "visit/0", "desk/1", "mug/1")});
   REQUIRE_FALSE(asked.ok());
-  CHECK_THAT(asked.why().detail, Contains("email=TEXT, note=TEXT, or CONTEXT/NUMBER"));
+  CHECK_THAT(asked.why().detail, Contains("email=TEXT, note=TEXT, or CONTEXT/ID"));
 }
 
 }  // namespace crema::erasure_test

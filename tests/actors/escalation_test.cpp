@@ -35,7 +35,7 @@ actors::runtime_settings impatient() {
 
 TEST_CASE("escalation: a child is restarted alone up to the intensity, and one more failure restarts its supervisor") {
   plain_node n(impatient());
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
   kill_again_and_again(n, 0, 3);
   n.advance(milliseconds(50));
   CHECK(n.shared().board.all().at("account/partition-0").restarts == 3);
@@ -50,7 +50,7 @@ TEST_CASE("escalation: a child is restarted alone up to the intensity, and one m
   CHECK(n.shared().board.all().at("account").restarts == 1);
   CHECK(n.shared().board.all().at("account/bulkhead").restarts == 0);
   CHECK(n.failed_with.empty());
-  CHECK_FALSE(n.ask("account", 1, deposit{1, "b"}).refused);
+  CHECK_FALSE(n.ask("account", 1, deposit{1, "b"}).rejected);
   check_accounts(n);
   check_at_rest(n);
 }
@@ -69,7 +69,7 @@ TEST_CASE("escalation: failures that are further apart than the period do not es
 
 TEST_CASE("escalation: given a context that exceeds the restart intensity, then the node exits and reports the reason once") {
   plain_node n(impatient());
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
   kill_again_and_again(n, 0, 4 * 4 * 4 - 1);  // each of three supervisors tolerates three failures
   n.advance(milliseconds(50));
   CHECK(n.failed_with.empty());
@@ -78,7 +78,7 @@ TEST_CASE("escalation: given a context that exceeds the restart intensity, then 
   CHECK(n.failed_with.find("restartIntensity") != std::string::npos);
   n.crash();
   n.run_until_idle();
-  CHECK_FALSE(n.ask("account", 1, deposit{1, "b"}).refused);
+  CHECK_FALSE(n.ask("account", 1, deposit{1, "b"}).rejected);
   check_accounts(n);
   check_at_rest(n);
 }
@@ -95,7 +95,7 @@ TEST_CASE("escalation: given a bulkhead that outlives its supervisor, then its e
   REQUIRE(n.shared().board.all().at("account").restarts == 1);
   jobs.push_back(late);
   n.advance(milliseconds(50));
-  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
+  CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).rejected);
   check_at_rest(n);
 }
 
@@ -107,9 +107,9 @@ TEST_CASE("escalation: given a root supervisor that terminates, then the node ex
 }
 
 TEST_CASE(
-    "escalation: given a bulkhead that is restarted with its partitions at any step of a chain, then each caller gets one response and the "
-    "books "
-    "balance") {
+    "escalation: given a bulkhead that is restarted with its partitions at any step of a transaction, then each caller gets one response "
+    "and the "
+    "invariants hold") {
   for (std::uint16_t context = 0; context < 3; ++context) {
     for (int step = 0, left = 1; left > 0; ++step) {
       CAPTURE(context, step);
@@ -133,8 +133,9 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "escalation: given a node that gives up at any step of a chain, when it starts again, then each caller gets one response and the books "
-    "balance") {
+    "escalation: given a node that gives up at any step of a transaction, when it starts again, then each caller gets one response and the "
+    "invariants "
+    "hold") {
   for (int step = 0, left = 1; left > 0; ++step) {
     CAPTURE(step);
     auto s = few_partitions();

@@ -17,7 +17,7 @@ namespace {
 // Expires the snapshot once, at the n-th read of one table.
 class impatient_store final : public observed_store {
  public:
-  impatient_store() : observed_store(storage::make_memory_store(), [this](read_kind, table t) { look(t); }) {}
+  impatient_store() : observed_store(storage::make_memory_store(), [this](read_kind, table t) { inspect(t); }) {}
 
   void expire(table t, int nth) {
     in_ = t;
@@ -26,7 +26,7 @@ class impatient_store final : public observed_store {
   bool expired() const { return left_ <= 0; }
 
  private:
-  void look(table t) {
+  void inspect(table t) {
     if (t == in_ && left_ > 0 && --left_ == 0) throw storage::storage_error(storage::storage_errc::expired, "it took too long; ask again.");
   }
 
@@ -67,7 +67,7 @@ TEST_CASE("expired snapshot: given a query that takes too long, then its caller 
   node_on_impatience n;
   (void)n.ask("account", {}, deposit{1, "a"});
   const collection_ref accounts{false, 0};
-  const auto refusal_of = [&](const std::function<void()>& query) {
+  const auto rejection_of = [&](const std::function<void()>& query) {
     n.kept->expire(table::state, 1);
     try {
       query();
@@ -75,8 +75,8 @@ TEST_CASE("expired snapshot: given a query that takes too long, then its caller 
     FAIL("it was answered");
     return rejection{};
   };
-  for (const auto& why : {refusal_of([&] { (void)n.node().get(accounts, 1); }), refusal_of([&] { (void)n.node().list(accounts, {}); }),
-                          refusal_of([&] { (void)n.node().causal_tree(0, 1)->write(); })}) {
+  for (const auto& why : {rejection_of([&] { (void)n.node().get(accounts, 1); }), rejection_of([&] { (void)n.node().list(accounts, {}); }),
+                          rejection_of([&] { (void)n.node().causal_tree(0, 1)->write(); })}) {
     CHECK(why.kind == rejection_kind::overloaded);
     CHECK(why.detail == "it took too long; ask again.");
     CHECK(why.retry_after_ms > 0);

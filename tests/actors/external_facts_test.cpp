@@ -45,7 +45,7 @@ TEST_CASE("facts: facts are accepted while their context is stopped, until the o
   const auto first = send_fact(n, 1, "delivered"), second = send_fact(n, 1, "returned");
   n.run_until_idle();
   CHECK(first->ok());
-  CHECK(second->answer->refused->kind == rejection_kind::overloaded);
+  CHECK(second->answer->rejected->kind == rejection_kind::overloaded);
   n.switch_context("parcel", true);
   n.run_until_idle();
   CHECK(n.results_of(1) == "booked a, delivered, ");
@@ -60,11 +60,11 @@ TEST_CASE("facts: a fact that the decider rejects becomes a dead letter") {
   CHECK(n.node().dead_letters({}).at(0)["error"] == "Nobody wants this parcel.");
 }
 
-TEST_CASE("facts: one for a number that does not exist is a dead letter, and allocates no number") {
-  const auto number = GENERATE(std::uint64_t{0}, std::uint64_t{1000}, UINT64_MAX);
+TEST_CASE("facts: one for an id that does not exist is a dead letter, and allocates no id") {
+  const auto parcel_id = GENERATE(std::uint64_t{0}, std::uint64_t{1000}, UINT64_MAX);
   shipping_node n;
   n.book("a");
-  const auto sent = send_fact(n, number, "delivered");
+  const auto sent = send_fact(n, parcel_id, "delivered");
   n.run_until_idle();
   CHECK(sent->ok());
   CHECK(resolve_only_letter(n, backlog_action::retry)->detail.ends_with("its receiver does not exist."));

@@ -46,7 +46,7 @@ bool fail_at(const scenario& story, std::uint64_t nth, const kind_of_failure& ho
   for (const auto& p : all) answers_then.push_back(p->answers);
   const auto late = n.send(n.system().contexts[0].name, 1, cafeteria::cancel_order{});
   CHECK(late->answers == 1);
-  CHECK(late->answer->refused->kind == rejection_kind::stopped);
+  CHECK(late->answer->rejected->kind == rejection_kind::stopped);
   n.crash_and_replace_store(disk);
   n.run_until_idle();
   CHECK(n.node().ready());

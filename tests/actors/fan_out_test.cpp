@@ -1,193 +1,197 @@
-// Decisions that ask several partners, policies that tell several, and actions that a state does not offer.
+// tell_all: each aggregate that a finder finds gets the command, in all shards, a page at a time.
 #include <crema/system_builder.hpp>
-#include "tests/actors/scenarios.hpp"
+
+#include "actors/supervision/services.hpp"
+#include "storage/tables/build_state.hpp"
+#include "tests/actors/health.hpp"
+#include "tests/actors/stepped_shards.hpp"
 
 namespace crema::fan_out_test {
 
 using namespace crema::testing;
+using namespace std::chrono_literals;
 
-struct place {
-  std::int64_t place = 0;
-  static field_list fields() { return {field<&place::place>("place")}; }
+struct shelf {
+  std::string colour;
+  std::int64_t size = 0;
+  static field_list fields() { return {field<&shelf::colour>("colour"), field<&shelf::size>("size")}; }
 };
-struct places {
-  std::vector<std::int64_t> places;
-  static field_list fields() { return {field<&places::places>("places").items(0, 8)}; }
+struct visits {
+  std::int64_t told = 0;
+  static field_list fields() { return {field<&visits::told>("told")}; }
 };
-struct taken {
-  bool taken = false;
-  static field_list fields() { return {field<&taken::taken>("taken")}; }
-};
+struct box : state<"box", shelf, visits> {};
+struct box_made : event<"BoxMade", shelf> {};
+struct box_counted : event<"BoxCounted", visits> {};
+struct make_box : command<"make_box", shelf> {};
+struct count_box : command<"count_box", shelf> {};
+result<outcome> decide(const box&, const make_box& c, const given&) { return record_event<box_made>(c); }
+result<outcome> decide(const box& s, const count_box&, const given&) { return record_event<box_counted>(visits{s.told + 1}); }
 
-struct seat : state<"seat", place, taken> {};
-struct seat_changed : event<"SeatChanged", place, taken> {};
-struct take_seat : command<"take_seat", place> {};
-struct look_at_seat : command<"look_at_seat"> {};
-struct free_seat : command<"free_seat", place> {};
+struct inventory : state<"inventory"> {};
+struct inventory_begun : event<"InventoryBegun", shelf> {};
+void evolve(inventory&, const inventory_begun&) {}
+struct begin_inventory : command<"begin_inventory", shelf> {};
+result<outcome> decide(const inventory&, const begin_inventory& c, const given&) { return record_event<inventory_begun>(c); }
 
-result<outcome> decide(const seat& s, const take_seat& c, const given&) {
-  if (s.taken) return rejection::conflict("Seat " + std::to_string(c.place) + " is taken.");
-  return record_event<seat_changed>(c, taken{true});
-}
-result<outcome> decide(const seat&, const free_seat& c, const given&) { return record_event<seat_changed>(c, taken{false}); }
-result<outcome> decide(const seat& s, const look_at_seat&, const given&) { return nothing().answering<seat_changed>(s); }
+using policy = std::function<void(policy_builder<inventory_begun>)>;
+void red_ones(policy_builder<inventory_begun> p) { p.tell_all<count_box>("findByColour", "red"); }
 
-struct party : state<"party", places, taken> {};
-struct seated : event<"Seated", places, taken> {};
-struct left : event<"Left", places, taken> {};
-struct seat_party : command<"seat_party", places> {};
-struct seat_couple : command<"seat_couple", place> {};
-struct seat_critic : command<"seat_critic", place> {};
-struct leave : command<"leave"> {};
-
-auto ask_for(std::int64_t number) { return ask(take_seat{number}).at(number); }
-
-outcome seated_as_replied(const given& g) {
-  places replied;
-  for (const auto& changed : g.replies_of<seat_changed>()) replied.places.push_back(changed.place);
-  return record_event<seated>(replied, taken{true});
-}
-result<outcome> decide(const party&, const seat_party& c, const given& g) {
-  if (g.replies.empty()) return ask_each(c.places, ask_for);
-  return seated_as_replied(g);
-}
-result<outcome> decide(const party&, const seat_couple& c, const given& g) {
-  if (g.replies.empty()) return ask_all(ask_for(c.place), ask_for(c.place + 1));
-  return seated_as_replied(g);
-}
-result<outcome> decide(const party&, const seat_critic& c, const given& g) {
-  if (g.replies.empty()) return ask_all(ask_for(c.place), ask(look_at_seat{}).at(c.place));
-  return seated_as_replied(g);
-}
-result<outcome> decide(const party& s, const leave&, const given&) { return record_event<left>(s, taken{false}); }
-
-system_declaration theatre() {
-  system_builder s("theatre");
-  s.context<seat>("seat", "seat", "seats").handles<take_seat, free_seat, look_at_seat>().records<seat_changed>();
-  s.context<party>("party", "party", "parties")
-      .handles<seat_party, seat_couple, seat_critic, leave>()
-      .records<seated, left>()
-      .asks<take_seat, look_at_seat>()
-      .on_action<leave>("leave", &party::taken);
-  s.whenever<left>()
-      .tell_each<free_seat>([](const left& e) {
-        std::vector<free_seat> all;
-        for (const auto number : e.places) all.push_back({number});
-        return all;
-      })
-      .at(&free_seat::place);
+system_declaration warehouse(const policy& declare = red_ones, bool is_keyed = false, bool has_finders = true) {
+  system_builder s("warehouse");
+  auto boxes = s.context<box>("box", "box", "boxes").handles<make_box, count_box>().records<box_made, box_counted>();
+  if (has_finders) boxes.finder("findByColour", &box::colour).finder_up_to("findUpTo", &box::size);
+  if (is_keyed) boxes.keyed_by<make_box>([](const make_box& c) { return std::to_string(c.size); });
+  s.context<inventory>("inventory", "inventory", "inventories").handles<begin_inventory>().records<inventory_begun>();
+  declare(s.whenever<inventory_begun>());
   return std::move(s).build();
 }
 
-using numbers = std::vector<std::int64_t>;
-
-seat_party party_at(numbers wanted) { return compose<seat_party>(places{std::move(wanted)}); }
-
-numbers taken_seats(stepped_node& n) {
-  numbers all;
-  for (const auto& [id, s] : all_rows<seat>(n, "seat"))
-    if (s.taken) all.push_back(static_cast<std::int64_t>(id));
-  return all;
+actors::runtime_settings small_pages() {
+  actors::runtime_settings s;
+  s.fan_out_page_size = 2;
+  return s;
 }
 
-TEST_CASE("fan-out: given parties that want the same seat, in any order of the actors, then each has all of its seats or none") {
-  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
-    INFO("seed " << seed);
-    stepped_node n(theatre(), few_partitions());
-    n.run_until_idle();
-    const std::vector<numbers> wanted{{7, 3, 5}, {5, 9}, {1, 2}};
-    const answers all{n.send("party", {}, party_at(wanted[0])), n.send("party", {}, party_at(wanted[1])),
-                      n.send("party", {}, seat_couple{1})};
-    rng random(seed);
-    settle_in_any_order(n, random);
+// Boxes of the sizes 12 down to 1; each fourth is blue.
+struct stock : stepped_shards {
+  explicit stock(layout in, system_declaration system = warehouse()) : stepped_shards(std::move(system), small_pages(), in) {
+    for (shard_id size = 12; size > 0; --size)
+      REQUIRE_FALSE(shard_of("box", size).ask("box", {}, compose<make_box>(shelf{size % 4 == 0 ? "blue" : "red", size})).rejected);
+  }
+  // Runs only until the fan-out's start is durable.
+  void begin(std::int64_t size = 0) {
+    const auto sent = shard_of("inventory").send("inventory", {}, compose<begin_inventory>(shelf{"any", size}));
+    while (!sent->done()) REQUIRE(step());
+  }
+  // How many commands each box received, by size.
+  std::string told() {
+    wait(600ms, 20ms);
+    check_at_rest();
+    std::string all(12, '?');
+    for (const auto& [id, b] : rows<box>("box")) all.at(static_cast<std::size_t>(b.size - 1)) = static_cast<char>('0' + b.told);
+    return all;
+  }
+};
 
-    numbers promised;
-    for (std::size_t i = 0; i < all.size(); ++i) {
-      REQUIRE(all[i]->answers == 1);
-      if (!all[i]->ok()) continue;
-      CHECK(all[i]->answer->resource.row.as<party>()->places == wanted[i]);  // the replies are in the order of the asks
-      promised.insert(promised.end(), wanted[i].begin(), wanted[i].end());
-    }
-    std::ranges::sort(promised);
-    CHECK(count_ok(all) == 2);
-    CHECK(taken_seats(n) == promised);
+TEST_CASE("fan-out: each aggregate that the finder returns gets the command once, in every shard") {
+  stock n(GENERATE(layouts()));
+  n.begin();
+  CHECK(n.told() == "111011101110");
+  n.begin();
+  n.begin();
+  CHECK(n.told() == "333033303330");
+}
+
+TEST_CASE("fan-out: given a former fan-out sender that registers late, then its successor still gets the fan-out") {
+  stock n(1);
+  auto& slot = n[0].shared().directory.fan_out_sender(0);
+  const auto former = slot.get();
+  caf::anon_send_exit(former, caf::exit_reason::kill);
+  n.wait(600ms, 20ms);
+  slot.set(former);
+  n.begin();
+  CHECK(n.told() == "111011101110");
+}
+
+TEST_CASE("fan-out: the finder may have an upper bound from the command, and the aggregates may have keys") {
+  stock n(1, warehouse([](auto p) { p.template tell_all<count_box>("findUpTo", &count_box::size); }, true));
+  n.begin(7);
+  CHECK(n.told() == "111111100000");
+}
+
+TEST_CASE("fan-out: one command may be sent with several arguments and finders, even across a change of shards") {
+  stock n(2, warehouse([](policy_builder<inventory_begun> p) {
+            p.tell_all<count_box>("findByColour", "red").tell_all<count_box>("findByColour", "blue").tell_all<count_box>("findUpTo", 3);
+          }));
+  n.begin();
+  if (GENERATE(false, true)) n.restore(3);
+  CHECK(n.told() == "222111111111");
+}
+
+TEST_CASE("fan-out: a crash or a restore at any step neither skips nor repeats an aggregate, and a change of shards skips none") {
+  const auto trouble = GENERATE(as<std::string>(), "crash", "restore", "other shards");
+  for (int steps = 0, left = 1; left > 0; steps += 7) {
+    CAPTURE(trouble, steps);
+    stock n(2);
+    n.begin();
+    for (int i = 0; i < steps && left > 0; ++i)
+      if (!n.step()) left = 0;
+    if (trouble == "crash") n.crash();
+    if (trouble == "restore") n.restore(2);
+    if (trouble == "other shards")
+      for (const shard_id shards : {3U, 2U}) n.restore(shards);
+    auto told = n.told();
+    if (trouble == "other shards") std::ranges::replace(told, '2', '1');
+    CHECK(told == "111011101110");
   }
 }
 
-TEST_CASE("fan-out: given several rejections, in any order of the actors, then the caller gets that of the first ask") {
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    stepped_node n(theatre(), few_partitions());
-    n.run_until_idle();
-    REQUIRE_FALSE(n.ask("party", {}, party_at({2, 3})).refused);
-    const auto sent = n.send("party", {}, party_at({1, 3, 2}));
-    rng random(seed);
-    settle_in_any_order(n, random);
-    CHECK(sent->answer.value().refused.value().detail == "Seat 3 is taken.");
-    CHECK(taken_seats(n) == numbers{2, 3});
-  }
-}
-
-TEST_CASE("fan-out: given one refusal while another ask is open, when the caller asks for that other seat at once, then it is free") {
-  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
-    INFO("seed " << seed);
-    stepped_node n(theatre(), few_partitions());
-    n.run_until_idle();
-    REQUIRE_FALSE(n.ask("party", {}, party_at({2})).refused);
-    command_request first;
-    first.context = n.system().context_named("party").index;
-    first.command = value::of(party_at({2, 1}));
-    std::shared_ptr<stepped_node::pending> second;
-    n.node().ask(first, [&](const command_response& a) { second = a.refused ? n.send("party", {}, party_at({1})) : nullptr; });
-    rng random(seed);
-    settle_in_any_order(n, random);
-    REQUIRE(second);
-    CHECK(second->ok());
-    CHECK(taken_seats(n) == numbers{1, 2});
-  }
-}
-
-TEST_CASE("fan-out: given two asks to one aggregate, of which the second records nothing, then the second sees the first one's step") {
-  stepped_node n(theatre(), few_partitions());
-  n.run_until_idle();
-  const auto answer = n.ask("party", {}, seat_critic{3});
-  REQUIRE_FALSE(answer.refused);
-  CHECK(answer.resource.row.as<party>()->places == numbers{3, 3});
-}
-
-TEST_CASE("fan-out: given no partners to ask, then the command fails instead of succeeding without an event") {
-  stepped_node n(theatre(), few_partitions());
-  n.run_until_idle();
-  const auto sent = n.send("party", {}, party_at({}));
-  n.advance(std::chrono::seconds(4));
-  REQUIRE(sent->done());
-  CHECK_FALSE(sent->ok());
-}
-
-TEST_CASE("fan-out: given a policy with several receivers, when the node crashes before delivery, then each gets the command once") {
-  stepped_node n(theatre(), few_partitions());
-  n.run_until_idle();
-  const auto id = n.ask("party", {}, party_at({4, 8, 15})).resource.id;
-  REQUIRE_FALSE(n.ask("party", {}, party_at({16})).refused);
-  n.switch_context("seat", false);
-  REQUIRE_FALSE(n.ask("party", id, leave{}).refused);
+TEST_CASE("fan-out: the next page waits until the aggregates have handled half of the last") {
+  stock n(1);
+  for (std::uint16_t p = 0; p < 2; ++p) n[0].shared().directory.partition({0, p}).set({});  // their messages wait on disk
+  n.begin();
+  n.wait(200ms, 10ms);
+  CHECK(n.rows_in(storage::table::outbox) == 3);  // a page, and the rest of the fan-out
   n.crash();
-  n.run_until_idle();
-  n.switch_context("seat", true);
-  n.run_until_idle();
-  CHECK(taken_seats(n) == numbers{16});
-  CHECK(std::ranges::count(n.event_names(), "SeatChanged") == 4 + 3);
+  CHECK(n.told() == "111011101110");
 }
 
-TEST_CASE("actions: given a state that does not offer one, then a request is refused, though its rule would accept it") {
-  stepped_node n(theatre(), few_partitions());
-  n.run_until_idle();
-  const auto id = n.ask("party", {}, party_at({1})).resource.id;
-  REQUIRE_FALSE(n.ask("party", id, leave{}).refused);
-  const auto again = n.ask("party", id, leave{});
-  REQUIRE(again.refused);
-  CHECK(again.refused->kind == rejection_kind::conflict);
-  CHECK(again.refused->detail == "In its current state, party 1 does not offer 'leave'. Its _links name the actions that it offers.");
-  CHECK(std::ranges::count(n.event_names(), "Left") == 1);
+TEST_CASE("fan-out: a fan-out waits for a finder that is being built") {
+  auto settings = small_pages();
+  settings.build_step_size = 1;
+  auto before = std::make_unique<stepped_node>(warehouse([](auto) {}, false, false), settings);
+  before->run_until_idle();
+  for (int size = 1; size <= 20; ++size) REQUIRE_FALSE(before->ask("box", {}, compose<make_box>(shelf{"red", size})).rejected);
+  const auto disk = before->disk();
+  before.reset();
+  stepped_node n(warehouse(), settings, disk);
+  while (!n.node().ready()) REQUIRE(n.step());
+  REQUIRE_FALSE(storage::unfinished_builds(*disk->read()).empty());
+  REQUIRE_FALSE(n.ask("inventory", {}, compose<begin_inventory>(shelf{"any"})).rejected);
+  n.advance(2s);
+  for (std::uint64_t id = 1; id <= 20; ++id) CHECK(n.row<box>("box", id)->told == 1);
+}
+
+TEST_CASE("fan-out: a fan-out whose arguments an upgrade has changed is a dead letter, whose replay begins anew") {
+  auto before = std::make_unique<stepped_node>(warehouse(), small_pages());
+  before->run_until_idle();
+  REQUIRE_FALSE(before->ask("box", {}, compose<make_box>(shelf{"blue"})).rejected);
+  const auto sent = before->send("inventory", {}, compose<begin_inventory>(shelf{"any"}));
+  while (!sent->done()) REQUIRE(before->step());
+  const auto disk = before->disk();
+  before.reset();
+  stepped_node n(warehouse([](policy_builder<inventory_begun> p) { p.tell_all<count_box>("findByColour", "blue"); }), small_pages(), disk);
+  n.advance(1s);
+  CHECK_THAT(overdue_jobs(n), Catch::Contains("fanOuts/box: The fan-out 'count_box' has ended early"));
+  n.crash();
+  n.advance(1s);
+  CHECK(n.rows_in(storage::table::deadletters) == 1);
+  CHECK(n.row<box>("box", 1)->told == 0);
+  n.node().change_backlog({backlog::dead_letters, backlog_action::retry}, [](const auto&) {});
+  n.advance(1s);
+  CHECK(n.rows_in(storage::table::deadletters) == 0);
+  CHECK(n.row<box>("box", 1)->told == 1);
+}
+
+TEST_CASE("fan-out: a mistake in the declaration is named") {
+  using builder = policy_builder<inventory_begun>;
+  CHECK_THROWS_WITH(warehouse([](builder p) { p.tell_all<count_box>("findAll"); }), Catch::Contains("needs a finder 'findAll' of 'box'"));
+  CHECK_THROWS_WITH(warehouse([](builder p) { p.tell_all<count_box>("findUpTo"); }), Catch::Contains("needs 1 arguments"));
+  CHECK_THROWS_WITH(warehouse([](builder p) { p.tell_all<count_box>("findUpTo", "red"); }), Catch::Contains("not a value of 'size'"));
+}
+
+TEST_CASE("background jobs: a fan-out that makes no progress is overdue after ten minutes") {
+  stock n(1);
+  n[0].switch_context("box", false);
+  n.begin();
+  n.wait(9min, 1min);
+  CHECK(overdue_jobs(n[0]).empty());
+  n.wait(2min, 1min);
+  CHECK(overdue_jobs(n[0]) == "fanOuts/box: The context 'box' is stopped.\n");
+  n[0].switch_context("box", true);
+  CHECK(n.told() == "111011101110");
+  CHECK(overdue_jobs(n[0]).empty());
 }
 
 }  // namespace crema::fan_out_test

@@ -1,4 +1,5 @@
-// Each kind of fault on a whole node in virtual time: it fires and is counted, the node recovers after its removal, and the books balance.
+// Each kind of fault on a whole node in virtual time: it fires and is counted, the node recovers after its removal, and the invariants
+// hold.
 #include <caf/send.hpp>
 #include <nlohmann/json.hpp>
 
@@ -40,7 +41,7 @@ void heal(stepped_node& n) {
 
 void open_accounts(stepped_node& n, int count) {
   n.run_until_idle();
-  for (int i = 0; i < count; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{100, "open"}).refused);
+  for (int i = 0; i < count; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{100, "open"}).rejected);
 }
 
 std::string shadow_tags(stepped_node& n, std::uint64_t id) {
@@ -52,9 +53,9 @@ std::string shadow_tags(stepped_node& n, std::uint64_t id) {
 
 TEST_CASE("faults: given a node on which they are not enabled, then none is taken and the hint says how") {
   stepped_node n(test_system(), few_partitions());
-  const auto refused = n.node().add_fault({{"target", "account"}, {"kind", "throw"}});
-  REQUIRE_FALSE(refused);
-  CHECK_THAT(refused.why().detail, Catch::Contains("faults.enabled"));
+  const auto rejected = n.node().add_fault({{"target", "account"}, {"kind", "throw"}});
+  REQUIRE_FALSE(rejected);
+  CHECK_THAT(rejected.why().detail, Catch::Contains("faults.enabled"));
   CHECK(n.node().inspect("faults").empty());
 }
 
@@ -71,7 +72,7 @@ TEST_CASE("faults: given an aggregate that crashes three times, then its message
   CHECK(n.shared().contexts[0].restarts == 3);
   CHECK(n.shared().contexts[0].dead_letters == 0);
   CHECK(n.node().metrics().find("crema_faults_fired_total{kind=\"crash\"} 3") != std::string::npos);
-  REQUIRE_FALSE(n.ask("account", 2, deposit{5, "b"}).refused);
+  REQUIRE_FALSE(n.ask("account", 2, deposit{5, "b"}).rejected);
   check_accounts(n);
   check_at_rest(n);
 }
@@ -85,7 +86,7 @@ TEST_CASE("faults: given a receiver that crashes nine times on a message, then a
   const auto first = n.send("account", 1, deposit{5, "a"});
   for (int ms = 0; ms < 400 && fired(n, id) < 9; ++ms) n.advance(milliseconds(1));
   REQUIRE(fired(n, id) == 9);
-  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "b"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "b"}).rejected);
   heal(n);
   CHECK(first->ok());
   CHECK(shadow_tags(n, 1) == "open,a,b,");
@@ -94,18 +95,18 @@ TEST_CASE("faults: given a receiver that crashes nine times on a message, then a
 }
 
 TEST_CASE(
-    "faults: given a context whose handlers throw, then callers are refused and messages die as any that throws, removed, all is well") {
+    "faults: given a context whose handlers throw, then callers are rejected and messages die as any that throws, removed, all is well") {
   stepped_node n(test_system(), drill());
   open_accounts(n, 1);
   const auto id = add(n, {{"target", "account"}, {"kind", "throw"}});
   const auto p = n.send("account", 1, deposit{5, "a"});
   n.advance(milliseconds(2000));
   REQUIRE(p->answers == 1);
-  CHECK(p->answer->refused->kind == rejection_kind::failed);
+  CHECK(p->answer->rejected->kind == rejection_kind::failed);
   CHECK(fired(n, id) == n.shared().settings.poison_attempts);
   CHECK_THAT(n.node().dead_letters({}).at(0).at("error").get<std::string>(), Catch::Contains("fault " + std::to_string(id)));
   heal(n);
-  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "b"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "b"}).rejected);
   check_accounts(n);
   check_at_rest(n);
 }
@@ -121,13 +122,14 @@ TEST_CASE("faults: given a slow context, then an answer takes as long as the fau
   CHECK(p->ok());
   CHECK(fired(n, id) == 1);
   heal(n);
-  CHECK_FALSE(n.ask("account", 1, deposit{5, "b"}).refused);
+  CHECK_FALSE(n.ask("account", 1, deposit{5, "b"}).rejected);
   check_accounts(n);
   check_at_rest(n);
 }
 
 TEST_CASE(
-    "faults: given a partner that hangs, then the ask times out and leaves nothing, and the partner goes on once the fault is removed") {
+    "faults: given a participant that hangs, then the ask times out and leaves nothing, and the participant goes on once the fault is "
+    "removed") {
   stepped_node n(test_system(), drill());
   open_accounts(n, 1);
   const auto id = add(n, {{"target", "ledger"}, {"kind", "hang"}});
@@ -136,25 +138,25 @@ TEST_CASE(
   CHECK_FALSE(p->done());
   n.advance(milliseconds(200));
   REQUIRE(p->done());
-  CHECK(p->answer->refused->kind == rejection_kind::timed_out);
+  CHECK(p->answer->rejected->kind == rejection_kind::timed_out);
   CHECK(fired(n, id) == 1);
   heal(n);
   CHECK(all_rows<ledger>(n, "ledger").empty());
-  CHECK_FALSE(n.ask("account", 1, transfer{7, "u", "one"}).refused);
+  CHECK_FALSE(n.ask("account", 1, transfer{7, "u", "one"}).rejected);
   check_accounts(n);
   check_at_rest(n);
 }
 
-TEST_CASE("faults: given a full mailbox, then callers are refused at once and durable messages wait for nobody") {
+TEST_CASE("faults: given a full mailbox, then callers are rejected at once and durable messages wait for nobody") {
   stepped_node n(test_system(), drill());
   open_accounts(n, 1);
   (void)add(n, {{"target", "account/1"}, {"kind", "full"}});
   (void)add(n, {{"target", "shadow"}, {"kind", "full"}});
-  CHECK(n.ask("account", 1, deposit{5, "a"}).refused->kind == rejection_kind::overloaded);
-  CHECK_FALSE(n.ask("account", {}, deposit{5, "b"}).refused);
+  CHECK(n.ask("account", 1, deposit{5, "a"}).rejected->kind == rejection_kind::overloaded);
+  CHECK_FALSE(n.ask("account", {}, deposit{5, "b"}).rejected);
   CHECK(shadow_tags(n, 2) == "b,");
   heal(n);
-  CHECK_FALSE(n.ask("account", 1, deposit{5, "a"}).refused);
+  CHECK_FALSE(n.ask("account", 1, deposit{5, "a"}).rejected);
   check_accounts(n);
   check_at_rest(n);
 }
@@ -164,7 +166,7 @@ TEST_CASE("faults: given a link that drops everything, then durable messages arr
   open_accounts(n, 2);
   const auto id = add(n, {{"target", "account->shadow"}, {"kind", "drop"}});
   for (const auto* tag : {"a", "b", "c"})
-    for (const std::uint64_t account : {1U, 2U}) REQUIRE_FALSE(n.ask("account", account, deposit{5, tag}).refused);
+    for (const std::uint64_t account : {1U, 2U}) REQUIRE_FALSE(n.ask("account", account, deposit{5, tag}).rejected);
   n.advance(milliseconds(700));
   CHECK(shadow_tags(n, 1) == "open,");
   CHECK(n.shared().contexts[2].outbox == 6);
@@ -181,7 +183,7 @@ TEST_CASE("faults: given messages that were dropped, when the node dies, then th
   stepped_node n(test_system(), drill());
   open_accounts(n, 1);
   (void)add(n, {{"target", "account->shadow"}, {"kind", "drop"}});
-  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "a"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "a"}).rejected);
   CHECK(n.rows_in(storage::table::outbox) == 1);
   n.crash();
   n.run_until_idle();
@@ -199,10 +201,10 @@ TEST_CASE("faults: given an ask that is dropped, then its asker is told of a tim
   CHECK_FALSE(p->done());
   n.advance(milliseconds(30));
   REQUIRE(p->done());
-  CHECK(p->answer->refused->kind == rejection_kind::timed_out);
+  CHECK(p->answer->rejected->kind == rejection_kind::timed_out);
   CHECK(fired(n, id) == 1);
   CHECK(all_rows<ledger>(n, "ledger").empty());
-  CHECK_FALSE(n.ask("account", 1, transfer{7, "u", "one"}).refused);
+  CHECK_FALSE(n.ask("account", 1, transfer{7, "u", "one"}).rejected);
   check_accounts(n);
   check_at_rest(n);
 }
@@ -211,9 +213,9 @@ TEST_CASE("faults: given a link that delays one message, then the next of the sa
   stepped_node n(test_system(), drill());
   open_accounts(n, 2);
   (void)add(n, {{"target", "account->shadow"}, {"kind", "delay"}, {"delayMinMs", 50}, {"delayMaxMs", 50}, {"count", 1}});
-  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "a"}).refused);
-  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "b"}).refused);
-  REQUIRE_FALSE(n.ask("account", 2, deposit{5, "c"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "a"}).rejected);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "b"}).rejected);
+  REQUIRE_FALSE(n.ask("account", 2, deposit{5, "c"}).rejected);
   n.advance(milliseconds(40));
   CHECK(shadow_tags(n, 1) == "open,");
   CHECK(shadow_tags(n, 2) == "open,c,");
@@ -228,8 +230,8 @@ TEST_CASE("faults: given a link that repeats, then a message and an ask have the
   open_accounts(n, 1);
   const auto told = add(n, {{"target", "account->shadow"}, {"kind", "repeat"}});
   const auto asked = add(n, {{"target", "account->ledger"}, {"kind", "repeat"}});
-  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "a"}).refused);
-  REQUIRE_FALSE(n.ask("account", 1, transfer{7, "t", "one"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "a"}).rejected);
+  REQUIRE_FALSE(n.ask("account", 1, transfer{7, "t", "one"}).rejected);
   CHECK(fired(n, told) == 2);
   CHECK(fired(n, asked) == 1);
   CHECK(shadow_tags(n, 1) == "open,a,t,");
@@ -256,7 +258,7 @@ TEST_CASE("faults: given a link that reorders, then another sender's message ove
   REQUIRE(noted_of.size() == 4);
   CHECK(noted_of[2].id == 2);
   CHECK(noted_of[3].id == 1);
-  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "alone"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{5, "alone"}).rejected);
   n.advance(milliseconds(110));
   CHECK(shadow_tags(n, 1) == "open,first,alone,");
   check_accounts(n);
@@ -267,7 +269,7 @@ TEST_CASE("faults: given what keeps the faults is killed while it holds messages
   stepped_node n(test_system(), drill());
   open_accounts(n, 1);
   (void)add(n, {{"target", "account->shadow"}, {"kind", "drop"}});
-  for (const auto* tag : {"a", "b", "c"}) REQUIRE_FALSE(n.ask("account", 1, deposit{5, tag}).refused);
+  for (const auto* tag : {"a", "b", "c"}) REQUIRE_FALSE(n.ask("account", 1, deposit{5, tag}).rejected);
   caf::anon_send_exit(n.shared().directory.fault_injector.get(), caf::exit_reason::kill);
   n.run_until_idle();
   n.advance(milliseconds(100));
@@ -286,7 +288,7 @@ TEST_CASE("faults: given receivers that crash behind a link that repeats now and
     (void)add(n, {{"target", "account->shadow"}, {"kind", "repeat"}, {"rate", 0.5}, {"seed", seed}});
     (void)add(n, {{"target", "shadow"}, {"kind", "crash"}, {"rate", 0.5}, {"seed", seed + 1}});
     for (const auto* tag : {"a", "b", "c", "d"})
-      for (const std::uint64_t account : {1U, 2U}) REQUIRE_FALSE(n.ask("account", account, deposit{5, tag}).refused);
+      for (const std::uint64_t account : {1U, 2U}) REQUIRE_FALSE(n.ask("account", account, deposit{5, tag}).rejected);
     heal(n);
     CHECK(shadow_tags(n, 1) == "open,a,b,c,d,");
     check_accounts(n);
@@ -294,7 +296,7 @@ TEST_CASE("faults: given receivers that crash behind a link that repeats now and
   }
 }
 
-TEST_CASE("faults: given any supervised actor that is crashed twice, then it runs again and the books balance") {
+TEST_CASE("faults: given any supervised actor that is crashed twice, then it runs again and the invariants hold") {
   for (const auto* target : {"account/partition-0", "ledger/partition-1", "ledger/bulkhead", "account/supervisor", "desk/projector",
                              "desk/calls", "timers", "housekeeper"}) {
     CAPTURE(target);
@@ -334,7 +336,7 @@ TEST_CASE("faults: given a stalled projector, then the view stands still and cat
   stepped_node n(test_system(), drill());
   open_accounts(n, 1);
   const auto id = add(n, {{"target", "desk/projector"}, {"kind", "stall"}, {"durationMs", 400}});
-  for (int i = 0; i < 5; ++i) REQUIRE_FALSE(n.ask("account", 1, deposit{5, "a"}).refused);
+  for (int i = 0; i < 5; ++i) REQUIRE_FALSE(n.ask("account", 1, deposit{5, "a"}).rejected);
   n.advance(milliseconds(300));
   CHECK(n.view_row<statement>(0, 1)->sum == 100);
   CHECK(fired(n, id) == 1);
@@ -390,17 +392,17 @@ TEST_CASE(
   const auto began = n.clock().steady_ms();
   const auto until = [&](std::int64_t ms) { n.advance(milliseconds(began + ms - n.clock().steady_ms())); };
   const auto rang = [&](const char* tag) { return times(n.row<account>("account", 1)->tags, tag); };
-  REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "first"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "first"}).rejected);
   const auto id = add(n, {{"target", "node"}, {"kind", "jump"}, {"byMs", 40 * 24 * 3'600'000LL}});
   until(5'000);
   CHECK(rang(",first,") == 0);  // the jump has not persisted yet
-  REQUIRE_FALSE(n.ask("account", 1, remind_later{14'000, "between"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, remind_later{14'000, "between"}).rejected);
   until(18'000);
   CHECK(rang(",between,") == 0);
   until(20'000);
   CHECK(rang(",between,") == 1);
   CHECK(rang(",first,") == 1);
-  REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "second"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "second"}).rejected);
   CHECK(n.shared().time.jumped_ms() > 0);
   CHECK(testing::health_of(n)["clock"]["jumps"] == 1);
   CHECK(fired(n, id) == 1);
@@ -412,7 +414,7 @@ TEST_CASE(
   until(203'000);
   CHECK(rang(",second,") == 1);
   // A timestamp in the future does not affect later records.
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "today"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "today"}).rejected);
   CHECK(n.shared().records.last() == n.clock().wall());
   CHECK_FALSE(testing::health_of(n)["clock"].contains("recordsAheadMs"));
   check_at_rest(n);
@@ -422,7 +424,7 @@ TEST_CASE("faults: given a wall clock that is wrong for a while, then a timer th
   stepped_node n(test_system(), drill());
   open_accounts(n, 1);
   const auto began = n.clock().steady_ms();
-  REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "due"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "due"}).rejected);
   (void)add(n, {{"target", "node"}, {"kind", "jump"}, {"byMs", GENERATE(-3'600'000, 50'000)}});
   n.advance(milliseconds(20'000));
   heal(n);
@@ -439,7 +441,7 @@ TEST_CASE("faults: given a zombie, then liveness fails while orders go on, until
   open_accounts(n, 1);
   (void)add(n, {{"target", "node"}, {"kind", "zombie"}});
   CHECK_FALSE(n.node().live());
-  CHECK_FALSE(n.ask("account", 1, deposit{5, "a"}).refused);
+  CHECK_FALSE(n.ask("account", 1, deposit{5, "a"}).rejected);
   heal(n);
   CHECK(n.node().live());
   CHECK(n.killed == 0);
@@ -447,7 +449,7 @@ TEST_CASE("faults: given a zombie, then liveness fails while orders go on, until
   CHECK(n.killed == 1);
 }
 
-TEST_CASE("faults: given any link, any kind and any seed, when it strikes half the time, then each has one answer and the books balance",
+TEST_CASE("faults: given any link, any kind and any seed, when it strikes half the time, then each has one answer and the invariants hold",
           "[nightly]") {
   for (const auto& story : all_scenarios())
     for (const auto& sender : used_contexts(story.system()))
@@ -470,7 +472,8 @@ TEST_CASE("faults: given any link, any kind and any seed, when it strikes half t
           }
 }
 
-TEST_CASE("faults: given any context, when its handlers crash, throw, hang and are slow, then each has one answer and the books balance") {
+TEST_CASE(
+    "faults: given any context, when its handlers crash, throw, hang and are slow, then each has one answer and the invariants hold") {
   for (const auto& story : all_scenarios())
     for (const auto& context : used_contexts(story.system()))
       for (const auto* kind : {"crash", "throw", "slow", "hang"})

@@ -62,7 +62,7 @@ TEST_CASE("fault target: each form names what it says") {
   }
 }
 
-TEST_CASE("fault target: what names nothing is refused with what there is") {
+TEST_CASE("fault target: what names nothing is rejected with what there is") {
   const auto why = [](std::string_view text) {
     const auto t = parse_target(text, system_of_accounts(), 2);
     REQUIRE_FALSE(t);
@@ -80,30 +80,30 @@ TEST_CASE("fault target: what names nothing is refused with what there is") {
   CHECK_THAT(why(""), Catch::Contains("not a context"));
 }
 
-TEST_CASE("fault: what does not fit together is refused with the field and the fix") {
-  const auto refused = [](const json& fields, const char* field, const char* fix) {
+TEST_CASE("fault: what does not fit together is rejected with the field and the fix") {
+  const auto rejected = [](const json& fields, const char* field, const char* fix) {
     const auto why = bad(fields);
     CHECK(why.field == field);
     CHECK_THAT(why.detail, Catch::Contains(fix));
   };
-  refused({{"kind", "slow"}}, "target", "required");
-  refused({{"target", "account"}}, "kind", "required");
-  refused({{"target", "account"}, {"kind", "slwo"}}, "kind", "did you mean 'slow'?");
-  refused({{"target", "account"}, {"kind", "throw"}, {"rates", 1}}, "rates", "did you mean 'rate'?");
-  refused({{"target", "account"}, {"kind", "slow"}}, "delayMaxMs", "such as 620");
-  refused({{"target", "account"}, {"kind", "slow"}, {"delayMinMs", 5}, {"delayMaxMs", 4}}, "delayMaxMs", "at least delayMinMs");
-  refused({{"target", "account"}, {"kind", "throw"}, {"delayMaxMs", 4}}, "delayMaxMs", "leave it out");
-  refused({{"target", "account"}, {"kind", "throw"}, {"rate", 0}}, "rate", "above 0");
-  refused({{"target", "account"}, {"kind", "throw"}, {"rate", 2}}, "rate", "between 0 and 1");
-  refused({{"target", "account"}, {"kind", "drop"}}, "target", "order->payment");
-  refused({{"target", "account->shadow"}, {"kind", "hang"}}, "target", "payment/17");
-  refused({{"target", "account/supervisor"}, {"kind", "slow"}, {"delayMaxMs", 4}}, "target", "the journal");
-  refused({{"target", "account/supervisor"}, {"kind", "stall"}}, "target", "projector");
-  refused({{"target", "account"}, {"kind", "torn"}}, "target", "must be the journal");
-  refused({{"target", "node"}, {"kind", "jump"}}, "byMs", "3600000");
-  refused({{"target", "node"}, {"kind", "zombie"}, {"byMs", 1}}, "byMs", "only to jump");
-  refused({{"target", "node"}, {"kind", "zombie"}, {"count", 1}}, "count", "leave it out");
-  refused({{"target", "node"}, {"kind", "kill"}, {"rate", 0.5}}, "rate", "leave it out");
+  rejected({{"kind", "slow"}}, "target", "required");
+  rejected({{"target", "account"}}, "kind", "required");
+  rejected({{"target", "account"}, {"kind", "slwo"}}, "kind", "did you mean 'slow'?");
+  rejected({{"target", "account"}, {"kind", "throw"}, {"rates", 1}}, "rates", "did you mean 'rate'?");
+  rejected({{"target", "account"}, {"kind", "slow"}}, "delayMaxMs", "such as 620");
+  rejected({{"target", "account"}, {"kind", "slow"}, {"delayMinMs", 5}, {"delayMaxMs", 4}}, "delayMaxMs", "at least delayMinMs");
+  rejected({{"target", "account"}, {"kind", "throw"}, {"delayMaxMs", 4}}, "delayMaxMs", "leave it out");
+  rejected({{"target", "account"}, {"kind", "throw"}, {"rate", 0}}, "rate", "above 0");
+  rejected({{"target", "account"}, {"kind", "throw"}, {"rate", 2}}, "rate", "between 0 and 1");
+  rejected({{"target", "account"}, {"kind", "drop"}}, "target", "order->payment");
+  rejected({{"target", "account->shadow"}, {"kind", "hang"}}, "target", "payment/17");
+  rejected({{"target", "account/supervisor"}, {"kind", "slow"}, {"delayMaxMs", 4}}, "target", "the journal");
+  rejected({{"target", "account/supervisor"}, {"kind", "stall"}}, "target", "projector");
+  rejected({{"target", "account"}, {"kind", "torn"}}, "target", "must be the journal");
+  rejected({{"target", "node"}, {"kind", "jump"}}, "byMs", "3600000");
+  rejected({{"target", "node"}, {"kind", "zombie"}, {"byMs", 1}}, "byMs", "only to jump");
+  rejected({{"target", "node"}, {"kind", "zombie"}, {"count", 1}}, "count", "leave it out");
+  rejected({{"target", "node"}, {"kind", "kill"}, {"rate", 0.5}}, "rate", "leave it out");
 }
 
 TEST_CASE("fault: what is taken is listed as it was said, with what was filled in") {

@@ -120,7 +120,7 @@ struct bank : testing::stepped_shards {
   std::optional<rejection> deposit(std::uint64_t id) {
     const auto sent = owning_shard("account", id).send("account", id, compose<add>(amount{1}));
     wait(100ms);
-    return sent->answer.value().refused;
+    return sent->answer.value().rejected;
   }
   bool is_fenced(std::uint64_t id) {
     const auto why = deposit(id);
@@ -151,7 +151,7 @@ struct bank : testing::stepped_shards {
     auto ids = json::array();
     for (const auto& item : items()) ids.push_back(item.at("id"));
     for (shard_id s = 0; s < size(); ++s)
-      (*this)[s].node().take_settlement_step({{"step", "close"}, {"ids", ids}, {"writesOff", true}}, [](const auto&) {});
+      (*this)[s].node().run_settlement_step({{"step", "close"}, {"ids", ids}, {"writesOff", true}}, [](const auto&) {});
     wait(3s);
     REQUIRE(items().empty());
   }
@@ -216,7 +216,9 @@ TEST_CASE("fences: given lost steps, then the item shows what survives, and its 
   CHECK(b.rows_in(storage::table::deadletters) == 0);
 }
 
-TEST_CASE("fences: given a lost root that one partner knows to have committed, then the other records its step, and none is repeated") {
+TEST_CASE(
+    "fences: given a lost coordinator that one participant knows to have committed, then the other records its step, and none is "
+    "repeated") {
   bank b(2);
   const auto earlier = b.snapshot("transfer");
   const auto of_ann = b.owning_shard("account", b.ann).shared().settings.place.shard;
@@ -235,7 +237,7 @@ TEST_CASE("fences: given a lost root that one partner knows to have committed, t
   CHECK((b.balance(b.ann) == 30 && b.balance(b.bob) == 170));
 }
 
-TEST_CASE("fences: given a vote whose step is lost before the root has decided, then the transaction runs again") {
+TEST_CASE("fences: given a vote whose step is lost before the coordinator has decided, then the transaction runs again") {
   bank b(2);
   auto& of_bob = b.owning_shard("account", b.bob);
   const bank::images earlier{{of_bob.shared().settings.place.shard, image_of(of_bob)}};
@@ -298,7 +300,7 @@ TEST_CASE("fences: given a lost request whose message has arrived, then its send
   const auto item = b.items().at(0);
   CHECK(item.at("fenced") == json::array({"mandate/1"}));
   CHECK(item.at("events").at(0).at("fields").at("amount") == 5);
-  CHECK(b.shard_of("mandate").ask("mandate", 1, compose<issue>(parties{}, amount{})).refused.value().kind == rejection_kind::fenced);
+  CHECK(b.shard_of("mandate").ask("mandate", 1, compose<issue>(parties{}, amount{})).rejected.value().kind == rejection_kind::fenced);
 }
 
 }  // namespace crema::fences_test

@@ -11,7 +11,7 @@ namespace crema::testing {
 /// The components of its probe.
 inline nlohmann::json health_of(stepped_node& n) { return n.node().health().components(); }
 
-/// A line for each cause: "drink is stopped (critical): {"books":["drinks"]}".
+/// A line for each cause: "drink is stopped (critical): {"invariants":["drinks"]}".
 inline std::string conditions_of(stepped_node& n) {
   std::string lines;
   for (const auto& c : without_symptoms(merge_conditions(n.node().health().conditions)))
@@ -20,12 +20,12 @@ inline std::string conditions_of(stepped_node& n) {
   return lines;
 }
 
-/// A line for each duty that health reports as overdue: "scrub: its last error".
-inline std::string overdue_duties(stepped_node& n) {
+/// A line for each background job that health reports as overdue: "scrub: its last error".
+inline std::string overdue_jobs(stepped_node& n) {
   const auto health = health_of(n);
   std::string lines;
-  for (const auto& [name, duty] : health.at("duties").at("details").items())
-    if (duty.at("status") != "UP") lines += name + ": " + duty.value("lastError", "") + "\n";
+  for (const auto& [name, job] : health.at("backgroundJobs").at("details").items())
+    if (job.at("status") != "UP") lines += name + ": " + job.value("lastError", "") + "\n";
   return lines;
 }
 

@@ -56,16 +56,16 @@ struct session : state<"session", results> {};
 struct run : command<"run", script> {};
 struct ran : event<"Ran", results> {};
 result<outcome> decide(const session&, const run& c, const given& g) {
-  results so_far;
-  for (const auto& s : g.replies_of<seen>()) so_far.results.push_back(s.amount);
+  results seen_results;
+  for (const auto& s : g.replies_of<seen>()) seen_results.results.push_back(s.amount);
   const auto& next = c.operations.at(g.replies.size());
   const auto is_multiple = [](const reference_row& r) { return r.state.as<cell>()->amount % 3 == 0; };
   if (next.verb == "r") return ask(read_cell{}).at(next.row);
   if (next.verb == "w") return ask<write_cell>(amount{next.amount}).at(next.row);
-  if (next.verb == "i") return ask<write_cell>(amount{so_far.results.back() + 1}).at(next.row);
+  if (next.verb == "i") return ask<write_cell>(amount{seen_results.results.back() + 1}).at(next.row);
   if (next.verb == "p") return ask<echo>(amount{std::ranges::count_if(g.all<cell>(), is_multiple)});
   if (next.verb == "a") return rejection::conflict("Aborted.");
-  if (next.verb == "c") return record_event<ran>(so_far);
+  if (next.verb == "c") return record_event<ran>(seen_results);
   return ask(pass_turn{});
 }
 
@@ -160,7 +160,7 @@ std::string run_history(const std::string& history, shard_id shards) {
   for (const auto& one : sent) {
     REQUIRE(one->done());
     const auto name = "T" + std::to_string(actual.results.size() + 1);
-    if (!one->ok()) CHECK(one->answer->refused->detail == "Aborted.");
+    if (!one->ok()) CHECK(one->answer->rejected->detail == "Aborted.");
     const auto& read =
         actual.results.emplace_back(one->ok() ? std::optional(one->answer->resource.row.as<session>()->results) : std::nullopt);
     std::vector<std::string> values;

@@ -15,9 +15,9 @@ using storage::outbox_ref;
 
 namespace {
 
-constexpr storage::lane here{2, 1};
+constexpr storage::outbox_queue here{2, 1};
 
-outbox_ref ref(std::uint64_t sequence, std::uint32_t index = 1, storage::lane where = here) { return {where, {sequence, index}}; }
+outbox_ref ref(std::uint64_t sequence, std::uint32_t index = 1, storage::outbox_queue where = here) { return {where, {sequence, index}}; }
 
 struct disk {
   std::unique_ptr<storage::store> store = storage::make_memory_store();
@@ -51,7 +51,7 @@ using list = std::vector<std::uint64_t>;
 
 TEST_CASE("inbox: a closed inbox drops a new message, because it is on disk") {
   inbox in(here);
-  CHECK(in.classify(ref(5)) == inbox::verdict::never);
+  CHECK(in.classify(ref(5)) == inbox::timing::never);
 }
 
 TEST_CASE("inbox: given messages on disk around the barrier, when it reads, then it gets those up to the barrier, in order, and is live") {
@@ -61,16 +61,16 @@ TEST_CASE("inbox: given messages on disk around the barrier, when it reads, then
   d.put_message(ref(15, 1, {2, 2}));
   inbox in(here);
   in.open();
-  CHECK(in.classify(ref(10)) == inbox::verdict::later);  // the barrier's position is not known yet
+  CHECK(in.classify(ref(10)) == inbox::timing::later);  // the barrier's position is not known yet
   in.barrier_passed(30);
-  CHECK(in.classify(ref(30)) == inbox::verdict::never);
-  CHECK(in.classify(ref(31)) == inbox::verdict::later);
+  CHECK(in.classify(ref(30)) == inbox::timing::never);
+  CHECK(in.classify(ref(31)) == inbox::timing::later);
   CHECK(d.read(in) == list{10, 20, 30});
   CHECK(in.state() == inbox::phase::reading);
   CHECK(d.read(in).empty());
   CHECK(in.state() == inbox::phase::live);
-  CHECK(in.classify(ref(30)) == inbox::verdict::never);
-  CHECK(in.classify(ref(31)) == inbox::verdict::now);
+  CHECK(in.classify(ref(30)) == inbox::timing::never);
+  CHECK(in.classify(ref(31)) == inbox::timing::now);
   CHECK(in.was_read(ref(30)));
   CHECK_FALSE(in.was_read(ref(31)));
 }
@@ -96,18 +96,18 @@ TEST_CASE("inbox: given too many stashed messages, when they are dropped, then a
   inbox in(here);
   in.open();
   in.barrier_passed(2);
-  CHECK(in.classify(ref(3)) == inbox::verdict::later);
+  CHECK(in.classify(ref(3)) == inbox::timing::later);
   in.overflow();
-  CHECK(in.classify(ref(4)) == inbox::verdict::never);
+  CHECK(in.classify(ref(4)) == inbox::timing::never);
   CHECK(d.read(in) == list{1, 2});
   CHECK(d.read(in).empty());
   CHECK(in.state() == inbox::phase::needs_barrier);
-  CHECK(in.classify(ref(5)) == inbox::verdict::later);
+  CHECK(in.classify(ref(5)) == inbox::timing::later);
   in.barrier_passed(4);
   CHECK(d.read(in) == list{3, 4});
   CHECK(d.read(in).empty());
   CHECK(in.state() == inbox::phase::live);
-  CHECK(in.classify(ref(5)) == inbox::verdict::now);
+  CHECK(in.classify(ref(5)) == inbox::timing::now);
 }
 
 TEST_CASE("inbox: given a live one, when it is opened again, then it reads from the beginning") {

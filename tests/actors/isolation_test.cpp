@@ -53,7 +53,7 @@ struct cafe : stepped_node {
 
 }  // namespace
 
-TEST_CASE("isolation: given a busy aggregate, then it serves what it can, refuses the rest at once, and nobody else is refused") {
+TEST_CASE("isolation: given a busy aggregate, then it serves what it can, rejects the rest at once, and nobody else is rejected") {
   const auto per_second = GENERATE(24, 40, 100);
   CAPTURE(per_second);
   auto s = with_faults();
@@ -63,7 +63,7 @@ TEST_CASE("isolation: given a busy aggregate, then it serves what it can, refuse
   n.offer(per_second);
   CHECK(count_ok(n.of_regular) >= 190);
   CHECK(count_ok(n.of_regular) <= 205);
-  const auto has_timed_out = [](const auto& p) { return p->done() && !p->ok() && p->answer->refused->kind == rejection_kind::timed_out; };
+  const auto has_timed_out = [](const auto& p) { return p->done() && !p->ok() && p->answer->rejected->kind == rejection_kind::timed_out; };
   CHECK(std::ranges::count_if(n.of_regular, has_timed_out) <= 10);
   n.check_others_are_served();
 }
@@ -94,9 +94,9 @@ TEST_CASE("isolation: the time of a call that timed out is not charged to the ne
 TEST_CASE("isolation: given several poison messages to one aggregate, then each delays the next by its own retries only") {
   plain_node n;
   const fault always("note:bad");
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "first"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "first"}).rejected);
   for (int i = 0; i < 5; ++i)
-    for (const auto* const tag : {"bad", "good"}) REQUIRE_FALSE(n.ask("account", 1, deposit{1, tag}).refused);
+    for (const auto* const tag : {"bad", "good"}) REQUIRE_FALSE(n.ask("account", 1, deposit{1, tag}).rejected);
   n.advance(5 * (10ms + 20ms + 40ms + 80ms + 10ms));
   CHECK(times(n.row<shadow>("shadow", 1)->tags, "good") == 5);
   CHECK(n.rows_in(storage::table::deadletters) == 5);
@@ -127,7 +127,7 @@ TEST_CASE("isolation: the list of actors has the worst first, and one actor open
 TEST_CASE("isolation: the list of actors has at most 100, and counts the others") {
   plain_node n;
   const auto accounts = GENERATE(100, 101);
-  for (int i = 0; i < accounts; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "d"}).refused);
+  for (int i = 0; i < accounts; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "d"}).rejected);
   json report;
   n.node().survey_actors({0}, [&](json made) { report = std::move(made); });
   n.run_until_idle();

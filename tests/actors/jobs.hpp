@@ -60,7 +60,7 @@ struct run_placed : command<"run_placed", label, plan> {};
 struct placed_ran : event<"PlacedRan", label> {};
 
 template <class Event>
-result<outcome> carry_out(const plan& p, const label& name, const given& g) {
+result<outcome> execute_plan(const plan& p, const label& name, const given& g) {
   if (p.payer != 0 && g.replies.empty()) return ask_all(ask<add>(amount{-p.moves}).at(p.payer), ask<add>(amount{p.moves}).at(p.payee));
   outcome decided = p.records ? record_event<Event>(name) : nothing();
   if (p.sets_timer && std::same_as<Event, ran>) decided = std::move(decided).then_after(std::chrono::seconds(1), wake{});
@@ -68,11 +68,11 @@ result<outcome> carry_out(const plan& p, const label& name, const given& g) {
   return std::move(decided).answering<statement>(*g.reply<balance_set>(), margin{});
 }
 
-inline result<outcome> decide(const job&, const run& c, const given& g) { return carry_out<ran>(c, c, g); }
-inline result<outcome> decide(const job& s, const rerun& c, const given& g) { return carry_out<ran>(c, s, g); }
+inline result<outcome> decide(const job&, const run& c, const given& g) { return execute_plan<ran>(c, c, g); }
+inline result<outcome> decide(const job& s, const rerun& c, const given& g) { return execute_plan<ran>(c, s, g); }
 inline result<outcome> decide(const job&, const wake&, const given&) { return record_event<ran>(label{"woken"}); }
-inline result<outcome> decide(const keyed_job&, const run_keyed& c, const given& g) { return carry_out<keyed_ran>(c, c, g); }
-inline result<outcome> decide(const placed_job&, const run_placed& c, const given& g) { return carry_out<placed_ran>(c, c, g); }
+inline result<outcome> decide(const keyed_job&, const run_keyed& c, const given& g) { return execute_plan<keyed_ran>(c, c, g); }
+inline result<outcome> decide(const placed_job&, const run_placed& c, const given& g) { return execute_plan<placed_ran>(c, c, g); }
 
 inline system_declaration declare() {
   system_builder s("jobs");

@@ -1,4 +1,4 @@
-// Any actor is killed at any moment: each caller gets one response, and the books balance.
+// Any actor is killed at any moment: each caller gets one response, and the invariants hold.
 #include <caf/scheduler/test_coordinator.hpp>
 #include <caf/send.hpp>
 
@@ -59,7 +59,7 @@ bool cut(const scenario& story, const victim& who, int step, bool with_disk) {
 /// Returns false if the exchange finished before that step.
 bool cut_and_ask_again(const victim& who, int step, std::uint64_t seed) {
   rng random(seed);
-  stepped_node n(rewards::rewards(), lanes_one_by_one());
+  stepped_node n(rewards::rewards(), queues_one_by_one());
   const auto first = begin_exchange(n);
   for (int taken = 0; taken < step; ++taken)
     if (!n.step()) return false;
@@ -89,25 +89,25 @@ void cut_everywhere(const scenario& story) {
 
 }  // namespace
 
-TEST_CASE("kill: given orders being placed, when any actor is killed at any step, then each has one answer and the books balance",
+TEST_CASE("kill: given orders being placed, when any actor is killed at any step, then each has one answer and the invariants hold",
           "[nightly]") {
   cut_everywhere(place_orders());
 }
 
-TEST_CASE("kill: given orders being canceled, when any actor is killed at any step, then each has one answer and the books balance",
+TEST_CASE("kill: given orders being canceled, when any actor is killed at any step, then each has one answer and the invariants hold",
           "[nightly]") {
   cut_everywhere(cancel_orders());
 }
 
 TEST_CASE(
-    "kill: given asks, messages and timers, when any actor is killed at any step, then each caller gets one response and the books "
-    "balance") {
+    "kill: given asks, messages and timers, when any actor is killed at any step, then each caller gets one response and the invariants "
+    "hold") {
   cut_everywhere(account_mix());
 }
 
 TEST_CASE("kill: given an uncommitted step, when its partition restarts before the commit, then the next step builds on it") {
   plain_node n;
-  REQUIRE_FALSE(n.ask("account", {}, deposit{100, "open"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{100, "open"}).rejected);
   const auto first = n.send("account", 1, deposit{10, "a"});
   const auto booking = n.send("account", 1, transfer{7, "t", "new"});
   n.run_actors();

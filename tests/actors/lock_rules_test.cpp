@@ -18,7 +18,7 @@ constexpr lock_ruling waits_for(lock_reason why) { return {lock_action::wait, wh
 constexpr lock_ruling aborts_for(lock_reason why) { return {lock_action::abort, why}; }
 
 constexpr lock_ruling runs{}, decision = waits_for(lock_reason::open_decision), waiter = waits_for(lock_reason::earlier_waiter),
-                              steps = waits_for(lock_reason::pending_steps), readers = waits_for(lock_reason::readers),
+                              steps = waits_for(lock_reason::intents), readers = waits_for(lock_reason::readers),
                               collection = waits_for(lock_reason::locked_collection), ended = aborts_for(lock_reason::transaction_ended),
                               late = aborts_for(lock_reason::deadline), overload = aborts_for(lock_reason::overload);
 constexpr auto asking = open_decision_is::asking, validating = open_decision_is::validating;
@@ -34,23 +34,27 @@ TEST_CASE("lock rules: each situation gives the ruling of the table, for a share
       {"only its own steps are pending", {.has_own_steps = true}, {runs, runs, runs}},
       {"a decision asks", {.open_decision = asking}, {runs, decision, decision}},
       {"a decision validates", {.open_decision = validating}, {decision, decision, decision}},
-      {"overlapping steps", {.meets_overlapping_steps = true}, {runs, runs, steps}},
-      {"overlapping steps that change its result", {.meets_overlapping_steps = true, .depends_on_steps = true}, {steps, steps, steps}},
-      {"overlapping steps beside its own", {.meets_overlapping_steps = true, .has_own_steps = true}, {steps, runs, steps}},
-      {"an exclusive step", {.meets_exclusive_step = true}, {runs, steps, steps}},
-      {"an exclusive step that changes its result", {.meets_exclusive_step = true, .depends_on_steps = true}, {steps, steps, steps}},
+      {"overlapping steps", {.others_have_overlapping_steps = true}, {runs, runs, steps}},
+      {"overlapping steps that change its result",
+       {.others_have_overlapping_steps = true, .depends_on_steps = true},
+       {steps, steps, steps}},
+      {"overlapping steps beside its own", {.others_have_overlapping_steps = true, .has_own_steps = true}, {steps, runs, steps}},
+      {"an exclusive step", {.others_have_exclusive_step = true}, {runs, steps, steps}},
+      {"an exclusive step that changes its result", {.others_have_exclusive_step = true, .depends_on_steps = true}, {steps, steps, steps}},
       {"it changes a reader's answer", {.changes_read = true}, {readers, readers, readers}},
       {"it changes a locked collection", {.needs_locked_collection = true}, {collection, collection, collection}},
       {"an older command waits", {.is_behind_waiter = true}, {waiter, waiter, waiter}},
-      {"an older command waits for a step", {.meets_exclusive_step = true, .is_behind_waiter = true}, {waiter, waiter, waiter}},
+      {"an older command waits for a step", {.others_have_exclusive_step = true, .is_behind_waiter = true}, {waiter, waiter, waiter}},
       // The decision may be of its own transaction, and then this wait may close a cycle.
       {"an older command waits for a decision", {.open_decision = asking, .is_behind_waiter = true}, {waiter, decision, decision}},
       {"its transaction has ended", {.transaction_has_ended = true}, {ended, ended, ended}},
       {"its last millisecond", {.time_left_ms = 1}, {runs, runs, runs}},
       {"its deadline has passed", {.transaction_has_ended = true, .time_left_ms = 0}, {late, late, late}},
-      {"the wait just fits", {.meets_exclusive_step = true, .time_left_ms = 100, .expected_wait_ms = 100}, {runs, steps, steps}},
-      {"the wait is too long", {.meets_exclusive_step = true, .time_left_ms = 100, .expected_wait_ms = 101}, {runs, overload, overload}},
-      {"a message has no deadline", {.meets_exclusive_step = true, .expected_wait_ms = 86'400'000}, {runs, steps, steps}},
+      {"the wait just fits", {.others_have_exclusive_step = true, .time_left_ms = 100, .expected_wait_ms = 100}, {runs, steps, steps}},
+      {"the wait is too long",
+       {.others_have_exclusive_step = true, .time_left_ms = 100, .expected_wait_ms = 101},
+       {runs, overload, overload}},
+      {"a message has no deadline", {.others_have_exclusive_step = true, .expected_wait_ms = 86'400'000}, {runs, steps, steps}},
   };
   for (auto [situation, request, by_mode] : table)
     for (const auto mode : {lock_mode::shared, lock_mode::overlapping, lock_mode::exclusive}) {
@@ -61,8 +65,8 @@ TEST_CASE("lock rules: each situation gives the ruling of the table, for a share
 }
 
 TEST_CASE("lock rules: the waits of one transaction's decisions have a cycle only if a path returns") {
-  const decision_id root{1}, a{2}, b{3}, c{4};
-  decision_waits waits{{root, a}, {root, b}, {a, c}, {b, c}, {a, b}};
+  const decision_id coordinator{1}, a{2}, b{3}, c{4};
+  decision_waits waits{{coordinator, a}, {coordinator, b}, {a, c}, {b, c}, {a, b}};
   CHECK(find_cycle(waits).empty());
   waits.insert({c, b});
   CHECK(find_cycle(waits) == std::vector{b, c});
@@ -75,7 +79,7 @@ TEST_CASE("lock rules: durable messages keep their order, in whichever order the
   for (const auto number : GENERATE(std::array{1U, 2U}, std::array{2U, 1U})) {
     const auto message = std::make_shared<delivery>(n.shared().dispatcher, delivery::message{});
     message->acknowledged = true;
-    queue.put_back({.command = message, .age = {.number = number}});
+    queue.requeue({.command = message, .age = {.number = number}});
   }
   std::vector<std::uint64_t> served;
   const auto run = [&](lock_waiter& w) { return served.emplace_back(w.age.number) != 0; };

@@ -20,7 +20,7 @@ struct split_theater : testing::stepped_shards {
     REQUIRE(sent->ok());
     return sent->answer->resource.id;
   }
-  void pay_bill(std::uint64_t id) { REQUIRE_FALSE(shard_of("bill").ask("bill", id, pay{}).refused); }
+  void pay_bill(std::uint64_t id) { REQUIRE_FALSE(shard_of("bill").ask("bill", id, pay{}).rejected); }
   // Nothing that the bills' shard sends arrives, or only its answers to inquiries.
   void cut_off_bills(bool answers = false) {
     intercepts = [answers, bills = shard_of("bill").shared().settings.place.shard](const testing::shard_message& b) {
@@ -38,7 +38,7 @@ TEST_CASE("microservices: given a message that was stored in time, and a receive
   n.cut_off_bills();
   n.pay_bill(paid);
   n.crash(hold_time);
-  n.wait(timer_gate::patience - 1s);
+  n.wait(timer_gate::sender_timeout - 1s);
   CHECK((n.stage_of(paid) == stage::open && n.stage_of(unpaid) == stage::open));
   n.intercepts = nullptr;
   n.wait(1s);
@@ -52,7 +52,7 @@ TEST_CASE("microservices: given a sender that answers, then a timer waits for it
   n.cut_off_bills(true);
   n.pay_bill(paid);
   n.wait(hold_time, 1min);
-  n.wait(3 * timer_gate::patience);
+  n.wait(3 * timer_gate::sender_timeout);
   CHECK(n.stage_of(paid) == stage::open);
   n.intercepts = nullptr;
   n.wait(1s);
@@ -69,7 +69,7 @@ TEST_CASE("microservices: given a silent sender, then timers wait for it once, a
   n.cut_off_bills();
   n.pay_bill(first);
   n.wait(hold_time - 2min - 3s, 1s);  // until the first is due
-  n.wait(timer_gate::patience - 500ms);
+  n.wait(timer_gate::sender_timeout - 500ms);
   CHECK(n.stage_of(first) == stage::open);
   n.wait(1s);
   CHECK(n.stage_of(first) == stage::expired);
@@ -98,10 +98,10 @@ TEST_CASE("microservices: an idempotency key belongs to one of them") {
   const auto first = n.shard_of("tariff").send("tariff", {}, set_tariff{}, idempotency_key{{1}, 1});
   n.wait(1s);
   REQUIRE(first->ok());
-  CHECK(n.shard_of("card").ask("card", {}, compose<stamp>(guest{"ann"}), idempotency_key{{1}, 2}).refused.has_value() == !is_split);
+  CHECK(n.shard_of("card").ask("card", {}, compose<stamp>(guest{"ann"}), idempotency_key{{1}, 2}).rejected.has_value() == !is_split);
 }
 
-TEST_CASE("microservices: after a crash, a context whose asks leave its shard skips numbers") {
+TEST_CASE("microservices: after a crash, a context whose asks leave its shard skips ids") {
   split_theater n;
   CHECK(n.reserve_for("ann") == 1);
   n.crash();
@@ -109,7 +109,7 @@ TEST_CASE("microservices: after a crash, a context whose asks leave its shard sk
   CHECK(n.reserve_for("ann") == 2 + 256);
 }
 
-TEST_CASE("erasure: in every layout, a partner loses what an ask has brought, and its key is replaced everywhere") {
+TEST_CASE("erasure: in every layout, a participant loses what an ask has brought, and its key is replaced everywhere") {
   testing::stepped_shards n(declare(), {}, GENERATE(testing::layouts()));
   for (const auto* const name : {"ann", "bob", "ann"}) {
     n.shard_of("reservation").send("reservation", {}, compose<reserve>(guest{name}));

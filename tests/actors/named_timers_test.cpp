@@ -41,17 +41,17 @@ result<outcome> decide(const alarm_clock& s, const ring& c, const given&) {
   return c.tag == "snooze" ? std::move(noted).then_after(c.name, 100ms, compose<ring>(client_operation{c.name, "!"})) : std::move(noted);
 }
 
-// Asks clock 1, and then a waiter, which takes a second and rejects if the verdict is "no".
-struct verdict {
-  std::string verdict;
-  static field_list fields() { return {field<&verdict::verdict>("verdict")}; }
+// Asks clock 1, and then a waiter, which takes a second and rejects if the consent is "no".
+struct consent {
+  std::string consent;
+  static field_list fields() { return {field<&consent::consent>("consent")}; }
 };
 struct guest : state<"guest"> {};
 struct asked : event<"Asked"> {};
 void evolve(guest&, const asked&) {}
-struct ask_for_alarm : command<"ask_for_alarm", client_operation, verdict> {};
+struct ask_for_alarm : command<"ask_for_alarm", client_operation, consent> {};
 struct waiter : state<"waiter"> {};
-struct call_waiter : command<"call_waiter", verdict> {};
+struct call_waiter : command<"call_waiter", consent> {};
 
 result<outcome> decide(const guest&, const ask_for_alarm& c, const given& g) {
   if (g.replies.empty()) return ask<set_alarm>(c).at(1);
@@ -59,7 +59,7 @@ result<outcome> decide(const guest&, const ask_for_alarm& c, const given& g) {
   return record_event<asked>();
 }
 result<outcome> decide(const waiter&, const call_waiter& c, const given&) {
-  if (c.verdict == "no") return rejection::conflict("No.");
+  if (c.consent == "no") return rejection::conflict("No.");
   return nothing();
 }
 
@@ -84,11 +84,11 @@ actors::runtime_settings slow_waiters() {
 // Clock 1 has the timer "x" with the tag "a", due in 200 ms.
 struct inn_shards : stepped_shards {
   explicit inn_shards(const std::string& tag = "a") : stepped_shards(inn(), slow_waiters(), 1) {
-    REQUIRE_FALSE((*this)[0].ask("clock", {}, compose<set_alarm>(client_operation{"x", tag, 200})).refused);
+    REQUIRE_FALSE((*this)[0].ask("clock", {}, compose<set_alarm>(client_operation{"x", tag, 200})).rejected);
   }
-  void set(const client_operation& w) { REQUIRE_FALSE(owning_shard("clock", 1).ask("clock", 1, compose<set_alarm>(w)).refused); }
+  void set(const client_operation& w) { REQUIRE_FALSE(owning_shard("clock", 1).ask("clock", 1, compose<set_alarm>(w)).rejected); }
   void ask_through_guest(const client_operation& w, const char* says) {
-    (void)(*this)[0].send("guest", {}, compose<ask_for_alarm>(w, verdict{says}));
+    (void)(*this)[0].send("guest", {}, compose<ask_for_alarm>(w, consent{says}));
     run_until_idle();
   }
   std::string steps() { return rows<alarm_clock>("clock").at(1).steps; }
@@ -103,7 +103,7 @@ TEST_CASE("named timers: a timer replaces the one with its name, and no other") 
   inn_shards n;
   n.set({"y", "b", 300});
   n.set({"x", "c", 400});
-  REQUIRE_FALSE(n[0].ask("clock", {}, compose<set_alarm>(client_operation{"y", ""})).refused);
+  REQUIRE_FALSE(n[0].ask("clock", {}, compose<set_alarm>(client_operation{"y", ""})).rejected);
   CHECK(n.rows_in(storage::table::timers) == 2);
   CHECK(n.steps_at_rest() == "(a)(b)(c)bc");
 }
@@ -158,7 +158,7 @@ TEST_CASE("named timers: a timer that is on its way when it is cancelled is not 
   CHECK(was_overtaken);
 }
 
-TEST_CASE("named timers: a timer that comes due under a pending step waits for it, and counts only if that is dropped") {
+TEST_CASE("named timers: a timer that comes due under an intent waits for it, and counts only if that is dropped") {
   const auto [tag, says, expected] = GENERATE(table<const char*, const char*, const char*>(
       {{"", "yes", "(a)()"}, {"", "no", "(a)a"}, {"b", "yes", "(a)(b)b"}, {"b", "no", "(a)a"}, {"", "crash", "(a)a"}}));
   CAPTURE(tag, says);
@@ -170,7 +170,7 @@ TEST_CASE("named timers: a timer that comes due under a pending step waits for i
   CHECK(n.steps_at_rest() == expected);
 }
 
-TEST_CASE("named timers: a command that has waited for a pending step replaces or cancels the timer of that step") {
+TEST_CASE("named timers: a command that has waited for an intent replaces or cancels the timer of that step") {
   const auto [earlier, later, expected] =
       GENERATE(table<const char*, const char*, const char*>({{"b", "", "(a)(b)()"}, {"", "c", "(a)()(c)c"}}));
   inn_shards n;

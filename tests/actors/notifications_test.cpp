@@ -16,7 +16,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-using verdict = call_verdict::kind;
+using result_kind = call_result::kind;
 
 constexpr std::uint16_t desk = 3;
 
@@ -34,7 +34,7 @@ std::vector<std::string> told(const stepped_node& n) {
 
 // Sends notifications to each receiver.
 void tell(stepped_node& n, const std::string& name, int from, int to) {
-  for (int i = from; i < to; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to " + name + std::to_string(i) + ": hello"}).refused);
+  for (int i = from; i < to; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to " + name + std::to_string(i) + ": hello"}).rejected);
 }
 
 bool is_for(const outgoing_notification& n, std::string_view name) { return n.to.starts_with(name); }
@@ -50,7 +50,7 @@ actors::runtime_settings places(std::uint32_t n) {
 TEST_CASE("notifications: given more unavailable receivers than slots, then all other receivers are notified immediately") {
   plain_node n(places(4));
   n.sink->answers = [](const outgoing_notification& o) {
-    return is_for(o, "bad") ? delivery_report{verdict::retry, "busy"} : delivery_report{verdict::succeeded};
+    return is_for(o, "bad") ? delivery_report{result_kind::retry, "busy"} : delivery_report{result_kind::succeeded};
   };
   tell(n, "bad", 0, 10);
   tell(n, "good", 0, 5);
@@ -67,10 +67,10 @@ TEST_CASE("notifications: given more unavailable receivers than slots, then all 
   check_at_rest(n);
 }
 
-TEST_CASE("notifications: given receivers who refuse for good, then theirs are dead letters after one try, and all others are told") {
+TEST_CASE("notifications: given receivers who reject for good, then theirs are dead letters after one try, and all others are told") {
   plain_node n(places(2));
   n.sink->answers = [](const outgoing_notification& o) {
-    return is_for(o, "bad") ? delivery_report{verdict::failed, "it answered 422"} : delivery_report{verdict::succeeded};
+    return is_for(o, "bad") ? delivery_report{result_kind::failed, "it answered 422"} : delivery_report{result_kind::succeeded};
   };
   tell(n, "bad", 0, 4);
   tell(n, "good", 0, 1);
@@ -92,7 +92,7 @@ TEST_CASE("notifications: given receivers who refuse for good, then theirs are d
 TEST_CASE("notifications: given receivers that hang, then tries that come again take half of the places at the most") {
   plain_node n(places(4));
   n.sink->answers = [](const outgoing_notification& o) {
-    return is_for(o, "bad") ? delivery_report{verdict::retry, "busy"} : delivery_report{verdict::succeeded};
+    return is_for(o, "bad") ? delivery_report{result_kind::retry, "busy"} : delivery_report{result_kind::succeeded};
   };
   tell(n, "bad", 0, 8);
   n.sink->hangs = [](const outgoing_notification& o) { return is_for(o, "bad"); };
@@ -145,7 +145,7 @@ TEST_CASE("notifications: an expired notification becomes a dead letter, even ac
 
 TEST_CASE("notifications: given a receiver that requests a delay, then no attempt is made before it ends") {
   plain_node n(places(2));
-  n.sink->answers = [](const outgoing_notification&) { return delivery_report{verdict::retry, "busy", milliseconds(7000)}; };
+  n.sink->answers = [](const outgoing_notification&) { return delivery_report{result_kind::retry, "busy", milliseconds(7000)}; };
   tell(n, "bad", 0, 1);
   n.sink->answers = nullptr;
   n.advance(milliseconds(6900));
@@ -154,7 +154,7 @@ TEST_CASE("notifications: given a receiver that requests a delay, then no attemp
   CHECK(n.sink->delivered.size() == 1);
 }
 
-TEST_CASE("notifications: an id names the system and the history: other data, other ids, a restart keeps them") {
+TEST_CASE("notifications: an id names the system and the timeline: other data, other ids, a restart keeps them") {
   auto s = places(2);
   const auto ids = [](stepped_node& n) {
     n.run_until_idle();
@@ -168,13 +168,13 @@ TEST_CASE("notifications: an id names the system and the history: other data, ot
   };
   stepped_node one(test_system(), s);
   const auto id = ids(one);
-  CHECK(id.starts_with("testsystem-" + std::string(one.node().history()) + "-"));
+  CHECK(id.starts_with("testsystem-" + std::string(one.node().timeline()) + "-"));
   s.seed = 1;
   stepped_node other(test_system(), s);
   CHECK(ids(other) != id);
 }
 
-TEST_CASE("limits: given a full outbox, then only what would add to it is refused, and health says so") {
+TEST_CASE("limits: given a full outbox, then only what would add to it is rejected, and health says so") {
   auto s = places(2);
   s.outbox_max = 4;
   plain_node n(s);
@@ -182,15 +182,15 @@ TEST_CASE("limits: given a full outbox, then only what would add to it is refuse
   tell(n, "bad", 0, 4);
   CHECK(testing::health_of(n)["outbox"]["status"] == "DEGRADED");
   CHECK(testing::health_of(n)["outbox"]["full"] == nlohmann::json{"desk"});
-  const auto refused = n.ask("account", {}, deposit{1, "to bad9: hello"});
-  REQUIRE(refused.refused);
-  CHECK(refused.refused->kind == rejection_kind::overloaded);
-  CHECK(refused.refused->detail.find("'desk' (runtime.outboxMax)") != std::string::npos);
-  CHECK_FALSE(n.ask("account", 1, transfer{1, "t", "l"}).refused);
+  const auto rejected = n.ask("account", {}, deposit{1, "to bad9: hello"});
+  REQUIRE(rejected.rejected);
+  CHECK(rejected.rejected->kind == rejection_kind::overloaded);
+  CHECK(rejected.rejected->detail.find("'desk' (runtime.outboxMax)") != std::string::npos);
+  CHECK_FALSE(n.ask("account", 1, transfer{1, "t", "l"}).rejected);
   n.sink->failures_left = 0;
   n.advance(milliseconds(300));
   CHECK(testing::health_of(n)["outbox"]["status"] == "UP");
-  CHECK_FALSE(n.ask("account", {}, deposit{1, "to good: hello"}).refused);
+  CHECK_FALSE(n.ask("account", {}, deposit{1, "to good: hello"}).rejected);
   check_at_rest(n);
 }
 
@@ -201,7 +201,7 @@ TEST_CASE(
   s.active_max = 1000;
   plain_node n(s);
   n.sink->failures_left = for_ever;
-  REQUIRE_FALSE(n.ask("account", {}, deposit{0, "0"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{0, "0"}).rejected);
   answers all;
   for (int i = 1; i < letters; ++i) {
     all.push_back(n.send("account", 1, deposit{0, std::to_string(i)}));
@@ -266,10 +266,10 @@ TEST_CASE(
 TEST_CASE("notifications: given free places, then what one person is told about one thing waits for what came before it") {
   plain_node n(places(4));
   n.sink->hangs = [](const outgoing_notification& o) { return o.text == "to ann: first"; };
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: first"}).refused);
-  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "to ann: second"}).refused);
-  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "to bert: the same thing"}).refused);
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: another thing"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: first"}).rejected);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "to ann: second"}).rejected);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "to bert: the same thing"}).rejected);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: another thing"}).rejected);
   n.run_until_idle();
   CHECK(texts(n) == std::multiset<std::string>{"to bert: the same thing", "to ann: another thing"});
 }
@@ -277,12 +277,12 @@ TEST_CASE("notifications: given free places, then what one person is told about 
 TEST_CASE("notifications: a notification that keeps failing delays only those to the same person about the same thing") {
   plain_node n(places(4));
   n.sink->answers = [](const outgoing_notification& o) {
-    return o.text == "to ann: first" ? delivery_report{verdict::retry, "busy"} : delivery_report{verdict::succeeded};
+    return o.text == "to ann: first" ? delivery_report{result_kind::retry, "busy"} : delivery_report{result_kind::succeeded};
   };
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: first"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: first"}).rejected);
   n.advance(milliseconds(1000));
-  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "to ann: second"}).refused);
-  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: another thing"}).refused);
+  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "to ann: second"}).rejected);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: another thing"}).rejected);
   CHECK(texts(n) == std::multiset<std::string>{"to ann: another thing"});
   CHECK(testing::health_of(n)["notifications"]["waitingForRetry"] == 2);
 }
@@ -296,9 +296,12 @@ TEST_CASE(
     plain_node n(settings);
     rng random(seed);
     n.sink->answers = [&](const outgoing_notification&) {
-      return delivery_report{random.one_in(3) ? verdict::retry : random.one_in(10) ? verdict::failed : verdict::succeeded, "no"};
+      return delivery_report{random.one_in(3)    ? result_kind::retry
+                             : random.one_in(10) ? result_kind::failed
+                                                 : result_kind::succeeded,
+                             "no"};
     };
-    for (int thing = 0; thing < 3; ++thing) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to nobody: 0 0"}).refused);
+    for (int thing = 0; thing < 3; ++thing) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to nobody: 0 0"}).rejected);
     for (int step = 0; step < 10; ++step)
       for (std::uint64_t thing = 1; thing <= 3; ++thing)
         (void)n.send("account", thing, deposit{1, "to ann: " + std::to_string(thing) + " " + std::to_string(step)});

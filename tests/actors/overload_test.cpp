@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-/// A healthy partner, and requests that arrive at random times whatever the responses are.
+/// A healthy participant, and requests that arrive at random times whatever the responses are.
 struct experiment {
   std::uint32_t slots = 20;
   std::int64_t service_min_ms = 800, service_max_ms = 1200;
@@ -60,13 +60,13 @@ struct experiment {
 
 struct goodput {
   double offered = 0, served = 0, servable = 0;
-  std::vector<std::int64_t> refused_after_ms;
+  std::vector<std::int64_t> rejected_after_ms;
   std::size_t queued_at_end = 0;
   bool circuit_opened = false;
 
-  std::int64_t refusal_p99_ms() {
-    std::ranges::sort(refused_after_ms);
-    return refused_after_ms.at(refused_after_ms.size() * 99 / 100);
+  std::int64_t rejection_p99_ms() {
+    std::ranges::sort(rejected_after_ms);
+    return rejected_after_ms.at(rejected_after_ms.size() * 99 / 100);
   }
 };
 
@@ -79,20 +79,20 @@ command_request request_for(stepped_node& n, const char* context, Command c) {
 }
 
 /// `make` returns the request with this number. `each_ms` runs before each millisecond.
-void offer(stepped_node& n, const experiment& e, const std::vector<std::int64_t>& arrivals_ms, const char* partner, goodput& seen,
+void offer(stepped_node& n, const experiment& e, const std::vector<std::int64_t>& arrivals_ms, const char* participant, goodput& seen,
            const std::function<command_request(std::size_t)>& make, const std::function<void(std::int64_t)>& each_ms = {}) {
   std::size_t next = 0;
   for (std::int64_t now_ms = 0; now_ms < e.duration_ms; ++now_ms) {
     if (each_ms) each_ms(now_ms);
     for (; next < arrivals_ms.size() && arrivals_ms[next] <= now_ms; ++next)
       n.node().ask(make(next), [&seen, &time = n.clock(), sent_ms = n.clock().steady_ms()](const command_response& a) {
-        if (!a.refused) ++seen.served;
-        if (a.refused && a.refused->kind == rejection_kind::overloaded) seen.refused_after_ms.push_back(time.steady_ms() - sent_ms);
+        if (!a.rejected) ++seen.served;
+        if (a.rejected && a.rejected->kind == rejection_kind::overloaded) seen.rejected_after_ms.push_back(time.steady_ms() - sent_ms);
       });
     n.run_until_idle();
     n.advance(1ms);
   }
-  const auto& bulkhead = n.shared().contexts[n.system().context_named(partner).index].bulkhead;
+  const auto& bulkhead = n.shared().contexts[n.system().context_named(participant).index].bulkhead;
   seen.offered = static_cast<double>(arrivals_ms.size());
   seen.circuit_opened = bulkhead.opening.get().has_value();
   seen.queued_at_end = bulkhead.queued;
@@ -173,7 +173,7 @@ struct queueing_node : stepped_node {
 
 }  // namespace
 
-TEST_CASE("overload: given random capacities, service times and loads, a healthy partner's circuit stays closed and it is kept busy") {
+TEST_CASE("overload: given random capacities, service times and loads, a healthy participant's circuit stays closed and it is kept busy") {
   const bool external = GENERATE(false, true);
   const auto [first, last] = seeds(12);
   for (auto seed = first; seed <= last; ++seed) {
@@ -186,19 +186,19 @@ TEST_CASE("overload: given random capacities, service times and loads, a healthy
   }
 }
 
-TEST_CASE("overload: given 20 slots of a second, then a burst is absorbed, and lasting overload is refused at once behind a short queue") {
+TEST_CASE("overload: given 20 slots of a second, then a burst is absorbed, and lasting overload is rejected at once behind a short queue") {
   const bool external = GENERATE(false, true);
   CAPTURE(external);
   rng random(1);
   const auto calm = of_kind(external, {.load = 0.8, .duration_ms = 120'000}, random);
-  CHECK(static_cast<double>(calm.refused_after_ms.size()) <= 0.01 * calm.offered);
+  CHECK(static_cast<double>(calm.rejected_after_ms.size()) <= 0.01 * calm.offered);
   for (const auto load : {1.2, 2.0, 10.0}) {
     CAPTURE(load);
     const experiment e{.load = load, .duration_ms = 40'000};
     auto seen = of_kind(external, e, random);
     CHECK(seen.served >= 0.9 * e.capacity());
     if (load < 10) continue;
-    CHECK(seen.refusal_p99_ms() <= 200);
+    CHECK(seen.rejection_p99_ms() <= 200);
     CHECK(seen.queued_at_end <= 8);
   }
 }
@@ -209,7 +209,7 @@ TEST_CASE("overload: given a service that is limited by its rate, then its queue
   CHECK(of_calls(e, random, 20).served >= 0.9 * e.capacity());
 }
 
-TEST_CASE("overload: given a busy partner that begins to hang, then its circuit opens within two call timeouts") {
+TEST_CASE("overload: given a busy participant that begins to hang, then its circuit opens within two call timeouts") {
   const auto load = GENERATE(0.8, 10.0);
   rng random(1);
   const auto seen = of_asks({.load = load, .duration_ms = 16'000}, random, [](stepped_node& n, std::int64_t now_ms) {
@@ -241,7 +241,7 @@ TEST_CASE("admission: given running requests that only wait, then the idle node 
   check_at_rest(n);
 }
 
-TEST_CASE("admission: given a disk that does not keep up, then queued requests are refused at half of their time, without effect") {
+TEST_CASE("admission: given a disk that does not keep up, then queued requests are rejected at half of their time, without effect") {
   queueing_node n;
   const auto all = n.deposits(3);
   n.run_actors();
@@ -249,13 +249,13 @@ TEST_CASE("admission: given a disk that does not keep up, then queued requests a
   CHECK_FALSE(all[2]->done());
   n.advance_without_disk(1ms);
   REQUIRE(all[2]->done());
-  CHECK(all[2]->answer->refused->kind == rejection_kind::overloaded);
+  CHECK(all[2]->answer->rejected->kind == rejection_kind::overloaded);
   n.run_until_idle();
   CHECK(all_rows<account>(n, "account").size() == 2);
   check_at_rest(n);
 }
 
-TEST_CASE("admission: given a node that starts 20 requests a second, then one that would wait too long is refused at once") {
+TEST_CASE("admission: given a node that starts 20 requests a second, then one that would wait too long is rejected at once") {
   queueing_node n;
   const auto first = n.deposits(24);
   while (count_ok(first) < 24) {
@@ -265,11 +265,11 @@ TEST_CASE("admission: given a node that starts 20 requests a second, then one th
   }
   const auto burst = n.deposits(100);
   n.run_actors();
-  const auto refused = std::ranges::count_if(burst, [](const auto& p) { return p->done(); });
-  CHECK(refused >= 40);  // about 50 can start within 2.5 s
-  CHECK(refused <= 70);
+  const auto rejected = std::ranges::count_if(burst, [](const auto& p) { return p->done(); });
+  CHECK(rejected >= 40);  // about 50 can start within 2.5 s
+  CHECK(rejected <= 70);
   n.run_until_idle();
-  CHECK(count_ok(burst) == 100 - refused);
+  CHECK(count_ok(burst) == 100 - rejected);
 }
 
 TEST_CASE("admission: given a client that has gone, then its request is dropped unless it has begun or was retried with its key") {
@@ -282,7 +282,7 @@ TEST_CASE("admission: given a client that has gone, then its request is dropped 
   const auto retry = n.deposits(1, {}, key);
   n.run_until_idle();
   CHECK(count_ok(begun) == 2);
-  CHECK(queued[0]->answer->refused->kind == rejection_kind::overloaded);
+  CHECK(queued[0]->answer->rejected->kind == rejection_kind::overloaded);
   CHECK(retry[0]->ok());
   CHECK(all_rows<account>(n, "account").size() == 3);
   check_at_rest(n);

@@ -61,7 +61,7 @@ struct lockers : stepped_node {
     const auto p = send({.id = id, .command = value::of(std::move(c)), .idempotency = key, .owners = {{stored_id_of("tenant"), user}}});
     advance(std::chrono::seconds(5));
     REQUIRE(p->done());
-    return p->ok() ? p->answer->resource.row.template as<locker>()->tenant : std::string(name_of(p->answer->refused->kind));
+    return p->ok() ? p->answer->resource.row.template as<locker>()->tenant : std::string(name_of(p->answer->rejected->kind));
   }
   std::string tenant() { return row<locker>("locker", 1).value().tenant; }
 };
@@ -100,7 +100,7 @@ TEST_CASE("owners: given a request that was authorized before the owner changed,
   CHECK(n.tenant() == "bob");
 }
 
-TEST_CASE("owners: given a dead letter, when it is replayed after another user took its key, then it is refused") {
+TEST_CASE("owners: given a dead letter, when it is replayed after another user took its key, then it is rejected") {
   lockers n(true);
   {
     const fault always("rent:bob");

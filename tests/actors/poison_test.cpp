@@ -1,4 +1,4 @@
-// Handlers that throw (sometimes, always, within a chain, or while folding), and the resulting dead letters.
+// Handlers that throw (sometimes, always, within a transaction, or while folding), and the resulting dead letters.
 #include <nlohmann/json.hpp>
 
 #include "actors/supervision/services.hpp"
@@ -26,7 +26,7 @@ TEST_CASE(
   poison_node n;
   const auto id = n.opened();
   fault always("note:b");
-  for (const auto* tag : {"a", "b", "c", "d"}) CHECK_FALSE(n.ask("account", id, deposit{1, tag}).refused);
+  for (const auto* tag : {"a", "b", "c", "d"}) CHECK_FALSE(n.ask("account", id, deposit{1, tag}).rejected);
   CHECK(thrown("note:b") == 1);  // the next attempt is not due yet
   CHECK(n.row<shadow>("shadow", id)->tags == "open,a,");
   n.advance(milliseconds(4));
@@ -80,16 +80,16 @@ TEST_CASE("poison: given a dead letter, when two people replay it at the same mo
   n.advance(milliseconds(2000));
   always.heal();
   const auto letter = n.node().dead_letters({})[0]["id"].get<std::uint64_t>();
-  int told = 0, refused = 0;
+  int told = 0, rejected = 0;
   for (int i = 0; i < 2; ++i) {
     resolve_dead_letter(n.node(), letter, true, [&](std::optional<rejection> why) {
       ++told;
-      if (why) ++refused;
+      if (why) ++rejected;
     });
   }
   n.advance(milliseconds(100));
   CHECK(told == 2);
-  CHECK(refused == 1);
+  CHECK(rejected == 1);
   CHECK(n.row<shadow>("shadow", id)->tags == "open,b,");
   resolve_dead_letter(n.node(), letter, true, [&](std::optional<rejection> why) { CHECK(why->kind == rejection_kind::not_found); });
   check_at_rest(n);
@@ -119,8 +119,8 @@ TEST_CASE(
   const auto other = n.send("account", id, deposit{1, "y"});
   n.advance(milliseconds(2000));
   REQUIRE(p->answers == 1);
-  REQUIRE(p->answer->refused);
-  CHECK(p->answer->refused->kind == rejection_kind::failed);
+  REQUIRE(p->answer->rejected);
+  CHECK(p->answer->rejected->kind == rejection_kind::failed);
   CHECK(thrown("decide:x") == 5);
   CHECK(other->ok());
   CHECK(n.row<account>("account", id)->tags == "open,y,");
@@ -136,20 +136,21 @@ TEST_CASE("poison: given a short deadline, when the request keeps throwing, then
   const auto p = n.send("account", id, deposit{1, "x"}, {}, {}, milliseconds(20));
   n.advance(milliseconds(2000));
   REQUIRE(p->answers == 1);
-  CHECK(p->answer->refused);
+  CHECK(p->answer->rejected);
   CHECK(n.row<account>("account", id)->tags == "open,");
   check_at_rest(n);
 }
 
 TEST_CASE(
-    "poison: given an ask that always throws, when its attempts are used up, then the whole chain is rejected and nothing of it is kept") {
+    "poison: given an ask that always throws, when its attempts are used up, then the whole transaction is rejected and nothing of it is "
+    "kept") {
   poison_node n;
   const auto id = n.opened();
   fault always("book:t");
   const auto p = n.send("account", id, transfer{7, "t", "l"});
   n.advance(milliseconds(3000));
   REQUIRE(p->answers == 1);
-  CHECK(p->answer->refused->kind == rejection_kind::failed);
+  CHECK(p->answer->rejected->kind == rejection_kind::failed);
   CHECK(n.row<account>("account", id)->booked == 0);
   CHECK_FALSE(n.row<ledger>("ledger", 1));
   REQUIRE(n.node().dead_letters({}).size() == 1);
@@ -180,20 +181,20 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("poison: given a decider that throws after its partner's step, then the request fails, and that step is dropped") {
+TEST_CASE("poison: given a decider that throws after its participant's step, then the request fails, and that step is dropped") {
   poison_node n;
   const auto id = n.opened();
   fault once("replied:t", 1);
   const auto p = n.send("account", id, transfer{7, "t", "l"});
   n.advance(milliseconds(2000));
   REQUIRE(p->answers == 1);
-  CHECK(p->answer->refused->kind == rejection_kind::failed);
+  CHECK(p->answer->rejected->kind == rejection_kind::failed);
   CHECK(n.row<account>("account", id)->tags == "open,");
   CHECK_FALSE(n.row<ledger>("ledger", 1));
   CHECK(n.row<shadow>("shadow", id)->tags == "open,");
   CHECK(n.node().metrics().find("crema_steps_dropped_total 1") != std::string::npos);
   check_at_rest(n);
-  CHECK_FALSE(n.ask("account", id, transfer{7, "t", "l"}).refused);
+  CHECK_FALSE(n.ask("account", id, transfer{7, "t", "l"}).rejected);
   CHECK(n.row<ledger>("ledger", 1)->sum == 7);
   check_at_rest(n);
 }
@@ -207,10 +208,10 @@ TEST_CASE(
   const auto q = n.send("account", id, transfer{7, "e", "l"});
   n.advance(milliseconds(3000));
   CHECK(p->answers == 1);
-  CHECK(p->answer->refused->kind == rejection_kind::failed);
+  CHECK(p->answer->rejected->kind == rejection_kind::failed);
   CHECK(q->answers == 1);
-  CHECK(q->answer->refused->kind == rejection_kind::failed);
-  CHECK_FALSE(n.ask("account", id, deposit{1, "f"}).refused);
+  CHECK(q->answer->rejected->kind == rejection_kind::failed);
+  CHECK_FALSE(n.ask("account", id, deposit{1, "f"}).rejected);
   CHECK(n.row<account>("account", id)->tags == "open,f,");
   CHECK_FALSE(n.row<ledger>("ledger", 1));
   check_at_rest(n);
@@ -222,7 +223,7 @@ TEST_CASE("poison: given an event without an evolve, then the request fails and 
   const auto p = n.send("account", id, confuse{});
   n.advance(milliseconds(2000));
   REQUIRE(p->answers == 1);
-  CHECK(p->answer->refused->kind == rejection_kind::failed);
+  CHECK(p->answer->rejected->kind == rejection_kind::failed);
   CHECK(n.event_names() == std::vector<std::string>{"Deposited", "Noted"});
   check_at_rest(n);
 }
@@ -235,20 +236,21 @@ TEST_CASE("poison: given a recorded rejection that cannot be folded, then the ca
     const auto p = n.send("account", id, transfer{-1, "t", "l", true});
     n.advance(milliseconds(3000));
     REQUIRE(p->answers == 1);
-    CHECK(p->answer->refused);
+    CHECK(p->answer->rejected);
     CHECK(n.row<account>("account", id)->tags == "open,");
     CHECK(n.shared().contexts[0].restarts <= 6);
   }
   const auto p = n.send("account", id, transfer{-1, "t", "l", true});
   n.advance(milliseconds(100));
   REQUIRE(p->answers == 1);
-  CHECK(p->answer->refused->kind == rejection_kind::conflict);
+  CHECK(p->answer->rejected->kind == rejection_kind::conflict);
   CHECK(n.row<account>("account", id)->tags == "open,!t,");
   check_at_rest(n);
 }
 
 TEST_CASE(
-    "poison: given a message whose handler asks a partner, when the partner is stopped, then the message waits for it and is not lost") {
+    "poison: given a message whose handler asks a participant, when the participant is stopped, then the message waits for it and is not "
+    "lost") {
   poison_node n;
   const auto id = n.opened();
   n.switch_context("ledger", false);
@@ -265,7 +267,7 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "poison: given a message whose handler asks a partner, when the partner always fails, then it is a dead letter and the others "
+    "poison: given a message whose handler asks a participant, when the participant always fails, then it is a dead letter and the others "
     "continue") {
   poison_node n;
   const auto id = n.opened();

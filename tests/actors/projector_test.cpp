@@ -31,12 +31,12 @@ TEST_CASE("projector: the checkpoint of a view without changes advances, so that
   testing::stepped_shards shards(building(), {}, 1);
   auto& n = shards[0];
   n.run_until_idle();
-  for (int i = 0; i < 2100; ++i) REQUIRE_FALSE(n.ask("lift", {}, move_lift{}).refused);
+  for (int i = 0; i < 2100; ++i) REQUIRE_FALSE(n.ask("lift", {}, move_lift{}).rejected);
   n.run_until_idle();
   CHECK(storage::projection(storage::views_of(n.system(), 0), *n.disk()).position() > 2000);
 }
 
-TEST_CASE("duties: a view whose projector stalls before its first event is overdue a minute after that event") {
+TEST_CASE("background jobs: a view whose projector stalls before its first event is overdue a minute after that event") {
   using namespace std::chrono_literals;
   actors::runtime_settings settings;
   settings.faults_enabled = true;
@@ -44,15 +44,15 @@ TEST_CASE("duties: a view whose projector stalls before its first event is overd
   auto& n = shards[0];
   REQUIRE(n.node().add_fault({{"target", "lift/projector"}, {"kind", "stall"}, {"durationMs", 600'000}}).ok());
   shards.wait(2min, 1min);
-  CHECK(testing::overdue_duties(n).empty());
-  REQUIRE_FALSE(n.ask("lift", {}, move_lift{}).refused);
+  CHECK(testing::overdue_jobs(n).empty());
+  REQUIRE_FALSE(n.ask("lift", {}, move_lift{}).rejected);
   shards.wait(59s, 1s);
-  CHECK(testing::overdue_duties(n).empty());
+  CHECK(testing::overdue_jobs(n).empty());
   shards.wait(2s, 1s);
-  CHECK(testing::overdue_duties(n) == "views/incidents: \n");
+  CHECK(testing::overdue_jobs(n) == "views/incidents: \n");
   n.node().remove_faults({});
   shards.wait(1s);
-  CHECK(testing::overdue_duties(n).empty());
+  CHECK(testing::overdue_jobs(n).empty());
 }
 
 }  // namespace crema::projector_test

@@ -114,7 +114,7 @@ void accounts_in_trouble(bool faults, const trouble& meanwhile) {
     s.backoff_max = milliseconds(50);
     plain_node n(s);
     player p(n, seed);
-    fault now_and_then("note:sour", 3), in_the_middle("replied:sour", 2), partner("book:sour", 2);
+    fault now_and_then("note:sour", 3), in_the_middle("replied:sour", 2), participant("book:sour", 2);
     struct request {
       std::shared_ptr<stepped_node::pending> answer;
       std::string tag;
@@ -176,12 +176,12 @@ void kills_stops_and_crashes(stepped_node& n, player& p) {
 
 TEST_CASE(
     "random schedule: given a mixed workload of accounts with faults, kills, stops and crashes, then every response is correct and the "
-    "books balance, for 200 seeds") {
+    "invariants hold, for 200 seeds") {
   accounts_in_trouble(false, kills_stops_and_crashes);
 }
 
 TEST_CASE(
-    "random schedule: given the mixed workload with injected faults of every kind, then responses are correct and the books balance, for "
+    "random schedule: given the mixed workload with injected faults of every kind, then responses are correct and the invariants hold, for "
     "200 seeds") {
   accounts_in_trouble(true, [](stepped_node& n, player& p) {
     if (p.below(4) == 0) inject_something(n, p);

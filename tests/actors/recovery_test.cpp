@@ -43,7 +43,7 @@ struct split_cafeteria : testing::stepped_shards {
   std::uint64_t place() {
     const auto placed = send_order();
     wait(1s);
-    INFO((placed->answer && placed->answer->refused ? placed->answer->refused->detail : ""));
+    INFO((placed->answer && placed->answer->rejected ? placed->answer->rejected->detail : ""));
     REQUIRE(placed->ok());
     return placed->answer->resource.id;
   }
@@ -132,7 +132,7 @@ TEST_CASE("recovery: given a node that has just started, then its shard waits fo
   orders.stop();
 }
 
-TEST_CASE("recovery: given a restore, when one shard starts empty, then it stops, and a recovery uses none of its numbers again") {
+TEST_CASE("recovery: given a restore, when one shard starts empty, then it stops, and a recovery uses none of its ids again") {
   split_cafeteria c;
   c.shard_of("order").shared().contexts[c[0].system().context_named("order").index].note_allocated(50'000);
   const auto last = c.place();
@@ -147,12 +147,12 @@ TEST_CASE("recovery: given a restore, when one shard starts empty, then it stops
   CHECK(c.failed_shards() == 1);
   recover(orders);
   c.wait(2s);
-  CHECK(storage::read_origin(*orders.disk()->read()) == storage::read_origin(*c[0].disk()->read()));
+  CHECK(storage::read_generation(*orders.disk()->read()) == storage::read_generation(*c[0].disk()->read()));
   c.phone = "01099999999";  // the first customer's sale is fenced
   CHECK(c.place() > last);
 }
 
-TEST_CASE("recovery: given data of another history, then only their shard stops, and it serves again with its own data") {
+TEST_CASE("recovery: given data of another timeline, then only their shard stops, and it serves again with its own data") {
   split_cafeteria c;
   const auto [is_first, is_recovered] = GENERATE(table<bool, bool>({{false, false}, {false, true}, {true, true}}));
   const auto shard = is_first ? 0 : c.shard_of("order").shared().settings.place.shard;
@@ -169,7 +169,7 @@ TEST_CASE("recovery: given data of another history, then only their shard stops,
   put_back(c[shard], foreign);
   is_recovered ? recover(c[shard]) : c[shard].start();
   c.wait(2s);
-  CHECK_THAT(c[shard].failed_with, Catch::Contains("is not current") && Catch::Contains("of another history"));
+  CHECK_THAT(c[shard].failed_with, Catch::Contains("is not current") && Catch::Contains("of another timeline"));
   CHECK(c.failed_shards() == 1);
 
   put_back(c[shard], own);
@@ -195,7 +195,7 @@ TEST_CASE("recovery: given a shard that has run many times unseen by its partner
   CHECK(orders.failed_with.empty());
 }
 
-TEST_CASE("recovery: given a parent's shard that has lost records, then the numbers of their children are not used again") {
+TEST_CASE("recovery: given a parent's shard that has lost records, then the ids of their children are not used again") {
   testing::stepped_shards c(club::declaration(), {}, {1, true});
   auto& members = c.shard_of("member");
   c.wait(1s);
@@ -210,12 +210,12 @@ TEST_CASE("recovery: given a parent's shard that has lost records, then the numb
   CHECK(members.ask("member", 2, club::check_in{}).children.at(0).id > lost.id);  // Ann is fenced
 }
 
-TEST_CASE("recovery: given lost orders, then their numbers are not used again, and their payments are open items") {
+TEST_CASE("recovery: given lost orders, then their ids are not used again, and their payments are open items") {
   split_cafeteria c;
   auto& orders = c.shard_of("order");
   const auto earlier = image_of(orders);
   c.place();
-  orders.shared().contexts[orders.system().context_named("order").index].note_allocated(50'000);  // as refused requests do
+  orders.shared().contexts[orders.system().context_named("order").index].note_allocated(50'000);  // as rejected requests do
   const auto last = c.place();
   put_back(orders, earlier);
 
@@ -226,7 +226,7 @@ TEST_CASE("recovery: given lost orders, then their numbers are not used again, a
   c.wait(3s);
   const auto early = c.send_order();
   c.run_until_idle();
-  CHECK_THAT(early->answer.value().refused.value().detail, Catch::Contains("waits for the microservice 'drink'"));
+  CHECK_THAT(early->answer.value().rejected.value().detail, Catch::Contains("waits for the microservice 'drink'"));
   CHECK(testing::health_of(orders).at("recovery").at("waitsFor") == nlohmann::json::array({"the microservice 'drink'"}));
 
   c.intercepts = nullptr;
@@ -285,7 +285,7 @@ TEST_CASE("recovery: given a crash at any of its steps, then each lost message a
   }
 }
 
-TEST_CASE("recovery: given a partner that goes back to any moment of a chain, then its step is recorded, or is an open item") {
+TEST_CASE("recovery: given a partner that goes back to any moment of a transaction, then its step is recorded, or is an open item") {
   for (std::size_t commits = 0; commits < 3; ++commits) {
     CAPTURE(commits);
     split_cafeteria c;
@@ -327,13 +327,13 @@ TEST_CASE("recovery: given a reverted shard that has sent messages under used id
   for (const auto* const name : {"ann", "bob"}) n.shard_of("reservation").send("reservation", {}, compose<reserve>(guest{name}));
   n.wait(1s);
   const auto earlier = image_of(bills);
-  REQUIRE_FALSE(bills.ask("bill", 1, pay{}).refused);
+  REQUIRE_FALSE(bills.ask("bill", 1, pay{}).rejected);
   n.wait(1s);
   put_back(bills, earlier);
   n.intercepts = drops_all;
   bills.start();
   n.run_until_idle();
-  REQUIRE_FALSE(bills.ask("bill", 2, pay{}).refused);
+  REQUIRE_FALSE(bills.ask("bill", 2, pay{}).rejected);
   n.intercepts = nullptr;
   n.wait(2s);
   REQUIRE_FALSE(bills.failed_with.empty());

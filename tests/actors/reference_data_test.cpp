@@ -191,11 +191,11 @@ struct depot : stepped_shards {
     }
     wait(1s);
   }
-  // What a rule in that shard finds by the key, or else by the number; -1: nothing.
-  std::int64_t found_in(std::uint64_t home, const std::string& name, std::uint64_t number = 0) {
+  // What a rule in that shard finds by the key, or else by the id; -1: nothing.
+  std::int64_t found_in(std::uint64_t home, const std::string& name, std::uint64_t row_id = 0) {
     const auto asked =
         shard_of("quote", home)
-            .send("quote", {}, compose<ask_quote>(title{name}, reference_data_test::size{static_cast<std::int64_t>(number)}));
+            .send("quote", {}, compose<ask_quote>(title{name}, reference_data_test::size{static_cast<std::int64_t>(row_id)}));
     wait(100ms);
     REQUIRE(asked->ok());
     return asked->answer->resource.row.as<quote>()->size;
@@ -206,9 +206,9 @@ struct depot : stepped_shards {
 
 TEST_CASE("reference data: a change counts from its answer on, and after a restart") {
   till n;
-  REQUIRE_FALSE(n.ask("menu", {}, price_list::add_product{"latte", 100}).refused);
+  REQUIRE_FALSE(n.ask("menu", {}, price_list::add_product{"latte", 100}).rejected);
   CHECK(n.order_at(100)->ok());
-  REQUIRE_FALSE(n.ask("menu", 1, price_list::change_price{200}).refused);
+  REQUIRE_FALSE(n.ask("menu", 1, price_list::change_price{200}).rejected);
   CHECK_FALSE(n.order_at(100)->ok());
   n.crash();
   n.run_until_idle();
@@ -229,7 +229,7 @@ TEST_CASE("reference data: given an acknowledged change, then orders and rejecti
 TEST_CASE("reference data: a removal is copied, too") {
   tills all;
   REQUIRE(all.run(0, "menu", all.latte, price_list::remove_product{})->ok());
-  CHECK(all.order(1, 100)->answer.value().refused.value().field == "name");
+  CHECK(all.order(1, 100)->answer.value().rejected.value().field == "name");
 }
 
 TEST_CASE("reference data: given a shard that was cut off, then it is named, and gets the change from any shard") {
@@ -266,7 +266,7 @@ TEST_CASE("reference data: given a new leader that missed a change, then it catc
   CHECK_FALSE(old_price->done());
   all.cut_off({0});  // the owner is not needed
   all.wait(actors::shard_route::resend_interval);
-  CHECK(old_price->answer.value().refused.value().field == "price");
+  CHECK(old_price->answer.value().rejected.value().field == "price");
   CHECK(new_price->ok());
 }
 
@@ -287,7 +287,7 @@ TEST_CASE("reference data: given a leader that ends between commit and copying, 
   all.cut_off({0});
   const auto first = all.set_price(200, key);
   all.fail_over(0);
-  CHECK(first->answer.value().refused.value().kind == rejection_kind::outcome_unknown);
+  CHECK(first->answer.value().rejected.value().kind == rejection_kind::outcome_unknown);
   const auto again = all.set_price(200, key);
   CHECK_FALSE(again->done());
   all.cut_off({});
@@ -433,7 +433,7 @@ TEST_CASE("reference data: a policy sees the change that has caused it, before a
   CHECK(counted.begin()->second.size == 1);
 }
 
-TEST_CASE("reference data: a rule finds one row by its number or its key, also after a crash and a restore") {
+TEST_CASE("reference data: a rule finds one row by its id or its key, also after a crash and a restore") {
   depot all(GENERATE(layouts()));
   all.fill(0, 10);
   const auto tea = all.change<list_article>("tea", 100), gone = all.change<list_article>("gone", 5);
@@ -443,7 +443,7 @@ TEST_CASE("reference data: a rule finds one row by its number or its key, also a
       CHECK(all.found_in(home, "", tea) == price);
       CHECK(all.found_in(home, "7") == 7);
       for (const auto* const name : {"gone", "te"}) CHECK(all.found_in(home, name) == -1);
-      for (const auto number : {gone, std::uint64_t{0}, std::uint64_t{999}}) CHECK(all.found_in(home, "", number) == -1);
+      for (const auto row_id : {gone, std::uint64_t{0}, std::uint64_t{999}}) CHECK(all.found_in(home, "", row_id) == -1);
     }
   };
   CHECK(all.found_in(1, "gone") == 5);
@@ -520,10 +520,10 @@ TEST_CASE("reference data: given a copy that is behind, then a transaction that 
 
 TEST_CASE("reference data: whether there is any order is seen at once, also where the rows are cached") {
   till n;
-  REQUIRE_FALSE(n.ask("menu", {}, price_list::add_product{"mocha", 100}).refused);
-  REQUIRE_FALSE(n.ask("menu", 1, price_list::rename_product{"latte"}).refused);
+  REQUIRE_FALSE(n.ask("menu", {}, price_list::add_product{"mocha", 100}).rejected);
+  REQUIRE_FALSE(n.ask("menu", 1, price_list::rename_product{"latte"}).rejected);
   REQUIRE(n.order_at(100)->ok());
-  CHECK(n.ask("menu", 1, price_list::rename_product{"mocha"}).refused);
+  CHECK(n.ask("menu", 1, price_list::rename_product{"mocha"}).rejected);
 }
 
 TEST_CASE("reference data: one shard proves that there is an order, and only all prove that there is none") {
@@ -531,16 +531,16 @@ TEST_CASE("reference data: one shard proves that there is an order, and only all
   REQUIRE(all.rename("mocha")->ok());
   REQUIRE(all.rename("latte")->ok());
   all.cut_off({2});
-  const auto refusal = [&](std::chrono::milliseconds after) {
+  const auto rejection_after = [&](std::chrono::milliseconds after) {
     const auto change = all.rename("mocha");
     all.wait(after);
-    return change->answer.value().refused.value();
+    return change->answer.value().rejected.value();
   };
-  CHECK_THAT(refusal(time_limit).detail, Catch::StartsWith("Shard 2 does not answer"));
+  CHECK_THAT(rejection_after(time_limit).detail, Catch::StartsWith("Shard 2 does not answer"));
   REQUIRE(all.order(1, 100)->ok());
-  CHECK(refusal(time_limit).field == "name");
+  CHECK(rejection_after(time_limit).field == "name");
   REQUIRE(all.order(0, 100)->ok());
-  CHECK(refusal(0ms).field == "name");
+  CHECK(rejection_after(0ms).field == "name");
 }
 
 }  // namespace crema::testing::reference_data_test

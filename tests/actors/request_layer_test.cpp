@@ -70,7 +70,7 @@ struct three_nodes : tests::connected_layers {
   template <class Message>
   std::shared_ptr<outcome> call(const call_options& options = {5s}, destination to = 0) {
     const auto told = std::make_shared<outcome>();
-    asker->call(std::move(to), Message{}, options, [told](call_result<text> r) {
+    asker->call(std::move(to), Message{}, options, [told](request_result<text> r) {
       CHECK(told->is_open());
       if (r.response != nullptr)
         told->response = r.response->is;
@@ -244,7 +244,7 @@ TEST_CASE("request layer: given a command that went on to the next leader, then 
   REQUIRE(t.handled.size() == 2);
   CHECK(t.handled[1].origin().needs_key);
   CHECK(t.handled[1].origin().number == t.handled[0].origin().number);
-  t.handled[0]({"refused"});
+  t.handled[0]({"rejected"});
   t.deliver();
   CHECK(told->is_open());
   t.handled[1]({"done"});
@@ -331,9 +331,9 @@ TEST_CASE("request layer: a lost connection fails what is bound to its node, and
   const auto changed = t.call<change>(), named = t.call<query>({5s}, destination::on_node(0, "n2"));
   const auto read = t.call<query>(), ordered = t.call<command>();
   t.under_way.clear();
-  t.route("n1").lose("n3");
+  t.route("n1").on_connection_lost("n3");
   CHECK(changed->is_open());
-  t.route("n1").lose("n2");
+  t.route("n1").on_connection_lost("n2");
   CHECK(changed->failure.value().progress == completion::unknown);
   CHECK(named->failure.value().node == "n2");
   t.pass(1);

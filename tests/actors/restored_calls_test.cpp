@@ -2,7 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "actors/supervision/services.hpp"
-#include "recovery/tables/history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/carrier.hpp"
 #include "tests/actors/stepped_shards.hpp"
@@ -54,7 +54,7 @@ system_declaration post_office(bool delivers = true) {
   post.used_when([](const system_settings& all) { return !all.contains("unused"); });
   post.resumes_on<compared>([](const compared& e, timestamp restored_at) { return e.at >= restored_at; });
   const auto read = [](const auto&, const http_response&, const call_context&) {
-    return call_verdict::succeeded(compose<note_outcome>(outcomes{"done"}));
+    return call_result::succeeded(compose<note_outcome>(outcomes{"done"}));
   };
   post.call<read_rates>([](const read_rates&, const call_context&) { return http_request{"GET", "/rates"}; }, read).only_reads();
   const auto make = [](const deliver& c, const call_context& x) {
@@ -76,8 +76,8 @@ struct office : with_courier, stepped_shards {
       : stepped_shards(post_office(), std::move(settings), shards, courier) {}
 
   void post(shard_id in, const std::string& name) {
-    run_until_idle();  // a context that is starting refuses requests
-    REQUIRE_FALSE((*this)[in].ask("letter", {}, compose<post_letter>(addressee{name})).refused);
+    run_until_idle();  // a context that is starting rejects requests
+    REQUIRE_FALSE((*this)[in].ask("letter", {}, compose<post_letter>(addressee{name})).rejected);
   }
   // The requests get no response. Returns them, keyed by body.
   std::map<std::string, http_request> post_unanswered(const std::vector<std::string>& names) {
@@ -163,7 +163,7 @@ TEST_CASE("restored calls: a comparison after the restore resumes them in all sh
   n.run_until_idle();
   for (const auto at : {earlier, n.now()}) {
     for (shard_id s = 0; s < 3; ++s) CHECK(n.is_paused(s));
-    REQUIRE_FALSE(n.owning_shard("letter", 1).ask("letter", 1, compose<compare>(moment{at})).refused);
+    REQUIRE_FALSE(n.owning_shard("letter", 1).ask("letter", 1, compose<compare>(moment{at})).rejected);
     n.run_until_idle();
   }
   CHECK(n.results() == "done,done,done,");
@@ -185,7 +185,7 @@ TEST_CASE("restored calls: new notifications are sent during the pause, and rest
   const auto messenger = std::make_shared<scripted_carrier>();
   stepped_shards n(carrier::notifying(), carrier::notifying_settings(), 1, messenger);
   const auto ship = [&](const char* to) {
-    REQUIRE_FALSE(n[0].ask("basket", {}, compose<carrier::announce_basket>(carrier::label{to})).refused);
+    REQUIRE_FALSE(n[0].ask("basket", {}, compose<carrier::announce_basket>(carrier::label{to})).rejected);
   };
   messenger->missing = "no key";
   ship("restored");
@@ -210,12 +210,12 @@ TEST_CASE("restored calls: a service that is not used is paused only if calls wa
   CHECK(n.is_paused(0));
 }
 
-TEST_CASE("restored calls: calls are also paused when data begin a new history, as a served backup does") {
+TEST_CASE("restored calls: calls are also paused when data begin a new timeline, as a served backup does") {
   office n(1);
   n.post(0, "a");
   n[0].stop();
   const auto tx = n[0].disk()->write();
-  storage::begin_history(*tx, 7);
+  storage::begin_timeline(*tx, 7);
   tx->commit();
   n.crash(1s);
   CHECK(n.is_paused(0));

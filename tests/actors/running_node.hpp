@@ -16,7 +16,7 @@ inline constexpr std::chrono::seconds patience{60};
 
 class silent_sink final : public notification_sink {
  public:
-  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({call_verdict::kind::succeeded}); }
+  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({call_result::kind::succeeded}); }
 };
 
 // A node's real store, configured to flush constantly.

@@ -46,7 +46,7 @@ TEST_CASE("safeguard: given a step that is not on disk yet, when its aggregate w
 TEST_CASE("safeguard: given a projector of an older epoch, when it writes, then nothing of it happens and a new one shows the event once") {
   plain_node n;
   n.node().shared().journal.set_epoch({desk, storage::view_partition}, 1000000);
-  REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).rejected);
   CHECK_FALSE(n.view_row<statement>(0, 1));
   n.advance(milliseconds(2000));
   REQUIRE(n.view_row<statement>(0, 1));
@@ -57,7 +57,7 @@ TEST_CASE("safeguard: given a projector of an older epoch, when it writes, then 
 TEST_CASE("safeguard: given a notifier of an older epoch, when it has delivered, then it consumes nothing and a new one delivers again") {
   plain_node n;
   n.sink->failures_left = 1;
-  REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).rejected);
   n.node().shared().journal.set_epoch({desk, storage::call_partition}, 1000000);
   while (n.sink->delivered.empty()) {
     n.pass_time(milliseconds(1));
@@ -70,14 +70,14 @@ TEST_CASE("safeguard: given a notifier of an older epoch, when it has delivered,
   check_at_rest(n);
 }
 
-TEST_CASE("safeguard: given messages that come while a lane starts, few or more than are kept, then each is handled once") {
+TEST_CASE("safeguard: given messages that come while an outbox queue starts, few or more than are kept, then each is handled once") {
   for (const int messages : {1, 10500}) {  // a partition keeps 10,000
     CAPTURE(messages);
     auto s = few_partitions();
     s.partitions = 1;
     s.journal_queue_max = s.in_flight_max = 100000;
     plain_node n(s);
-    REQUIRE_FALSE(n.ask("account", {}, deposit{1, {}}).refused);
+    REQUIRE_FALSE(n.ask("account", {}, deposit{1, {}}).rejected);
     caf::anon_send_exit(n.shared().directory.partition({shadows, 0}).get(), caf::exit_reason::kill);
     n.advance_without_disk(milliseconds(500));  // the restarted actor waits for its barrier
     answers all;

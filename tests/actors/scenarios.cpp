@@ -48,8 +48,9 @@ scenario cancel_orders() {
   return {"cancel orders", cafeteria::cafeteria,
           [](stepped_node& n) {
             n.run_until_idle();
-            for (int i = 0; i < 2; ++i) REQUIRE_FALSE(n.ask("order", {}, cafeteria::place_order{"01012345679", "coffee", 2, 1000}).refused);
-            REQUIRE_FALSE(n.ask("drink", 2, cafeteria::receipt_drink{}).refused);
+            for (int i = 0; i < 2; ++i)
+              REQUIRE_FALSE(n.ask("order", {}, cafeteria::place_order{"01012345679", "coffee", 2, 1000}).rejected);
+            REQUIRE_FALSE(n.ask("drink", 2, cafeteria::receipt_drink{}).rejected);
           },
           [](stepped_node& n) {
             return answers{n.send("order", 1, cafeteria::cancel_order{}), n.send("order", 2, cafeteria::cancel_order{})};
@@ -64,7 +65,7 @@ scenario cancel_orders() {
 
 std::shared_ptr<stepped_node::pending> begin_exchange(stepped_node& n) {
   n.run_until_idle();
-  REQUIRE_FALSE(n.ask("mission", {}, rewards::achieve_mission{1, rewards::mission_status::achieved}).refused);
+  REQUIRE_FALSE(n.ask("mission", {}, rewards::achieve_mission{1, rewards::mission_status::achieved}).rejected);
   return n.send("wallet", 1, rewards::exchange_wallet{});
 }
 
@@ -113,7 +114,7 @@ scenario account_mix() {
   return {"accounts", test_system,
           [](stepped_node& n) {
             n.run_until_idle();
-            REQUIRE_FALSE(n.ask("account", {}, deposit{100, "open"}).refused);
+            REQUIRE_FALSE(n.ask("account", {}, deposit{100, "open"}).rejected);
           },
           [](stepped_node& n) {
             return answers{n.send("account", 1, deposit{5, "d"}), n.send("account", 1, transfer{7, "t", "one"}),
@@ -146,7 +147,7 @@ actors::runtime_settings few_partitions() {
   return s;
 }
 
-actors::runtime_settings lanes_one_by_one() {
+actors::runtime_settings queues_one_by_one() {
   auto s = few_partitions();
   s.batch_items_max = 1;
   return s;

@@ -14,7 +14,7 @@
 #include "behaviors/rewards/rewards.hpp"
 #include "behaviors/rewards/wallet.hpp"
 #include "testkit/rng.hpp"
-#include "tests/actors/books.hpp"
+#include "tests/actors/at_rest_checks.hpp"
 #include "tests/actors/test_system.hpp"
 
 namespace crema::testing {
@@ -67,7 +67,7 @@ std::vector<scenario> all_scenarios();
 
 actors::runtime_settings few_partitions();
 /// One step per commit, which separates effects that are otherwise released together.
-actors::runtime_settings lanes_one_by_one();
+actors::runtime_settings queues_one_by_one();
 
 /// A node of test_system() that has started, and is idle.
 struct plain_node : stepped_node {

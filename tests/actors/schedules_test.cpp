@@ -56,13 +56,13 @@ struct diaries : stepped_shards {
   }
 };
 
-TEST_CASE("schedules: each due time fires once in all shards together, for a numbered, a keyed or a new aggregate") {
+TEST_CASE("schedules: each due time fires once in all shards together, for an aggregate by id, by key, or a new one") {
   const auto shards = GENERATE(1U, 3U);
   const auto [to, is_keyed, expected] =
       GENERATE(table<unsigned, bool, const char*>({{2, false, "05:00 06:00 "}, {0, true, "05:00 06:00 "}, {0, false, "05:00 | 06:00 "}}));
   diaries n(hourly(
-                [number = to](schedule_builder b) {
-                  if (number != 0) b.at(number);
+                [receiver_id = to](schedule_builder b) {
+                  if (receiver_id != 0) b.at(receiver_id);
                 },
                 is_keyed),
             shards);
@@ -153,7 +153,7 @@ TEST_CASE("schedules: without an expression, or without a command, nothing is re
 
 TEST_CASE("schedules: a restore to an earlier moment catches up what it has cut off") {
   diaries n(hourly([](schedule_builder b) { b.at(2).catches_up(5); }));
-  REQUIRE_FALSE(n[0].ask("diary", {}, compose<write_down>(lines{"first "})).refused);
+  REQUIRE_FALSE(n[0].ask("diary", {}, compose<write_down>(lines{"first "})).rejected);
   n.pass(130min);
   n.restore(1, {GENERATE(1U, 3U), {}});
   n.run_until_idle();
@@ -176,7 +176,7 @@ TEST_CASE("schedules: the command after a restore waits for a clock that is behi
   s.system["hourly.cron"] = std::string();
   diaries n(hourly([](schedule_builder b) { b.at(2).also_after_restore(); }), 1, s);
   n.run_until_idle();
-  REQUIRE_FALSE(n[0].ask("diary", {}, compose<write_down>(lines{"first "})).refused);
+  REQUIRE_FALSE(n[0].ask("diary", {}, compose<write_down>(lines{"first "})).rejected);
   n.jump(-behind);
   n.restore(1);
   n.pass(55min);
@@ -199,7 +199,7 @@ TEST_CASE("schedules: a mistake in the declaration is named") {
   CHECK_THROWS_WITH(hourly(to_diary_2, true), Catch::Contains("cannot have .at()"));
 }
 
-TEST_CASE("duties: a schedule that cannot make its command is overdue until it fires again") {
+TEST_CASE("background jobs: a schedule that cannot make its command is overdue until it fires again") {
   system_builder s("diaries");
   s.context<diary>("diary", "diary", "diaries").handles<write_down>().records<written>();
   s.schedule<write_down>("hourly", "0 * * * *", [](const due_time& due) {
@@ -207,29 +207,30 @@ TEST_CASE("duties: a schedule that cannot make its command is overdue until it f
   });
   diaries n(std::move(s).build());
   n.pass(65min);
-  CHECK(overdue_duties(n[0]) == "schedules/hourly: no ink\n");
+  CHECK(overdue_jobs(n[0]) == "schedules/hourly: no ink\n");
   n.pass(60min);
-  CHECK(overdue_duties(n[0]).empty());
+  CHECK(overdue_jobs(n[0]).empty());
 }
 
-TEST_CASE("duties: work that a schedule begins is overdue an hour after a due time, and then its book is not balanced") {
+TEST_CASE("background jobs: work that a schedule begins is overdue an hour after a due time, and then its invariant is not satisfied") {
   system_builder s("diaries");
   s.context<diary>("diary", "diary", "diaries").handles<write_down>().records<written>();
   timestamp until;
   s.schedule<write_down>("hourly", "0 * * * *", entry_for).at(1).progress_from<diary>([&](const diary&) {
     return work_progress{until, {}, "no ink"};
   });
-  s.book("pages", "Each page is written.").compared_by("hourly").left("due", adds<written>).right("written", adds<written>);
+  s.invariant("pages", "Each page is written.").compared_by("hourly").left("due", adds<written>).right("written", adds<written>);
   diaries n(std::move(s).build());
   until = n[0].clock().wall();
-  const auto books = [&] { return n[0].node().inspect("books"); };
+  const auto invariants = [&] { return n[0].node().inspect("invariants"); };
   n.pass(115min);
-  CHECK((overdue_duties(n[0]).empty() && books()["status"] == "balanced" && books()["books"][0]["comparedUntil"] == to_iso_text(until)));
+  CHECK((overdue_jobs(n[0]).empty() && invariants()["status"] == "satisfied" &&
+         invariants()["invariants"][0]["comparedUntil"] == to_iso_text(until)));
   n.pass(10min);
-  CHECK((overdue_duties(n[0]) == "hourly: no ink\n" && books()["status"] == "pending"));
+  CHECK((overdue_jobs(n[0]) == "hourly: no ink\n" && invariants()["status"] == "pending"));
 }
 
-TEST_CASE("duties: work that has never succeeded is overdue an hour after its first due time") {
+TEST_CASE("background jobs: work that has never succeeded is overdue an hour after its first due time") {
   system_builder s("diaries");
   s.context<diary>("diary", "diary", "diaries").handles<write_down>().records<written>();
   s.schedule<write_down>("hourly", "0 * * * *", entry_for).at(1).progress_from<diary>([](const diary&) { return work_progress{}; });
@@ -237,9 +238,9 @@ TEST_CASE("duties: work that has never succeeded is overdue an hour after its fi
   const bool never_begins = GENERATE(false, true);
   if (never_begins) n[0].switch_context("diary", false);
   n.pass(60min);
-  CHECK(overdue_duties(n[0]).empty());
+  CHECK(overdue_jobs(n[0]).empty());
   n.pass(65min);
-  CHECK(overdue_duties(n[0]) == "hourly: \n");
+  CHECK(overdue_jobs(n[0]) == "hourly: \n");
 }
 
 }  // namespace crema::schedules_test

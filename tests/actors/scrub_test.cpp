@@ -10,7 +10,7 @@ namespace crema::scrub_test {
 
 using namespace crema::testing;
 using std::chrono::milliseconds;
-using storage::scrubbed;
+using storage::scrub_result;
 
 namespace {
 
@@ -19,16 +19,16 @@ constexpr std::uint64_t bytes_per_s = 1000;
 // Returns scripted scrub results, chunk by chunk, in a loop.
 class store_on_disk final : public storage::wrapping_store {
  public:
-  explicit store_on_disk(std::vector<scrubbed> round)
+  explicit store_on_disk(std::vector<scrub_result> round)
       : wrapping_store(std::shared_ptr<storage::store>(storage::make_memory_store())), pieces(std::move(round)) {
     pieces.back().ended = true;
   }
-  scrubbed scrub(storage::scrub_position&, std::uint64_t) const override {
+  scrub_result scrub(storage::scrub_position&, std::uint64_t) const override {
     if (fails) throw storage::storage_error(storage::storage_errc::io, "nobody may read now");
     return pieces[looked_at++ % pieces.size()];
   }
 
-  std::vector<scrubbed> pieces;
+  std::vector<scrub_result> pieces;
   bool fails = false;
   mutable std::size_t looked_at = 0;
 };
@@ -51,7 +51,7 @@ struct scrubbed_node : stepped_node {
 }  // namespace
 
 TEST_CASE("scrub: it reads at the configured rate, and the next round waits for an hour") {
-  const auto disk = std::make_shared<store_on_disk>(std::vector<scrubbed>{{500, {}, false}, {2000, {}, false}, {10, {}, false}});
+  const auto disk = std::make_shared<store_on_disk>(std::vector<scrub_result>{{500, {}, false}, {2000, {}, false}, {10, {}, false}});
   scrubbed_node n(disk);
   CHECK(disk->looked_at == 1);
   n.advance(milliseconds(499));
@@ -74,7 +74,8 @@ TEST_CASE("scrub: it reads at the configured rate, and the next round waits for 
 }
 
 TEST_CASE("scrub: given damaged values, then health and metrics say how many, and the node goes on") {
-  const auto disk = std::make_shared<store_on_disk>(std::vector<scrubbed>{{100, {"a", "b"}, false}, {100, {"c"}, false}, {100, {}, false}});
+  const auto disk =
+      std::make_shared<store_on_disk>(std::vector<scrub_result>{{100, {"a", "b"}, false}, {100, {"c"}, false}, {100, {}, false}});
   scrubbed_node n(disk);
   CHECK(n.damaged() == 2);
   n.advance(milliseconds(200));
@@ -82,7 +83,7 @@ TEST_CASE("scrub: given damaged values, then health and metrics say how many, an
   CHECK(n.shows("crema_damaged_values 3"));
   CHECK(testing::conditions_of(n) == "This node has damaged data (critical): null\n");
   CHECK(n.node().ready());
-  CHECK_FALSE(n.ask("account", {}, deposit{100, "open"}).refused);
+  CHECK_FALSE(n.ask("account", {}, deposit{100, "open"}).rejected);
 
   disk->pieces[1].damaged.clear();  // the value was overwritten
   n.pass_time(std::chrono::hours(1));
@@ -93,7 +94,7 @@ TEST_CASE("scrub: given damaged values, then health and metrics say how many, an
 }
 
 TEST_CASE("scrub: given a store that cannot be read now, then it is retried and nothing else is disturbed") {
-  const auto disk = std::make_shared<store_on_disk>(std::vector<scrubbed>{{100, {}, false}});
+  const auto disk = std::make_shared<store_on_disk>(std::vector<scrub_result>{{100, {}, false}});
   disk->fails = true;
   scrubbed_node n(disk);
   n.pass_time(std::chrono::hours(1));
@@ -106,24 +107,24 @@ TEST_CASE("scrub: given a store that cannot be read now, then it is retried and 
 }
 
 TEST_CASE("scrub: given a rate of zero, then nothing is read") {
-  const auto disk = std::make_shared<store_on_disk>(std::vector<scrubbed>{{100, {"a"}, false}});
+  const auto disk = std::make_shared<store_on_disk>(std::vector<scrub_result>{{100, {"a"}, false}});
   scrubbed_node n(disk, 0);
   n.advance(milliseconds(10000));
   CHECK(disk->looked_at == 0);
 }
 
-TEST_CASE("duties: a scrub that fails is overdue after its pause, and one that finds damage at once") {
-  const auto disk = std::make_shared<store_on_disk>(std::vector<scrubbed>{{0, {}, false}});
+TEST_CASE("background jobs: a scrub that fails is overdue after its pause, and one that finds damage at once") {
+  const auto disk = std::make_shared<store_on_disk>(std::vector<scrub_result>{{0, {}, false}});
   scrubbed_node n(disk);
   const auto pass = [&](std::chrono::minutes time) {
     n.pass_time(time);
     n.run_until_idle();
-    return overdue_duties(n);
+    return overdue_jobs(n);
   };
   disk->fails = true;
   CHECK(pass(std::chrono::minutes(70)).empty());
   CHECK_THAT(pass(std::chrono::minutes(1)), Catch::Contains("scrub: ") && Catch::Contains("nobody may read now"));
-  CHECK(n.shows("crema_duty_deadline_seconds{duty=\"scrub\"} -60"));
+  CHECK(n.shows("crema_background_job_deadline_seconds{background_job=\"scrub\"} -60"));
   disk->fails = false;
   CHECK(pass(std::chrono::hours(1)).empty());
   disk->pieces[0].damaged = {"page 7"};

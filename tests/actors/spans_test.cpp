@@ -50,7 +50,7 @@ struct traced_node : stepped_node {
     r.command = value::of(std::move(c));
     r.trace = t;
     const auto ok = std::make_shared<std::optional<bool>>();
-    node().ask(std::move(r), [ok](const command_response& a) { *ok = !a.refused; });
+    node().ask(std::move(r), [ok](const command_response& a) { *ok = !a.rejected; });
     for (int i = 0; i < 5000 && !*ok; ++i) advance(milliseconds(1));
     REQUIRE(ok->has_value());
     advance(milliseconds(100));
@@ -101,7 +101,7 @@ std::size_t count_failed(const std::vector<span>& all) {
   return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [](const span& s) { return s.failed; }));
 }
 
-// "payment/1 refused: 3 crash, 1 refusal", each step on a line, indented below its cause.
+// "payment/1 rejected: 3 crash, 1 rejection", each step on a line, indented below its cause.
 std::string marks_in(const json& steps, const std::string& indent = "") {
   std::string text;
   for (const auto& s : steps) {
@@ -182,8 +182,8 @@ struct split_cafe : stepped_shards {
       answers.clear();
       for (shard_id s = 0; s < size(); ++s)
         if (auto& other = (*this)[s]; &other != &home && (silent.empty() || &other != &shard_of(silent)))
-          answers.push_back(other.shared().traces.excerpt(draft->wanted()));
-    } while (draft->take(answers));
+          answers.push_back(other.shared().traces.excerpt(draft->query_for_other_nodes()));
+    } while (draft->set_remote_spans(answers));
     return draft->write().at("steps").at(0);
   }
 };
@@ -250,7 +250,7 @@ TEST_CASE("spans: given a request that is not sampled, then nothing is kept of i
   CHECK(n.spans(request).empty());
 }
 
-TEST_CASE("spans: given an unsampled chain, when a partner times out, then the spans that lead to it are kept") {
+TEST_CASE("spans: given an unsampled transaction, when a participant times out, then the spans that lead to it are kept") {
   auto s = slow_payment();
   s.contexts["payment"].bulkhead.call_timeout = milliseconds(20);
   traced_node n(cafeteria::cafeteria(), s);
@@ -347,20 +347,21 @@ TEST_CASE("marks: given a partition that is killed while it handles a message, t
   faulty_cafe n;
   n.inject("drink/1", "hang", 1);
   REQUIRE(n.order(false));
-  n.inject("drink/partition-" + std::to_string(n.shared().locations.lane_of({n.system().context_named("drink").index, 1, {}}).partition),
+  n.inject("drink/partition-" + std::to_string(n.shared().locations.queue_of({n.system().context_named("drink").index, 1, {}}).partition),
            "crash", 1);
   n.advance(milliseconds(500));
   CHECK(marks_in(n.conversations()) == "order/1\n  payment/1\n    sale/1\n    drink/1: 1 fault, 1 crash, 1 restart\n  customercenter/1\n");
 }
 
-TEST_CASE("marks: given an order that is refused and has no record, then its tree leads to the cause") {
+TEST_CASE("marks: given an order that is rejected and has no record, then its tree leads to the cause") {
   faulty_cafe n;
-  SECTION("a stopped partner of its partner") {
+  SECTION("a stopped participant of its participant") {
     n.switch_context("sale", false);
     REQUIRE_FALSE(n.order(false));
-    CHECK(marks_in(n.conversations()) == "order/1 refused: 1 refusal\n  payment/1 refused: 1 refusal\n    sale refused: 1 refusal\n");
+    CHECK(marks_in(n.conversations()) ==
+          "order/1 rejected: 1 rejection\n  payment/1 rejected: 1 rejection\n    sale rejected: 1 rejection\n");
     const auto of_payment = n.node().causal_tree(n.system().context_named("payment").index, 1)->write()["steps"];
-    CHECK(marks_in(of_payment) == "payment/1 refused: 1 refusal\n  sale refused: 1 refusal\n");
+    CHECK(marks_in(of_payment) == "payment/1 rejected: 1 rejection\n  sale rejected: 1 rejection\n");
     CHECK(of_payment[0]["cause"] == "ask");
     CHECK_THAT(of_payment[0]["marks"][0]["note"].get<std::string>(), Catch::Contains("'sale' is stopped"));
   }
@@ -371,11 +372,12 @@ TEST_CASE("marks: given an order that is refused and has no record, then its tre
     n.inject("payment/bulkhead", "crash", 1);
     n.advance(milliseconds(500));
     REQUIRE((answer->done() && !answer->ok()));
-    CHECK_THAT(marks_in(n.conversations()), Catch::Matches("order/1 refused: 1 refusal\n  payment/1 refused: 1 fault, .*1 refusal\n"));
+    CHECK_THAT(marks_in(n.conversations()),
+               Catch::Matches("order/1 rejected: 1 rejection\n  payment/1 rejected: 1 fault, .*1 rejection\n"));
   }
 }
 
-TEST_CASE("marks: given a refused request between two recorded ones, then the conversations are in the order of time") {
+TEST_CASE("marks: given a rejected request between two recorded ones, then the conversations are in the order of time") {
   faulty_cafe n;
   REQUIRE(n.order(false));
   n.inject("order/1", "full", 1);
@@ -383,7 +385,7 @@ TEST_CASE("marks: given a refused request between two recorded ones, then the co
   REQUIRE(n.ask_traced("order", 1, cafeteria::cancel_order{}, trace_of_request(3, false)));
   const auto all = n.conversations();
   REQUIRE(all.size() == 3);
-  CHECK(marks_in(json::array({all[1]})) == "order/1 refused: 1 fault, 1 refusal\n");
+  CHECK(marks_in(json::array({all[1]})) == "order/1 rejected: 1 fault, 1 rejection\n");
   CHECK(all[1]["message"] == "cancel_order");
 }
 
@@ -440,7 +442,7 @@ TEST_CASE("spans: given microservices, then each ask is served, each commit that
     std::multiset<std::string> commits;
     for (const auto& s : all)
       if (s.kind == "commit" && s.parent == handled.context.span_id && s.what == event && s.where == context) commits.insert(s.note);
-    CHECK(commits == std::multiset<std::string>{"", "pending step"});
+    CHECK(commits == std::multiset<std::string>{"", "intent"});
     const auto shows_it = [&](const span& s) { return s.kind == "view" && s.parent == handled.context.span_id; };
     CHECK(std::ranges::any_of(all, shows_it) == (handled.where == "sale"));  // no view shows a payment
   }
@@ -472,14 +474,15 @@ TEST_CASE("marks: given microservices, then a tree has the marks of all, and lac
   CHECK(n.conversation("order", 2)["marksComplete"] == true);
 }
 
-TEST_CASE("marks: given microservices and a refused ask, then its receiver's tree finds the trace at the asker") {
+TEST_CASE("marks: given microservices and a rejected ask, then its receiver's tree finds the trace at the asker") {
   split_cafe n;
   n.inject("payment", "full");
   REQUIRE_FALSE(n.order(trace_of_request(1, false)));
-  const auto refused = n.conversation("payment", 1);
-  CHECK(marks_in(json::array({refused})) == "payment/1 refused: 1 fault, 1 refusal\n");
-  CHECK(refused["marksComplete"] == true);
-  CHECK(marks_in(json::array({n.conversation("order", 1)})) == "order/1 refused: 1 refusal\n  payment/1 refused: 1 fault, 1 refusal\n");
+  const auto rejected = n.conversation("payment", 1);
+  CHECK(marks_in(json::array({rejected})) == "payment/1 rejected: 1 fault, 1 rejection\n");
+  CHECK(rejected["marksComplete"] == true);
+  CHECK(marks_in(json::array({n.conversation("order", 1)})) ==
+        "order/1 rejected: 1 rejection\n  payment/1 rejected: 1 fault, 1 rejection\n");
   CHECK(n.conversation("order", 1, "payment")["marksComplete"] == false);
   CHECK(n.conversation("order", 1, "drink")["marksComplete"] == true);
 }

@@ -21,7 +21,7 @@ class stepped_node : public virtual_node {
     std::optional<command_response> answer;  // the first one
     int answers = 0;                         // checked by the waiting test, because a response callback must not throw
     bool done() const { return answer.has_value(); }
-    bool ok() const { return done() && !answer->refused; }
+    bool ok() const { return done() && !answer->rejected; }
   };
   /// Sends without stepping.
   template <record Command>

@@ -51,7 +51,7 @@ class stepped_shards {
   /// The shard of a context that has this home (crema/placement.hpp).
   stepped_node& shard_of(std::string_view context, std::uint64_t home = 0);
   stepped_node& owning_shard(std::string_view context, std::uint64_t id);
-  /// The rows of all shards, by number.
+  /// The rows of all shards, by id.
   template <record Row>
   std::map<std::uint64_t, Row> rows(std::string_view context) {
     std::map<std::uint64_t, Row> all;

@@ -41,11 +41,11 @@ bool stop_at(const scenario& story, const std::string& context, int step, bool c
 // Whether the request got the rejection of a starting system.
 bool says_that_it_starts(const stepped_node::pending& p) {
   REQUIRE(p.answers == 1);
-  REQUIRE(p.answer->refused);
-  CHECK(p.answer->refused->kind == rejection_kind::stopped);
-  CHECK(p.answer->refused->retry_after_ms > 0);
-  CAPTURE(p.answer->refused->detail);
-  return p.answer->refused->detail.find("' is starting; ") != std::string::npos;
+  REQUIRE(p.answer->rejected);
+  CHECK(p.answer->rejected->kind == rejection_kind::stopped);
+  CHECK(p.answer->rejected->retry_after_ms > 0);
+  CAPTURE(p.answer->rejected->detail);
+  return p.answer->rejected->detail.find("' is starting; ") != std::string::npos;
 }
 
 std::shared_ptr<stepped_node::pending> place_order(stepped_node& n) {
@@ -94,7 +94,7 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "stopped context: given any stopped partner, then an order is rejected immediately or accepted, and data are consistent after its "
+    "stopped context: given any stopped participant, then an order is rejected immediately or accepted, and data are consistent after its "
     "start") {
   for (const auto* context : {"order", "payment", "sale", "drink", "customercenter"}) {
     CAPTURE(context);
@@ -103,13 +103,13 @@ TEST_CASE(
     n.run_until_idle();
     n.switch_context(context, false);
     const auto a = n.ask("order", {}, cafeteria::place_order{"010", "coffee", 1, 10});
-    CHECK(a.refused.has_value() == asked);
-    if (a.refused) {
-      CHECK(a.refused->kind == rejection_kind::stopped);
-      CHECK(a.refused->retry_after_ms > 0);
+    CHECK(a.rejected.has_value() == asked);
+    if (a.rejected) {
+      CHECK(a.rejected->kind == rejection_kind::stopped);
+      CHECK(a.rejected->retry_after_ms > 0);
     }
     n.switch_context(context, true);
-    CHECK_FALSE(n.ask("order", {}, cafeteria::place_order{"010", "coffee", 1, 10}).refused);
+    CHECK_FALSE(n.ask("order", {}, cafeteria::place_order{"010", "coffee", 1, 10}).rejected);
     n.advance(milliseconds(100));
     check_cafeteria(n);
     check_at_rest(n);
@@ -149,8 +149,8 @@ TEST_CASE("stopped context: given a crash, then it stays stopped until it is sta
     n.run_until_idle();
     CHECK(n.node().ready());
     const auto a = n.ask("order", {}, cafeteria::place_order{"010", "coffee", 1, 10});
-    REQUIRE(a.refused.has_value() != running);
-    if (a.refused) CHECK_THAT(a.refused->detail, Catch::Contains("'payment' is stopped"));
+    REQUIRE(a.rejected.has_value() != running);
+    if (a.rejected) CHECK_THAT(a.rejected->detail, Catch::Contains("'payment' is stopped"));
   }
 }
 

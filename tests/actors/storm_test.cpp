@@ -32,7 +32,7 @@ figures beside_accounts(bool that_fail) {
   s.faults_enabled = true;
   s.active_max = 2 * arrivals;
   plain_node n(s);
-  n.shared().contexts[2].last_id = arrivals;  // the lower numbers are those of the accounts' shadows
+  n.shared().contexts[2].last_id = arrivals;  // the lower ids are those of the accounts' shadows
   if (that_fail) REQUIRE(n.node().add_fault({{"target", "account"}, {"kind", "throw"}}));
   n.run_until_idle();
 
@@ -42,7 +42,7 @@ figures beside_accounts(bool that_fail) {
   };
   std::vector<probe> probes;
   answers all;
-  const auto look = [&](int now) {
+  const auto inspect = [&](int now) {
     for (auto& p : probes)
       if (p.answered_at < 0 && p.answer->done()) p.answered_at = now;
   };
@@ -51,10 +51,10 @@ figures beside_accounts(bool that_fail) {
     for (int i = 0; i < arrivals_per_ms; ++i) all.push_back(n.send("account", {}, deposit{1, "s"}));
     probes.push_back({n.send("shadow", {}, note{1, "p"}), now});
     work_for_a_millisecond(n);
-    look(now + 1);
+    inspect(now + 1);
   }
   n.run_until_idle();
-  look(storm_ms);
+  inspect(storm_ms);
   n.advance(milliseconds(3000));
   figures f;
   std::vector<std::int64_t> taken;

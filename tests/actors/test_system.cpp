@@ -11,10 +11,10 @@ result<outcome> decide(const account&, const deposit& c, const given&) {
 
 result<outcome> decide(const account&, const transfer& c, const given& g) {
   trip("decide", c.tag);
-  if (c.tag == "by number") return ask(book{c.ledger, c.tag, c.amt}).at(7);
+  if (c.tag == "by id") return ask(book{c.ledger, c.tag, c.amt}).at(7);
   if (!g.reply<booked>()) {
     auto o = ask(book{c.ledger, c.tag, c.amt});
-    return c.keep_refusal ? std::move(o).recording_if_rejected(transfer_refused{c.tag}) : std::move(o);
+    return c.keep_rejection ? std::move(o).recording_if_rejected(transfer_rejected{c.tag}) : std::move(o);
   }
   trip("replied", c.tag);
   if (c.tag == "only the ledger") return nothing();
@@ -51,7 +51,7 @@ void evolve(account& s, const transferred& e) {
   s.tags += e.tag + ",";
 }
 
-void evolve(account& s, const transfer_refused& e) {
+void evolve(account& s, const transfer_rejected& e) {
   trip("evolve", e.tag);
   s.tags += "!" + e.tag + ",";
 }
@@ -95,7 +95,7 @@ system_declaration test_system() {
   system_builder s("testsystem");
   s.context<account>("account", "account", "accounts")
       .handles<deposit, transfer, close_account, remind_later, ring, confuse>()
-      .records<deposited, transferred, transfer_refused, account_closed, reminder_set, rung>()
+      .records<deposited, transferred, transfer_rejected, account_closed, reminder_set, rung>()
       .on_create<deposit>()
       .asks<book>();
   s.context<ledger>("ledger", "ledger", "ledgers").handles<book>().records<booked>().keyed_by<book>(&book::ledger);

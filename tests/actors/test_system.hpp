@@ -58,10 +58,10 @@ struct transfer {
   static constexpr std::string_view type_name = "transfer";
   std::int64_t amt = 0;
   std::string tag{}, ledger{};
-  bool keep_refusal = false;  // records a rejection as an event
+  bool keep_rejection = false;  // records a rejection as an event
   static std::vector<field_spec> fields() {
     return {field<&transfer::amt>("amt"), field<&transfer::tag>("tag"), field<&transfer::ledger>("ledger"),
-            field<&transfer::keep_refusal>("keepRefusal")};
+            field<&transfer::keep_rejection>("keepRejection")};
   }
 };
 struct close_account {
@@ -99,10 +99,10 @@ struct transferred {
     return {field<&transferred::amt>("amt"), field<&transferred::tag>("tag"), field<&transferred::ledger>("ledger")};
   }
 };
-struct transfer_refused {
-  static constexpr std::string_view type_name = "TransferRefused";
+struct transfer_rejected {
+  static constexpr std::string_view type_name = "TransferRejected";
   std::string tag{};
-  static std::vector<field_spec> fields() { return {field<&transfer_refused::tag>("tag")}; }
+  static std::vector<field_spec> fields() { return {field<&transfer_rejected::tag>("tag")}; }
 };
 struct account_closed {
   static constexpr std::string_view type_name = "AccountClosed";
@@ -174,7 +174,7 @@ result<outcome> decide(const account&, const confuse&, const given&);
 
 void evolve(account& s, const deposited& e);
 void evolve(account& s, const transferred& e);
-void evolve(account& s, const transfer_refused& e);
+void evolve(account& s, const transfer_rejected& e);
 void evolve(account& s, const account_closed&);
 void evolve(account& s, const reminder_set& e);
 void evolve(account& s, const rung& e);

@@ -151,7 +151,7 @@ struct running_cafeteria : running_node {
 
 }  // namespace
 
-TEST_CASE("threads: given many callers, readers, and supervisors that are killed, then every response is correct and the books balance") {
+TEST_CASE("threads: given many callers, readers, and supervisors that are killed, then every response is correct and the invariants hold") {
   constexpr int callers = 4, orders_each = 100;
   tests::temporary_directory directory;
   std::atomic<std::int64_t> standing{0}, missed{0};
@@ -183,11 +183,11 @@ TEST_CASE("threads: given many callers, readers, and supervisors that are killed
       threads.emplace_back([&, t] {
         for (int i = 0; i < orders_each; ++i) {
           const auto a = n.ask("order", {}, place_order{"0" + std::to_string(t), "coffee", 1, 10});
-          if (a.refused) continue;  // its payment was killed, so the order has no effect
+          if (a.rejected) continue;  // its payment was killed, so the order has no effect
           const auto known = ++ordered[static_cast<std::size_t>(t)];
           if (n.ordered_by("0" + std::to_string(t)) < known) ++missed;  // a finder sees every acknowledged write
           if (i % 3 == 0) {
-            if (!n.ask("order", a.resource.id, cancel_order{}).refused) continue;
+            if (!n.ask("order", a.resource.id, cancel_order{}).rejected) continue;
           }
           standing += 10;
         }
@@ -207,7 +207,7 @@ TEST_CASE("threads: given many callers, readers, and supervisors that are killed
   for (const auto& fault : report.faults) FAIL_CHECK(fault);
 }
 
-TEST_CASE("threads: given many callers and changing faults on routes and handlers, then responses are correct and the books balance") {
+TEST_CASE("threads: given many callers and changing faults on routes and handlers, then responses are correct and the invariants hold") {
   constexpr int callers = 4, orders_each = 100;
   tests::temporary_directory directory;
   std::atomic<std::int64_t> standing{0};
@@ -236,8 +236,8 @@ TEST_CASE("threads: given many callers and changing faults on routes and handler
       threads.emplace_back([&, t] {
         for (int i = 0; i < orders_each; ++i) {
           const auto a = n.ask("order", {}, place_order{"0" + std::to_string(t), "coffee", 1, 10});
-          if (a.refused) continue;
-          if (i % 3 == 0 && !n.ask("order", a.resource.id, cancel_order{}).refused) continue;
+          if (a.rejected) continue;
+          if (i % 3 == 0 && !n.ask("order", a.resource.id, cancel_order{}).rejected) continue;
           standing += 10;
         }
       });
@@ -255,17 +255,17 @@ TEST_CASE("threads: given many callers and changing faults on routes and handler
   for (const auto& fault : report.faults) FAIL_CHECK(fault);
 }
 
-TEST_CASE("threads: given a rule that never returns after its partner's step, then that step is dropped, and the node can stop") {
+TEST_CASE("threads: given a rule that never returns after its participant's step, then that step is dropped, and the node can stop") {
   tests::temporary_directory directory;
   process::watchdog::configure({std::chrono::milliseconds(100)});
   actors::runtime_settings settings;
   settings.threads = 1;  // it has spawned actors before it is lost
   running_node n(directory.path, billing(), settings);
-  CHECK(n.ask("bill", {}, compose<open_bill_forever>(total{1000})).refused.value().kind == rejection_kind::failed);
+  CHECK(n.ask("bill", {}, compose<open_bill_forever>(total{1000})).rejected.value().kind == rejection_kind::failed);
   CHECK_THAT(n.node->dead_letters({}).at(0).at("error").get<std::string>(), Catch::Contains("open_bill_forever of bill/1 did not return"));
-  running_node::until([&] { return n.node->holds({}).at("holds").empty() && n.all_settled(); });
+  running_node::until([&] { return n.node->locks({}).at("locks").empty() && n.all_settled(); });
   CHECK_FALSE(n.node->get({false, n.system.context_named("charge").index}, 1));
-  CHECK_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).refused);
+  CHECK_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).rejected);
   process::watchdog::configure({});
 }
 
@@ -273,12 +273,12 @@ TEST_CASE("threads: given a rule that never returns in a batch of asks, then the
   tests::temporary_directory directory;
   process::watchdog::configure({std::chrono::milliseconds(100)});
   running_node n(directory.path, billing(), {});
-  for (int i = 0; i < 2; ++i) REQUIRE_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).refused);
-  CHECK(n.ask("bill", {}, charge_forever{}).refused);
+  for (int i = 0; i < 2; ++i) REQUIRE_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).rejected);
+  CHECK(n.ask("bill", {}, charge_forever{}).rejected);
   running_node::until([&] { return !n.node->dead_letters({}).empty(); });
   CHECK_THAT(n.node->dead_letters({}).at(0).at("error").get<std::string>(),
              Catch::Contains("add_charge_forever of charge/1 did not return"));
-  CHECK_FALSE(n.ask("bill", {}, compose<move_charge>(total{5})).refused);
+  CHECK_FALSE(n.ask("bill", {}, compose<move_charge>(total{5})).rejected);
   process::watchdog::configure({});
 }
 
@@ -290,16 +290,16 @@ TEST_CASE("threads: given batches of asks and actors that compete for two aggreg
   settings.cached_max = GENERATE(0U, 100U);
   settings.ask_time_limit = settings.contexts["charge"].bulkhead.call_timeout = patience;
   running_node n(directory.path, billing(), settings);
-  for (int i = 0; i < 2; ++i) REQUIRE_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).refused);
+  for (int i = 0; i < 2; ++i) REQUIRE_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).rejected);
   constexpr int callers = 4, rounds = 100;
   std::atomic<int> wrong = 0;
   std::vector<std::jthread> all;
   for (int caller = 0; caller < callers; ++caller)
     all.emplace_back([&] {
       for (int i = 0; i < rounds; ++i) {
-        if (n.ask("bill", {}, compose<move_charge>(total{1})).refused) ++wrong;
+        if (n.ask("bill", {}, compose<move_charge>(total{1})).rejected) ++wrong;
         const auto sum = n.ask("bill", {}, sum_charges{});
-        if (sum.refused || sum.resource.row.as<bill>()->total != 2000) ++wrong;
+        if (sum.rejected || sum.resource.row.as<bill>()->total != 2000) ++wrong;
       }
     });
   all.clear();

@@ -126,7 +126,7 @@ TEST_CASE("timers: given a decision that records nothing, then its timer is set 
   timer_node n;
   (void)n.ask("account", {}, deposit{1, "open"});
   const auto key = GENERATE(std::optional<idempotency_key>(), std::optional(idempotency_key{{1}, 1}));
-  REQUIRE_FALSE(n.ask("account", 1, remind_later{1000, "quiet.."}, key).refused);
+  REQUIRE_FALSE(n.ask("account", 1, remind_later{1000, "quiet.."}, key).rejected);
   for (int turn = 0; turn < 3; ++turn) {
     n.crash();
     n.run_until_idle();
@@ -138,7 +138,7 @@ TEST_CASE("timers: given a decision that records nothing, then its timer is set 
   check_at_rest(n);
 }
 
-TEST_CASE("timers: given a partner that only sets a timer, then it fires only if the chain commits") {
+TEST_CASE("timers: given a participant that only sets a timer, then it fires only if the transaction commits") {
   timer_node n;
   (void)n.ask("account", {}, transfer{10, "open", "l"});
   const bool fails = GENERATE(false, true);
@@ -176,7 +176,7 @@ TEST_CASE("timers: given many that are due together, then they fill no outbox, a
     n.send("member", 1, later);
     if (i % 100 == 0) n.run_until_idle();
   }
-  CHECK_THAT(n.ask("member", 1, later).refused.value().detail, Catch::Contains("runtime.timersMax"));
+  CHECK_THAT(n.ask("member", 1, later).rejected.value().detail, Catch::Contains("runtime.timersMax"));
   n.crash();
   n.run_until_idle();
   n.pass_time(milliseconds(1000));
@@ -190,17 +190,17 @@ TEST_CASE("timers: given many that are due together, then they fill no outbox, a
   check_at_rest(n);
 }
 
-TEST_CASE("outcome: given a decision that records nothing after an ask, then the partner's step is recorded") {
+TEST_CASE("outcome: given a decision that records nothing after an ask, then the participant's step is recorded") {
   timer_node n;
   (void)n.ask("account", {}, transfer{10, "open", "l"});
-  CHECK_FALSE(n.ask("account", 1, transfer{7, "only the ledger", "l"}).refused);
+  CHECK_FALSE(n.ask("account", 1, transfer{7, "only the ledger", "l"}).rejected);
   CHECK(all_rows<ledger>(n, "ledger").at(1).sum == 17);
   CHECK(n.tags() == "open,");
 }
 
-TEST_CASE("outcome: given an ask by number for a partner that is found by a key, then the request fails") {
+TEST_CASE("outcome: given an ask by id for a participant that is found by a key, then the request fails") {
   timer_node n;
-  const auto sent = n.send("account", {}, transfer{7, "by number", "l"});
+  const auto sent = n.send("account", {}, transfer{7, "by id", "l"});
   n.advance(milliseconds(3000));
   REQUIRE((sent->done() && !sent->ok()));
   CHECK(all_rows<ledger>(n, "ledger").empty());

@@ -96,8 +96,8 @@ step change_three(std::int64_t at, std::int64_t stride, std::int64_t by) { retur
 step look_at(std::int64_t at) { return {{instruction{"look", at}}}; }
 step look_at_branch(std::int64_t at) { return {{instruction{"branch", at}}}; }
 step look_at_locker(std::int64_t key) { return {{instruction{"vacant", 0, key}}}; }
-/// The root's clerk answers after `clerk_time`.
-const step approval{{instruction{"approve"}}}, refusal{{instruction{"decline"}}};
+/// The coordinator's clerk answers after `clerk_time`.
+const step approval{{instruction{"approve"}}}, denial{{instruction{"decline"}}};
 
 perform changing(std::int64_t by, std::vector<step> steps = {}, std::chrono::milliseconds after = {}) {
   return compose<perform>(amount{by}, script{std::move(steps), after.count()});
@@ -119,7 +119,7 @@ result<outcome> ask_for(const step& s) {
   if (s.verb == "slow and quick") return ask_all(ask(changing(s.amount, {approval})).at(s.at), ask(changing(2 * s.amount)).at(s.at));
   if (s.verb == "each other")
     return ask_all(ask(changing(1, {approval, change(s.next, 1)})).at(s.at), ask(changing(1, {approval, change(s.at, 1)})).at(s.next));
-  // The rejection counts once the clerk has answered. The root then pays a fine of 1.
+  // The rejection counts once the clerk has answered. The coordinator then pays a fine of 1.
   if (s.verb == "or fine")
     return ask_all(ask(approve{}),
                    ask(changing(s.amount)).at(s.at).recording_if_rejected<changed>(amount{-1}, balance{opening_balance - 1}, seen{}));
@@ -164,7 +164,7 @@ system_declaration declare_bank() {
       .asks<perform, tally, stamp, rent, check_vacant, show_balance, show_branch, approve, decline>()
       .overlaps<tally, stamp>()
       .finder("findByBalance", &account::balance)
-      .lives_with<open_account>(&branch::branch)
+      .colocated_with<open_account>(&branch::branch)
       .on_create<open_account>();
   s.context<clerk>("clerk", "clerk", "clerks").handles<approve, decline>();
   s.context<audit>("audit", "audit", "audits").handles<audit_change>().records<audited>();
@@ -186,7 +186,7 @@ using answer = std::shared_ptr<testing::stepped_node::pending>;
 using by_account = std::map<std::uint64_t, std::int64_t>;
 
 /// "ok", "waits", or the detail of the rejection.
-std::string outcome_of(const answer& a) { return !a->done() ? "waits" : a->ok() ? "ok" : a->answer->refused->detail; }
+std::string outcome_of(const answer& a) { return !a->done() ? "waits" : a->ok() ? "ok" : a->answer->rejected->detail; }
 
 bool is_of_asks(const testing::shard_message& b) { return b.is<actors::to_ask_server>() || b.is<actors::to_ask_client>(); }
 
@@ -232,7 +232,7 @@ struct bank : testing::stepped_shards {
   }
   void kill_partition_of(std::uint64_t id) {
     auto& shared = home(id).shared();
-    caf::anon_send_exit(shared.directory.partition(shared.locations.lane_of({0, id, {}})).get(), caf::exit_reason::kill);
+    caf::anon_send_exit(shared.directory.partition(shared.locations.queue_of({0, id, {}})).get(), caf::exit_reason::kill);
   }
 
   account row(std::uint64_t id) { return home(id).row<account>("account", id).value(); }
@@ -251,11 +251,11 @@ struct bank : testing::stepped_shards {
       if (const auto* const c = e.event.as<changed>(); c != nullptr && e.id == id) all.push_back(*c);
     return all;
   }
-  json holds(std::uint64_t id) {
+  json locks(std::uint64_t id) {
     auto all = json::array();
-    const auto report = home(id).node().holds({});
-    for (const auto& hold : report.at("holds"))
-      if (hold.at("aggregate") == "account/" + std::to_string(id)) all.push_back(hold);
+    const auto report = home(id).node().locks({});
+    for (const auto& lock : report.at("locks"))
+      if (lock.at("aggregate") == "account/" + std::to_string(id)) all.push_back(lock);
     return all;
   }
   /// The sum of all shards.
@@ -270,7 +270,7 @@ struct bank : testing::stepped_shards {
     return sum;
   }
 
-  std::int64_t repeats() { return metric("crema_chain_repeats_total"); }
+  std::int64_t repeats() { return metric("crema_transaction_repeats_total"); }
 
   void check_no_trace() {
     CHECK(gains().empty());
@@ -295,7 +295,7 @@ struct bank : testing::stepped_shards {
       CHECK(row(id).balance == opening_balance + gain);
       CHECK(home(id).row<audit>("audit", id).value_or(audit{}).balance == gain);
       CHECK(home(id).view_row<turnover>(0, id).value_or(turnover{}).amount == gain);
-      CHECK(holds(id).empty());
+      CHECK(locks(id).empty());
     }
     CHECK(rows_in(storage::table::deadletters) == 0);
     check_at_rest();
@@ -308,11 +308,11 @@ shard_id each_layout() { return GENERATE(shard_id{1}, shard_id{3}); }
 
 // Whole or nothing
 
-TEST_CASE("transactions: a refused chain leaves no event, row, message, timer or notification, and nobody has seen one") {
+TEST_CASE("transactions: a rejected transaction leaves no event, row, message, timer or notification, and nobody has seen one") {
   bank b(each_layout());
-  const auto sent = b.begin(1, changing(-9, {change(2, 5), change_by_timer(3, 4), forward(4, 5, 1), refusal}));
+  const auto sent = b.begin(1, changing(-9, {change(2, 5), change_by_timer(3, 4), forward(4, 5, 1), denial}));
   b.pass(clerk_time - 10ms);
-  for (const auto id : {2U, 3U, 4U, 5U}) CHECK(b.holds(id).size() == 1);
+  for (const auto id : {2U, 3U, 4U, 5U}) CHECK(b.locks(id).size() == 1);
   b.check_no_trace();
   CHECK(b.settle().empty());
   CHECK(outcome_of(sent) == "Declined.");
@@ -320,7 +320,7 @@ TEST_CASE("transactions: a refused chain leaves no event, row, message, timer or
   CHECK(b.metric("crema_steps_dropped_total") == 4);
 }
 
-TEST_CASE("transactions: a chain that commits records each step once, with its messages, timers and notifications") {
+TEST_CASE("transactions: a transaction that commits records each step once, with its messages, timers and notifications") {
   bank b(each_layout());
   const auto sent = b.begin(1, changing(-9, {change(2, 5), change_by_timer(3, 4), forward(4, 5, 1), approval}));
   b.pass(clerk_time - 10ms);
@@ -332,9 +332,9 @@ TEST_CASE("transactions: a chain that commits records each step once, with its m
   CHECK(notifications == 5);
 }
 
-TEST_CASE("transactions: a refusal at any depth of a chain drops all of its steps") {
+TEST_CASE("transactions: a rejection at any depth of a transaction drops all of its steps") {
   bank b(each_layout());
-  const auto sent = GENERATE(changing(-101, {forward(2, 3, 1)}),               // by the root
+  const auto sent = GENERATE(changing(-101, {forward(2, 3, 1)}),               // by the coordinator
                              changing(0, {change(4, 1), forward(2, 3, 101)}),  // in the middle
                              changing(0, {change(4, 1), forward(2, 3, -101)}));
   CHECK(outcome_of(b.begin(1, sent)) == "Not enough money.");
@@ -348,7 +348,7 @@ TEST_CASE("transactions: a pending credit cannot be spent") {
   bank b(each_layout());
   const bool commits = GENERATE(false, true), is_asked = GENERATE(false, true);
   CAPTURE(b.size(), commits, is_asked);
-  (void)b.begin(1, changing(-50, {change(2, 50), commits ? approval : refusal}));
+  (void)b.begin(1, changing(-50, {change(2, 50), commits ? approval : denial}));
   const auto spent = is_asked ? b.begin(3, changing(0, {change(2, -150)})) : b.begin(2, changing(-150));
   b.pass(clerk_time - 10ms);
   CHECK(outcome_of(spent) == "waits");
@@ -356,15 +356,15 @@ TEST_CASE("transactions: a pending credit cannot be spent") {
   CHECK(outcome_of(spent) == (commits ? "ok" : "Not enough money."));
 }
 
-TEST_CASE("transactions: no refusal rests on a pending debit") {
+TEST_CASE("transactions: no rejection rests on a pending debit") {
   bank b(each_layout());
-  (void)b.begin(1, changing(100, {change(2, -100), refusal}));
+  (void)b.begin(1, changing(100, {change(2, -100), denial}));
   const auto spent = b.begin(2, changing(-100));
   CHECK(b.settle() == by_account{{2, -100}});
   CHECK(outcome_of(spent) == "ok");
 }
 
-TEST_CASE("transactions: a chain that asks one partner again sees its own steps there") {
+TEST_CASE("transactions: a transaction that asks one participant again sees its own steps there") {
   bank b(each_layout());
   CHECK(outcome_of(b.begin(1, changing(0, {change(2, 50), change(2, -150), change(2, -1)}))) == "Not enough money.");
   CHECK(outcome_of(b.begin(1, changing(0, {change(2, 50), forward(3, 2, 7), change(2, -150), look_at(2)}))) == "ok");
@@ -373,7 +373,7 @@ TEST_CASE("transactions: a chain that asks one partner again sees its own steps 
   CHECK(b.changes_of(2).size() == 3);
 }
 
-TEST_CASE("transactions: a chain can read its own root, and cannot change it") {
+TEST_CASE("transactions: a transaction can read its own coordinator, and cannot change it") {
   bank b(each_layout());
   CHECK_THAT(outcome_of(b.begin(1, changing(1, {forward(2, 1, 5)}))),
              Contains("form a cycle: account/") && Contains("account/2 asks account/1"));
@@ -395,7 +395,7 @@ TEST_CASE("transactions: asks of one transaction that wait for each other are re
   const auto sent = b.begin(1, changing(0, {{{instruction{"each other", 2, 0, 3}}}}));
   b.pass(clerk_time);
   REQUIRE(sent->done());
-  CHECK(sent->answer->refused.value().kind == rejection_kind::conflict);
+  CHECK(sent->answer->rejected.value().kind == rejection_kind::conflict);
   CHECK_THAT(outcome_of(sent), Contains("account/2 asks account/3") && Contains("account/3 asks account/2") && !Contains("account/1"));
   CHECK(b.settle().empty());
 }
@@ -413,7 +413,7 @@ TEST_CASE("transactions: a timer whose transaction waits for itself becomes a de
 TEST_CASE("transactions: what an ask has read stays true until its transaction ends") {
   bank b(each_layout());
   const auto reader = b.begin(1, changing(0, {look_at(2), approval}));
-  CHECK(b.holds(2).at(0).at("root") == "account/1");
+  CHECK(b.locks(2).at(0).at("coordinator") == "account/1");
   CHECK(outcome_of(b.begin(4, changing(0, {look_at(2)}))) == "ok");
   const auto how = GENERATE(range(0, 4));
   CAPTURE(b.size(), how);
@@ -427,12 +427,12 @@ TEST_CASE("transactions: what an ask has read stays true until its transaction e
   CHECK((reader->ok() && writer->ok() && b.repeats() == 0));
 }
 
-TEST_CASE("transactions: an ask that only reads waits for a pending step that would change its answer") {
+TEST_CASE("transactions: an ask that only reads waits for an intent that would change its answer") {
   bank b(each_layout());
   const bool commits = GENERATE(false, true), cancel_out = GENERATE(false, true);
   CAPTURE(b.size(), commits, cancel_out);
-  (void)b.begin(1, changing(0, {change_overlapping(2, 50), commits ? approval : refusal}));
-  if (cancel_out) (void)b.begin(4, changing(0, {change_overlapping(2, -50), refusal}));
+  (void)b.begin(1, changing(0, {change_overlapping(2, 50), commits ? approval : denial}));
+  if (cancel_out) (void)b.begin(4, changing(0, {change_overlapping(2, -50), denial}));
   const auto reader = b.begin(3, changing(0, {look_at(2)}));
   CHECK(outcome_of(reader) == "waits");
   (void)b.settle();
@@ -507,13 +507,13 @@ TEST_CASE("transactions: a participant that only reads stores nothing, and gets 
     return false;
   };
   CHECK(outcome_of(b.begin(1, changing(1, {look_at(2), look_at(5)}))) == "ok");
-  CHECK(b.holds(2).empty());
+  CHECK(b.locks(2).empty());
   CHECK(b.home(2).rows_in(storage::table::journal) == records);
 }
 
 TEST_CASE("transactions: given a shard that loses a shared lock, then the reader runs again, however it would have ended") {
   bank b(3);
-  const auto last = GENERATE(look_at(3), look_at(5), refusal);
+  const auto last = GENERATE(look_at(3), look_at(5), denial);
   CAPTURE(last.verb, last.at);
   const auto reader = b.begin(1, changing(0, {look_at(2), approval, last}));
   b.home(2).crash();
@@ -549,7 +549,7 @@ TEST_CASE("transactions: a read that follows from a commit does not overtake the
 
 // Conflicts
 
-TEST_CASE("transactions: commands that wait for a pending step are handled in the order of their arrival") {
+TEST_CASE("transactions: commands that wait for an intent are handled in the order of their arrival") {
   bank b(each_layout());
   (void)b.begin(1, changing(0, {change(2, 1), approval}));
   for (const auto by : {2, 3, 4, 5}) {
@@ -567,11 +567,11 @@ TEST_CASE("transactions: only its deadline ends a request that waits, and durabl
   std::vector<step> slow(16, approval);
   slow.front() = change(2, 1);
   const auto holder = b.begin(1, changing(-1, slow), 10s);
-  const auto hasty = b.begin(2, changing(40), 1s), hasty_chain = b.begin(4, changing(0, {change(2, 50)}), 1s);
+  const auto hasty = b.begin(2, changing(40), 1s), hasty_transaction = b.begin(4, changing(0, {change(2, 50)}), 1s);
   b.pass(900ms);
-  CHECK((!hasty->done() && !hasty_chain->done()));
+  CHECK((!hasty->done() && !hasty_transaction->done()));
   b.pass(200ms);
-  for (const auto& late : {hasty, hasty_chain}) CHECK(late->answer.value().refused.value().kind == rejection_kind::timed_out);
+  for (const auto& late : {hasty, hasty_transaction}) CHECK(late->answer.value().rejected.value().kind == rejection_kind::timed_out);
   b.pass(3s);
   CHECK(b.gains().empty());
   b.pass(3s);
@@ -579,7 +579,7 @@ TEST_CASE("transactions: only its deadline ends a request that waits, and durabl
   CHECK(outcome_of(holder) == "ok");
 }
 
-TEST_CASE("transactions: a chain is not refused for the room that its own asks take") {
+TEST_CASE("transactions: a transaction is not rejected for the room that its own asks take") {
   actors::runtime_settings tiny;
   tiny.mailbox_max = 1;
   const auto stride = GENERATE(0, 1);
@@ -589,7 +589,7 @@ TEST_CASE("transactions: a chain is not refused for the room that its own asks t
   CHECK(b.settle() == (stride == 0 ? by_account{{1, -3}, {2, 3}} : by_account{{1, -3}, {2, 1}, {3, 1}, {4, 1}}));
 }
 
-TEST_CASE("transactions: a busy bulkhead admits all asks of a chain, or none") {
+TEST_CASE("transactions: a busy bulkhead admits all asks of a transaction, or none") {
   actors::runtime_settings tiny;
   tiny.contexts["account"].bulkhead = {.concurrent_max = 1, .queued_max = 1};
   bank b(1, tiny);
@@ -604,7 +604,7 @@ TEST_CASE("transactions: a busy bulkhead admits all asks of a chain, or none") {
   CHECK(outcome_of(late) == "Too many requests wait for 'account'.");
 }
 
-TEST_CASE("transactions: a chain with more asks than a circuit has probes closes it") {
+TEST_CASE("transactions: a transaction with more asks than a circuit has probes closes it") {
   actors::runtime_settings settings;
   settings.contexts["account"].bulkhead = {.call_timeout = 50ms, .consecutive_errors = 1, .open_time = 500ms, .half_open_probes = 2};
   bank b(1, settings);
@@ -619,7 +619,7 @@ TEST_CASE("transactions: a chain with more asks than a circuit has probes closes
   CHECK(circuit == actors::circuit_state::closed);
 }
 
-TEST_CASE("transactions: a chain that can never fit into a bulkhead fails with the limit's name, and is not retried for ever") {
+TEST_CASE("transactions: a transaction that can never fit into a bulkhead fails with the limit's name, and is not retried for ever") {
   actors::runtime_settings tiny;
   auto& accounts = tiny.contexts["account"];
   accounts.bulkhead = {.concurrent_max = 1, .queued_max = 0, .call_timeout = 100ms};
@@ -636,7 +636,7 @@ TEST_CASE("transactions: a chain that can never fit into a bulkhead fails with t
   CHECK(b.gains().empty());
 }
 
-TEST_CASE("transactions: of two chains that wait for each other, the younger runs again unseen, and both succeed") {
+TEST_CASE("transactions: of two transactions that wait for each other, the younger runs again unseen, and both succeed") {
   bank b(each_layout());
   const bool pay_each_other = GENERATE(false, true);
   CAPTURE(b.size(), pay_each_other);
@@ -649,11 +649,11 @@ TEST_CASE("transactions: of two chains that wait for each other, the younger run
   CHECK(outcome_of(older) == "ok");
   CHECK(b.settle() == (pay_each_other ? by_account{{1, 27}, {2, -27}} : by_account{{1, -3}, {2, -30}, {3, 21}, {4, 12}}));
   CHECK((outcome_of(younger) == "ok" && younger->answers == 1));
-  CHECK(b.metric("crema_chain_repeats_total") == 1);
+  CHECK(b.metric("crema_transaction_repeats_total") == 1);
   CHECK_THAT(b.home(2).node().causal_tree(0, 2)->write().dump(), Contains(R"("kind":"repeat")"));
 }
 
-TEST_CASE("transactions: a chain that makes an older one wait goes on, as long as it waits for no chain itself") {
+TEST_CASE("transactions: a transaction that makes an older one wait goes on, as long as it waits for no transaction itself") {
   bank b(each_layout());
   const auto older = b.begin(1, changing(0, {approval, change(3, 1)}));
   b.pass(100ms);
@@ -661,7 +661,7 @@ TEST_CASE("transactions: a chain that makes an older one wait goes on, as long a
   CHECK(b.settle() == by_account{{3, 3}});
   CHECK((older->ok() && younger->ok()));
   CHECK(b.changes_of(3).at(0).amount == 2);
-  CHECK(b.metric("crema_chain_repeats_total") == 0);
+  CHECK(b.metric("crema_transaction_repeats_total") == 0);
 }
 
 TEST_CASE("transactions: transactions that take their locks in one order wait, and none is aborted") {
@@ -678,9 +678,9 @@ TEST_CASE("transactions: of three transactions in a cycle, only the youngest run
   bank b(each_layout());
   const bool loses_probes = GENERATE(false, true);
   std::vector<answer> sent;
-  for (const auto root : {1, 2, 3}) {
-    sent.push_back(
-        b.begin(static_cast<std::uint64_t>(root), changing(0, {change(4 + root % 3, root), approval, change(4 + (root + 1) % 3, root)})));
+  for (const auto coordinator : {1, 2, 3}) {
+    sent.push_back(b.begin(static_cast<std::uint64_t>(coordinator), changing(0, {change(4 + coordinator % 3, coordinator), approval,
+                                                                                 change(4 + (coordinator + 1) % 3, coordinator)})));
     b.pass(10ms);
   }
   if (loses_probes) b.lose_all(ask_message::kind::search);
@@ -693,17 +693,17 @@ TEST_CASE("transactions: of three transactions in a cycle, only the youngest run
 
 TEST_CASE("transactions: a wait that closes two cycles ends both, also if one victim has its coordinator in another shard") {
   bank b(3);
-  const auto local_root = b.home(2).ask("account", {}, compose<open_account>(branch{2})).resource.id;  // in the shard of 2 and 5
+  const auto local_coordinator = b.home(2).ask("account", {}, compose<open_account>(branch{2})).resource.id;  // in the shard of 2 and 5
   const auto older = b.begin(2, changing(1, {approval, change(5, 1)}));
   b.pass(10ms);
-  const auto local = b.begin(local_root, changing(0, {look_at(5), change(2, 2)}));
+  const auto local = b.begin(local_coordinator, changing(0, {look_at(5), change(2, 2)}));
   const auto remote = b.begin(1, changing(0, {look_at(5), change(2, 4)}));
   b.pass(clerk_time + 50ms);
   CHECK((older->ok() && local->ok() && remote->ok()));
   CHECK(b.settle() == by_account{{2, 7}, {5, 1}});
 }
 
-TEST_CASE("transactions: a reader does not deadlock with a pending step that leaves its answer unchanged") {
+TEST_CASE("transactions: a reader does not deadlock with an intent that leaves its answer unchanged") {
   bank b(each_layout());
   (void)b.begin(1, changing(0, {change_overlapping(2, 5), approval, approval}));
   (void)b.begin(3, changing(0, {change_overlapping(2, 0), approval, change(4, 1)}));
@@ -721,7 +721,7 @@ TEST_CASE("transactions: a command that could not get its turn in time is reject
   CHECK(outcome_of(b.begin(1, changing(1), 1s)) == "Too many requests wait for account 1.");
   b.pass(2s);
   CHECK(b.settle().at(1) >= 15);
-  for (const auto& one : sent) CHECK((one->ok() || one->answer.value().refused->kind == rejection_kind::overloaded));
+  for (const auto& one : sent) CHECK((one->ok() || one->answer.value().rejected->kind == rejection_kind::overloaded));
 }
 
 TEST_CASE("transactions: given transfers in all directions and any order of the actors, then none fails and no money is made or lost") {
@@ -764,11 +764,11 @@ TEST_CASE("transactions: given transfers in all directions and any order of the 
 
 // Overlap
 
-TEST_CASE("transactions: steps that may overlap do not wait for a slow chain, and their running totals are right however it ends") {
+TEST_CASE("transactions: steps that may overlap do not wait for a slow transaction, and their running totals are right however it ends") {
   bank b(each_layout());
   const bool commits = GENERATE(false, true);
   CAPTURE(b.size(), commits);
-  (void)b.begin(1, changing(0, {change_overlapping(2, -10), commits ? approval : refusal}));
+  (void)b.begin(1, changing(0, {change_overlapping(2, -10), commits ? approval : denial}));
   b.pass(10ms);
   const auto as_slow = b.begin(3, changing(0, {change_overlapping(2, -20), approval}));
   CHECK(outcome_of(b.begin(4, changing(0, {change_overlapping(2, -3)}))) == "ok");
@@ -780,11 +780,11 @@ TEST_CASE("transactions: steps that may overlap do not wait for a slow chain, an
   CHECK(b.metric(R"(crema_conflicts_total{context="account"})") + b.metric("crema_overlap_violations_total") == 0);
 }
 
-TEST_CASE("transactions: a step that may overlap waits if its decision depends on how a pending one ends") {
+TEST_CASE("transactions: a step that may overlap waits if its decision depends on how an intent ends") {
   bank b(each_layout());
   const bool commits = GENERATE(false, true), is_credit = GENERATE(false, true);
   CAPTURE(b.size(), commits, is_credit);
-  (void)b.begin(1, changing(0, {change_overlapping(2, is_credit ? 60 : -60), commits ? approval : refusal}));
+  (void)b.begin(1, changing(0, {change_overlapping(2, is_credit ? 60 : -60), commits ? approval : denial}));
   const auto dependent = b.begin(3, changing(0, {change_overlapping(2, is_credit ? -130 : -70)}));
   CHECK(outcome_of(dependent) == "waits");
   CHECK(outcome_of(b.begin(4, changing(0, {change_overlapping(2, -1)}))) == "ok");
@@ -801,11 +801,11 @@ TEST_CASE("transactions: a step that may overlap and one that may not wait for e
   CHECK(b.settle() == by_account{{2, 3}});
 }
 
-TEST_CASE("transactions: a broken promise of overlap is counted, and in the root's shard its chain is decided again") {
+TEST_CASE("transactions: a broken promise of overlap is counted, and in the coordinator's shard its transaction is decided again") {
   bank b(each_layout());
   // The second debit is covered with none of the earlier steps and with both, but not with the first alone.
   (void)b.begin(1, changing(0, {change_overlapping(2, -100), approval}));
-  (void)b.begin(3, changing(0, {change_overlapping(2, 100), refusal}));
+  (void)b.begin(3, changing(0, {change_overlapping(2, 100), denial}));
   const auto second = b.begin(4, changing(0, {change_overlapping(2, -100), approval, approval}));
   b.pass(2s);
   CHECK(b.metric("crema_overlap_violations_total") == 1);
@@ -816,7 +816,7 @@ TEST_CASE("transactions: a broken promise of overlap is counted, and in the root
 
 // Failures
 
-TEST_CASE("transactions: a pending step outlives the partition of its aggregate, and is dropped with that of its root") {
+TEST_CASE("transactions: an intent outlives the partition of its aggregate, and is dropped with that of its coordinator") {
   bank b(each_layout());
   const auto victim = GENERATE(1U, 2U);
   CAPTURE(b.size(), victim);
@@ -829,7 +829,7 @@ TEST_CASE("transactions: a pending step outlives the partition of its aggregate,
   CHECK(outcome_of(spent) == "ok");
 }
 
-TEST_CASE("transactions: a chain is recorded whole or not at all, whichever shard crashes at whichever of its steps") {
+TEST_CASE("transactions: a transaction is recorded whole or not at all, whichever shard crashes at whichever of its steps") {
   const auto [shards, victim] = GENERATE(table<shard_id, shard_id>({{1, 0}, {3, 0}, {3, 1}, {3, 2}}));
   const by_account whole{{1, -5}, {2, 3}, {3, 2}};
   std::set<by_account> outcomes;
@@ -847,23 +847,23 @@ TEST_CASE("transactions: a chain is recorded whole or not at all, whichever shar
   CHECK(outcomes.size() == (victim == 1 % shards ? 2 : 1));
 }
 
-TEST_CASE("transactions: while the root's shard is away, its pending step stays and can be read around, also after a restart") {
+TEST_CASE("transactions: while the coordinator's shard is away, its intent stays and can be read around, also after a restart") {
   bank b(3);
-  const bool has_committed = GENERATE(false, true), partner_restarts = GENERATE(false, true);
-  CAPTURE(has_committed, partner_restarts);
+  const bool has_committed = GENERATE(false, true), participant_restarts = GENERATE(false, true);
+  CAPTURE(has_committed, participant_restarts);
   const auto since = to_iso_text(b.now());
   (void)b.begin(1, changing(-5, {change(2, 5), approval}));
   b.cut_off(1);
   if (has_committed) b.pass(clerk_time);
   b[1].crash();
-  if (partner_restarts) b[2].crash();
+  if (participant_restarts) b[2].crash();
   b.run_until_idle();
   (void)b.begin(3, changing(-1, {change(2, 1)}, 100ms));
   b.wait(60s);
 
-  const auto hold = b.holds(2).at(0);
-  CHECK(hold.at("state") == "waiting for another shard");
-  CHECK((hold.at("root") == "account/1" && hold.at("rootShard") == 1 && hold.at("since") == since));
+  const auto lock = b.locks(2).at(0);
+  CHECK(lock.at("state") == "waiting for another shard");
+  CHECK((lock.at("coordinator") == "account/1" && lock.at("coordinatorShard") == 1 && lock.at("since") == since));
   CHECK(b.row(2).balance == opening_balance);
   CHECK(outcome_of(b.begin(6, changing(0, {look_at_branch(2)}))) == "ok");
   for (const auto& conflicting : {changing(0, {change(5, 1), look_at(2)}), changing(0, {change(5, 1), change(2, 1)})})
@@ -895,7 +895,7 @@ TEST_CASE("transactions: a message that waits for a silent coordinator does not 
   CHECK(b.settle().at(2) >= 33);
 }
 
-TEST_CASE("transactions: given a partner's shard that restarts with two chains that will wait for each other, then both commit") {
+TEST_CASE("transactions: given a participant's shard that restarts with two transactions that will wait for each other, then both commit") {
   bank b(3);
   const auto first = b.begin(1, changing(0, {change(2, 1), approval, change(5, 1)}));
   const auto second = b.begin(3, changing(0, {change(5, 2), approval, change(2, 2)}));
@@ -905,7 +905,7 @@ TEST_CASE("transactions: given a partner's shard that restarts with two chains t
   CHECK(outcome_of(second) == "ok");
 }
 
-TEST_CASE("transactions: a chain commits once, whichever message between its shards is lost, repeated or late") {
+TEST_CASE("transactions: a transaction commits once, whichever message between its shards is lost, repeated or late") {
   const std::string fault = GENERATE("lost", "repeated", "late");
   for (int nth = 0, messages = 1; nth < messages; ++nth) {
     CAPTURE(fault, nth);
@@ -925,18 +925,18 @@ TEST_CASE("transactions: a chain commits once, whichever message between its sha
   }
 }
 
-TEST_CASE("transactions: a nested ask is answered before its step is durable, and the chain commits only with that step's vote") {
+TEST_CASE("transactions: a nested ask is answered before its step is durable, and the transaction commits only with that step's vote") {
   bank b(3);
   b.intercepts = [](const testing::shard_message& batch) { return batch.from() == 0 && carries(batch, ask_message::kind::reply); };
   const auto sent = b.begin(1, changing(0, {forward(2, 3, 2)}));
-  CHECK(b.holds(2).size() == 1);
+  CHECK(b.locks(2).size() == 1);
   CHECK(outcome_of(sent) == "waits");
   b.check_no_trace();
   CHECK(b.settle() == by_account{{2, -2}, {3, 2}});
   CHECK(outcome_of(sent) == "ok");
 }
 
-TEST_CASE("transactions: given a chain that returns to a shard, and slow disks, then no two votes wait for each other") {
+TEST_CASE("transactions: given a transaction that returns to a shard, and slow disks, then no two votes wait for each other") {
   bank b(3);
   const auto sent = b.home(1).send("account", 1, changing(0, {{{instruction{"forward twice", 2, 7, 3}}}}));
   b.intercepts = [&](const testing::shard_message& batch) {
@@ -950,7 +950,7 @@ TEST_CASE("transactions: given a chain that returns to a shard, and slow disks, 
   CHECK(b.settle() == by_account{{2, -7}, {3, -7}, {5, 7}});
 }
 
-TEST_CASE("transactions: given a step that is lost after its early reply, then the chain runs again") {
+TEST_CASE("transactions: given a step that is lost after its early reply, then the transaction runs again") {
   bank b(3);
   bool has_replied = false;
   b.intercepts = [&](const testing::shard_message& batch) {
@@ -960,16 +960,16 @@ TEST_CASE("transactions: given a step that is lost after its early reply, then t
   const auto sent = b.home(1).send("account", 1, changing(0, {forward(2, 3, 2)}));
   while (!has_replied) REQUIRE(b.step());
   b.home(3).crash();
-  REQUIRE(b.holds(3).empty());
+  REQUIRE(b.locks(3).empty());
   CHECK(b.settle() == by_account{{2, -2}, {3, 2}});
   CHECK(outcome_of(sent) == "ok");
 }
 
-TEST_CASE("transactions: given that no reply or no abort arrives, then the chain fails, and its step is dropped") {
+TEST_CASE("transactions: given that no reply or no abort arrives, then the transaction fails, and its step is dropped") {
   bank b(3);
   b.lose_all(GENERATE(ask_message::kind::reply, ask_message::kind::abort));
-  const auto sent = b.begin(1, changing(-5, {change(2, 5), refusal}));
-  CHECK(b.holds(2).size() == 1);
+  const auto sent = b.begin(1, changing(-5, {change(2, 5), denial}));
+  CHECK(b.locks(2).size() == 1);
   b.pass(6s);
   CHECK((sent->done() && !sent->ok()));
   CHECK(b.settle().empty());
@@ -978,7 +978,7 @@ TEST_CASE("transactions: given that no reply or no abort arrives, then the chain
 
 // After the commit
 
-TEST_CASE("transactions: the response does not wait for a verdict, and the steps follow it") {
+TEST_CASE("transactions: the response does not wait for a commit decision, and the steps follow it") {
   bank b(3);
   b.lose_all(ask_message::kind::commit);
   const auto sent = b.begin(1, changing(-5, {change(2, 3), change(3, 2)}));
@@ -987,7 +987,7 @@ TEST_CASE("transactions: the response does not wait for a verdict, and the steps
   CHECK(b.settle() == by_account{{1, -5}, {2, 3}, {3, 2}});
 }
 
-TEST_CASE("transactions: a command that follows from a commit does not overtake the verdict") {
+TEST_CASE("transactions: a command that follows from a commit does not overtake the commit decision") {
   bank b(3);
   b.lose_all(ask_message::kind::commit);
   const auto credit = b.begin(1, changing(-50, {change_overlapping(2, 50)}));
@@ -999,7 +999,7 @@ TEST_CASE("transactions: a command that follows from a commit does not overtake 
   CHECK(outcome_of(debit) == "ok");
 }
 
-TEST_CASE("transactions: a sweep that follows from a commit does not overtake the verdict") {
+TEST_CASE("transactions: a fan-out that follows from a commit does not overtake the commit decision") {
   bank b(3);
   b.lose_all(ask_message::kind::commit);
   (void)b.begin(1, changing(-jackpot, {change(2, jackpot)}));
@@ -1019,7 +1019,7 @@ TEST_CASE("transactions: waiting commands whose rules must ask the other shards 
   CHECK(order == std::vector<std::int64_t>{1, 2, 3, 4});
 }
 
-TEST_CASE("transactions: two waiting asks of one chain whose rules must ask the other shards keep their order") {
+TEST_CASE("transactions: two waiting asks of one transaction whose rules must ask the other shards keep their order") {
   bank b(each_layout());
   (void)b.begin(1, changing(0, {change(2, 1), approval}));
   (void)b.begin(5, changing(0, {step{{instruction{"stamp twice", 2, 3}}}}));
@@ -1030,7 +1030,7 @@ TEST_CASE("transactions: two waiting asks of one chain whose rules must ask the 
 TEST_CASE("transactions: a step whose rule makes a lookup does not overlap") {
   bank b(each_layout());
   const auto first = GENERATE(change_overlapping(2, 1), change_stamped(2, 1));
-  (void)b.begin(1, changing(0, {first, refusal}));
+  (void)b.begin(1, changing(0, {first, denial}));
   const auto second = b.begin(3, changing(0, {first.verb == "tally" ? change_stamped(2, 5) : change_overlapping(2, 5)}));
   CHECK(outcome_of(second) == "waits");
   CHECK(b.settle() == by_account{{2, 5}});
@@ -1048,7 +1048,7 @@ TEST_CASE("transactions: a lookup that finds no aggregate waits for a pending on
   CHECK((first->ok() && second->ok()));
 }
 
-TEST_CASE("transactions: a key gets one aggregate, whenever the chain that would have created it aborts") {
+TEST_CASE("transactions: a key gets one aggregate, whenever the transaction that would have created it aborts") {
   for (int steps = 0; steps < 8; ++steps) {
     CAPTURE(steps);
     auto settings = slow_clerks();
@@ -1056,7 +1056,7 @@ TEST_CASE("transactions: a key gets one aggregate, whenever the chain that would
     bank b(1, settings);
     auto& shared = b[0].shared();
     (void)b.begin(1, changing(0, {rent_locker(7), approval}));
-    auto held = shared.transactions.holds().at(0);
+    auto held = shared.transactions.held_locks().at(0);
     for (std::int64_t other = 10; other < 20; ++other) (void)b[0].ask("locker", {}, compose<rent>(amount{other}));  // passivates it
     const auto first = b[0].send("locker", {}, compose<rent>(amount{7}));
     for (int i = 0; i < steps; ++i) (void)b.step();
@@ -1070,27 +1070,30 @@ TEST_CASE("transactions: a key gets one aggregate, whenever the chain that would
 
 // Reports
 
-TEST_CASE("transactions: the holds, the actors, the trace and a metric show who waits for which chain") {
+TEST_CASE("transactions: the locks, the actors, the trace and a metric show who waits for which transaction") {
   bank b(each_layout());
-  json hold{
-      {"aggregate", "account/2"}, {"state", "chain in progress"}, {"root", "account/1"}, {"since", to_iso_text(b.now())}, {"waiting", 0}};
-  if (b.size() > 1) hold.update({{"state", "waiting for another shard"}, {"rootShard", 1}});
+  json lock{{"aggregate", "account/2"},
+            {"state", "transaction in progress"},
+            {"coordinator", "account/1"},
+            {"since", to_iso_text(b.now())},
+            {"waiting", 0}};
+  if (b.size() > 1) lock.update({{"state", "waiting for another shard"}, {"coordinatorShard", 1}});
   (void)b.begin(1, changing(0, {change(2, 1), approval}));
-  CHECK(b.home(2).node().holds(0) == json{{"holds", json::array({hold})}, {"more", 0}});
-  CHECK(b.home(2).node().holds(1).at("holds").empty());
+  CHECK(b.home(2).node().locks(0) == json{{"locks", json::array({lock})}, {"more", 0}});
+  CHECK(b.home(2).node().locks(1).at("locks").empty());
   const auto actor = [&] {
     json survey;
     b.home(2).node().survey_actors({0, 2}, [&](json made) { survey = std::move(made); });
     b.run_until_idle();
-    return survey.at("actors").at(0).at("state").get<std::string>() + " " + survey["actors"][0].value("heldBy", "");
+    return survey.at("actors").at(0).at("state").get<std::string>() + " " + survey["actors"][0].value("lockedBy", "");
   };
   CHECK(actor() == "idle account/1");
 
   b.pass(10ms);
   (void)b.begin(3, changing(0, {change(2, 2)}));
   (void)b.begin(2, changing(4));
-  hold.update({{"waiting", 2}, {"oldestWaiter", "account/3"}});
-  CHECK(b.holds(2) == json::array({hold}));
+  lock.update({{"waiting", 2}, {"oldestWaiter", "account/3"}});
+  CHECK(b.locks(2) == json::array({lock}));
   CHECK(actor() == "waiting account/1");
 
   CHECK(b.settle() == by_account{{2, 7}});
@@ -1098,7 +1101,7 @@ TEST_CASE("transactions: the holds, the actors, the trace and a metric show who 
   CHECK_THAT(b.home(2).node().causal_tree(0, 2)->write().dump(), Contains(R"("kind":"conflict")"));
 }
 
-TEST_CASE("transactions: given a chain that runs again, then its trace shows an accepted ask of the first attempt as dropped") {
+TEST_CASE("transactions: given a transaction that runs again, then its trace shows an accepted ask of the first attempt as dropped") {
   bank b(1);
   (void)b.begin(5, changing(0, {change(4, 1), approval}));
   (void)b.begin(1, changing(0, {change(3, 1), approval, approval, change(4, 1)}));

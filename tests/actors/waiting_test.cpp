@@ -2,8 +2,8 @@
 #include <nlohmann/json.hpp>
 
 #include "core/encoding/json.hpp"
+#include "tests/actors/at_rest_checks.hpp"
 #include "tests/actors/backlogs.hpp"
-#include "tests/actors/books.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::waiting_test {
@@ -24,7 +24,7 @@ struct waiting_node : stepped_node {
   json messages() { return node().outbox({}).at("messages"); }
   std::string now() { return to_iso_text(clock().wall()); }
   void nobody_can_be_told() {
-    sink->answers = [](const outgoing_notification&) { return delivery_report{call_verdict::kind::retry, "busy"}; };
+    sink->answers = [](const outgoing_notification&) { return delivery_report{call_result::kind::retry, "busy"}; };
   }
 };
 
@@ -43,7 +43,8 @@ TEST_CASE("outbox: given a stopped context, when a message waits for it, then it
   CHECK(n.messages().empty());
 }
 
-TEST_CASE("outbox: given a handler that cannot reach its partner, then its message is listed with the error, and the next one behind it") {
+TEST_CASE(
+    "outbox: given a handler that cannot reach its participant, then its message is listed with the error, and the next one behind it") {
   waiting_node n;
   n.switch_context("ledger", false);
   (void)n.ask("account", 1, deposit{1, "ask1"});
@@ -161,7 +162,7 @@ TEST_CASE("outbox: a retry ends the backoff of a failing message, and names what
   n.switch_context("ledger", true);
   const auto outcome = change_backlog(n, {backlog::outbox, backlog_action::retry});
   CHECK((outcome.done == 1 && outcome.skipped == 1));
-  CHECK(outcome.entries.at(1).refused.value().detail == "It is not waiting for a retry.");
+  CHECK(outcome.entries.at(1).rejected.value().detail == "This message is not waiting for a retry, so there is nothing to retry.");
   n.advance(milliseconds(2));
   CHECK(n.row<shadow>("shadow", 1)->tags == "open,ask1,later,");
   CHECK(change_backlog(n, {backlog::outbox, backlog_action::drop, {.kind = "timer"}}).skipped == 1);

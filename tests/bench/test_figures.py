@@ -21,7 +21,7 @@ def test_a_row_that_failed_meets_nothing():
     assert not RowResult("post", failed="why").meets_goals() and not RowResult("post", failed="why").meets_gates()
 
 
-def test_the_table_names_machine_scale_and_verdicts():
+def test_the_table_names_machine_scale_and_results():
     results = [RowResult("post", [Metric("of bare", "", [0.2, 0.4], at_least(0.33)), Metric("p50", "ms", [1.5])], ["a note"]),
                RowResult("get", failed="3 errors beside 5 answers")]
     text = to_text({"machine": "a toaster"}, results, 0.1)

@@ -61,7 +61,7 @@ struct income {
   money income;
   static field_list fields() { return {field<&income::income>("income")}; }
 };
-/// One for each price, which is also its number. total: its orders.
+/// One for each price, which is also its id. total: its orders.
 struct tier : state<"tier", price, total, income> {};
 
 struct edition {

@@ -49,12 +49,12 @@ def revenue(node):
     return answered(lambda: node.get(SUM)).json()[0]["price"]
 
 
-def refusal_of_failed_build(node, path):
+def rejection_of_failed_build(node, path):
     """The barrier returns once the build has failed, because the view is then blocked."""
     assert barrier(node, may_be_blocked=True)
-    refused = node.get(path)
-    assert "step failed" in refused.text
-    return refused
+    rejected = node.get(path)
+    assert "step failed" in rejected.text
+    return rejected
 
 
 @pytest.fixture
@@ -70,15 +70,15 @@ def test_a_view_says_that_it_is_being_built_and_then_has_all_history(node, tmp_p
     order(node, 2500, times=10)
     upgrade(node, "sales,finder,throws")
     for path in READS:
-        refused = refusal_of_failed_build(node, path)
-        assert (refused.status_code, refused.headers["Retry-After"], refused.json()["type"]) == (503, "1", "/problems/being-built")
-        assert "/sales is incomplete: 50 % (10 of 20 journal offsets)" in refused.json()["detail"]
+        rejected = rejection_of_failed_build(node, path)
+        assert (rejected.status_code, rejected.headers["Retry-After"], rejected.json()["type"]) == (503, "1", "/problems/being-built")
+        assert "/sales is incomplete: 50 % (10 of 20 journal offsets)" in rejected.json()["detail"]
         if path not in ("/sales/1", "/sales/2"):
             assert node.get(path, headers={"Accept": "text/csv"}).status_code == 503
     assert node.get("/problems/being-built").ok
     assert "/sales is incomplete" in run("export", tmp_path / "tables", "--url", node.base, code=1, edition="sales,finder,throws")
     assert node.get("/actuator/health").json()["status"] == "DEGRADED" and node.is_ready()
-    assert "The duty 'views/sales' is overdue" in run("health", "--url", node.base, code=1)
+    assert "The background job 'views/sales' is overdue" in run("health", "--url", node.base, code=1)
     assert "this price is not expected" in node.tail(200)
     assert len(answered(lambda: node.get("/orders/search/findBy?price=2500")).json()["_embedded"]["orders"]) == 10
     order(node, 2500)
@@ -131,7 +131,7 @@ def test_totals_are_whole_on_every_node_and_in_postgresql_while_another_view_fai
             order(nodes[0], 2500, buyer)
         whole = {"price": 2500, "total": 8, "income": {"amount": 20_000, "currency": "EUR"}}
         for node in nodes:
-            refusal_of_failed_build(node, "/sales")
+            rejection_of_failed_build(node, "/sales")
             assert answered(lambda: node.get("/tiers/2500")).json().items() >= whole.items()
             assert [row["total"] for row in answered(lambda: node.get("/tiers?total[gt]=7")).json()["_embedded"]["tiers"]] == [8]
 
@@ -149,7 +149,7 @@ def test_totals_are_whole_on_every_node_and_in_postgresql_while_another_view_fai
         assert database.ask("SELECT (SELECT count(*) FROM boxoffice.sales), total FROM boxoffice.tiers") == [{"count": 8, "total": 8}]
 
 
-def test_a_build_goes_on_under_other_leaders_and_every_node_refuses_until_it_ends(tmp_path):
+def test_a_build_goes_on_under_other_leaders_and_every_node_rejects_until_it_ends(tmp_path):
     cluster = Cluster(tmp_path, "boxoffice", {**STEPS, "cluster.shards": 2, "cluster.replicas": 2})
     with contextlib.ExitStack() as stack:
         stack.callback(cluster.end)
@@ -164,7 +164,7 @@ def test_a_build_goes_on_under_other_leaders_and_every_node_refuses_until_it_end
         cluster.wait_for_members(cluster.nodes)
         for node in nodes:  # two of them lack one shard
             for path in READS:
-                assert refusal_of_failed_build(node, path).json()["type"] == "/problems/being-built"
+                assert rejection_of_failed_build(node, path).json()["type"] == "/problems/being-built"
         office = answered(lambda: nodes[0].get("/actuator/contexts")).json()[1]
         assert [(b["name"], b["state"]) for b in office["builds"]] == [("sales", "failed")]
 

@@ -49,15 +49,15 @@ struct nodes_without_cluster {
   template <class Reaches>
   void step(const std::string& name, node& n, Reaches reaches) {
     if (!n.seeks) return;
-    const auto word = n.seeks->word(now);
+    const auto status = n.seeks->status(now);
     for (auto& [other, o] : all) {
       if (other == name || !reaches(name, other)) continue;
-      if (o.in_cluster || o.seeks) n.seeks->meet(other, other);
+      if (o.in_cluster || o.seeks) n.seeks->set_node_at(other, other);
       if (o.in_cluster) {  // a node that learns of a cluster joins it
         enter(n);
         return;
       }
-      if (o.seeks) o.seeks->hear(name, word, now);
+      if (o.seeks) o.seeks->observe(name, status, now);
     }
     if (!n.seeks->is_bootstrap_node(now)) return;
     founders.push_back(name);
@@ -86,7 +86,7 @@ TEST_CASE("bootstrap: given a missing node, then no node initializes the cluster
   n.start("n2");
   n.pass(milliseconds(10'000));
   CHECK(n.founders.empty());
-  CHECK(n.all["n1"].seeks->silent(n.now) == std::vector<std::string>{"n3"});
+  CHECK(n.all["n1"].seeks->missing_addresses(n.now) == std::vector<std::string>{"n3"});
   n.start("n3");
   n.pass(milliseconds(500));
   CHECK(n.founders.size() == 1);
@@ -105,7 +105,7 @@ TEST_CASE("bootstrap: a node that lost its disk never initializes another cluste
 TEST_CASE("bootstrap: a single node that lists itself initializes the cluster immediately") {
   nodes_without_cluster n{{{"n1", {{"n1"}, {}, false}}}, {}, {}};
   n.start("n1");
-  n.all["n1"].seeks->meet("n1", "n1");
+  n.all["n1"].seeks->set_node_at("n1", "n1");
   n.pass(milliseconds(100));
   CHECK(n.founders.size() == 1);
 }

@@ -10,7 +10,7 @@
 #include "actors/network/message_batch.hpp"
 #include "actors/reference/reference_message.hpp"
 #include "cluster/facade/forwarded.hpp"
-#include "cluster/fitness/fitness_report.hpp"
+#include "cluster/health/node_health_report.hpp"
 #include "cluster/host/host_requests.hpp"
 #include "cluster/host/members/membership.hpp"
 #include "cluster/host/repair/state_comparison.hpp"
@@ -55,8 +55,9 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   check_bytes(welcome{"n", 7, 9}, "016e 0700000000000000 09");
   check_bytes(welcome{"n", 7, 9, encode(announced_settings{3, {{"a", "b", "c", "d", openness::opened}}})},
               "016e 0700000000000000 09 03 01 0161 0162 0163 0164 02");
-  check_bytes(fitness_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}, {{{6, 7, 8, "c"}}}, {{}, {9, 10}}, {{{3, 4}}}},
-              "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177 01 06 07 08 0163 02 00 00 09 0a 01 03 04");
+  check_bytes(
+      node_health_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}, {{{6, 7, 8, "c"}}}, {{}, {9, 10}}, {{{3, 4}}}},
+      "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177 01 06 07 08 0163 02 00 00 09 0a 01 03 04");
   check_bytes(announcement{"n", row, 300, true}, "016e 0700000000000000 0161 0173 01 ac02 01 00 00");
   check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}, 9}, "016e 0700000000000000 0161 0173 01 01 02 016d 016e 09");
   check_bytes(replica_reset{7, replica_reset::reason::moved}, "0700000000000000 02");
@@ -64,7 +65,7 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   check_bytes(relayed_message{"a", "b", 2, "c"}, "0161 0162 02 63");
   check_bytes(transfer_probe{1, 2, 3}, "01 02 03");
   check_bytes(probe_reply{7, 1, 2, true}, "0700000000000000 01 02 01");
-  check_hex(stop_notice{300}.encode(), "ac02");
+  check_hex(shutdown_notice{300}.encode(), "ac02");
   check_bytes(envelope{row, 300, "raft"}, "0700000000000000 0161 0173 01 ac02 72616674");
   check_bytes(shard_metadata{1, 2, 3, 4, 5, "h", {{7}}, {{"n", row}}, {"n"}, 3},
               "01 02 03 04 05 0168 01 0700000000000000 00 01 016e 0700000000000000 0161 0173 01 01 03");
@@ -88,7 +89,7 @@ struct total {
 
 TEST_CASE("layout: a forwarded response ends with the answer of its rule") {
   const auto answer = nothing().answering(total{3})->answer;
-  const auto bytes = forwarded_response{{.refused = {}, .resource = {}, .answer = answer}}.encode();
+  const auto bytes = forwarded_response{{.rejected = {}, .resource = {}, .answer = answer}}.encode();
   check_hex(bytes.substr(0, 1), "40");
   CHECK(bytes.ends_with(encode_answer(answer)));
   CHECK(forwarded_response::decode(bytes, {}).answer.answer.as<total>()->sum == 3);

@@ -17,9 +17,9 @@ struct fake_host final : facade_host {
   void await_linearizable(std::function<void(std::optional<rejection>)>) override {}
   std::int64_t lag_ms() noexcept override { return 0; }
   std::unique_ptr<subscription> subscribe(std::function<void()>) override { return nullptr; }
-  void note_poll() noexcept override {}
-  std::string history() const override { return stored ? *stored : throw storage::storage_error(storage::storage_errc::io, "unreadable"); }
-  std::uint64_t history_revision() const noexcept override { return revision; }
+  void record_poll() noexcept override {}
+  std::string timeline() const override { return stored ? *stored : throw storage::storage_error(storage::storage_errc::io, "unreadable"); }
+  std::uint64_t timeline_revision() const noexcept override { return revision; }
   std::uint64_t reported_next_sequence() const noexcept override { return 0; }
   nlohmann::json status() const override { return {}; }
   std::vector<condition> conditions(const system_declaration&) const override { return {}; }
@@ -31,7 +31,7 @@ struct fake_host final : facade_host {
 
 }  // namespace
 
-TEST_CASE("a node whose store cannot be read tells the history that it knew, and reads it again later") {
+TEST_CASE("a node whose store cannot be read tells the timeline that it knew, and reads it again later") {
   const system_declaration system{};
   const auto store = storage::make_memory_store();
   const actors::stored_queries queries(system, *store, {});
@@ -39,17 +39,17 @@ TEST_CASE("a node whose store cannot be read tells the history that it knew, and
   fake_host host;
   actors::request_layer layer({"n1", 1, time});
   const cluster_facade facade({.system = system, .queries = queries, .time = time, .host = host, .requests = layer, .faults = {time}});
-  CHECK(facade.history().empty());
+  CHECK(facade.timeline().empty());
 
   host.stored = "first";
-  CHECK(facade.history() == "first");
+  CHECK(facade.timeline() == "first");
 
   host.stored.reset();
   ++host.revision;
-  CHECK(facade.history() == "first");
+  CHECK(facade.timeline() == "first");
 
   host.stored = "second";
-  CHECK(facade.history() == "second");
+  CHECK(facade.timeline() == "second");
 }
 
 }  // namespace crema::cluster::cluster_facade_test

@@ -18,10 +18,10 @@ cluster_view three_nodes() {
   cluster_view v;
   v.cluster = "crema";
   v.node = "n1";
-  v.agreement.leader = 2;
-  v.agreement.term = 7;
-  v.agreement.committed = v.applied = 500;
-  v.who.voters = {1, 2, 3};
+  v.raft.leader = 2;
+  v.raft.term = 7;
+  v.raft.committed = v.applied = 500;
+  v.configuration.voters = {1, 2, 3};
   for (replica_id id = 1; id <= 3; ++id) {
     const auto name = "n" + std::to_string(id);
     v.nodes[name] = {id, "10.0.0." + std::to_string(id) + ":7000"};
@@ -35,7 +35,7 @@ strings problems(const cluster_view& v) { return show(v).at("problems"); }
 
 strings conditions(const cluster_view& v, bool is_down = false) {
   auto found = conditions_of(v, system_declaration(), is_down);
-  name_node(found, v.node);
+  set_reporting_node(found, v.node);
   strings all;
   for (const auto& c : without_symptoms(merge_conditions(found))) all.push_back(c.summary());
   return all;
@@ -48,7 +48,7 @@ TEST_CASE("cluster status: conditions name a lost node, or only its microservice
   CHECK(conditions(v).empty());
   v.peer_connections["n3"].up = false;
   CHECK(conditions(v) == strings{"n3 does not answer"});
-  v.agreement.leader = 0;
+  v.raft.leader = 0;
   CHECK(conditions(v) == strings{"A leader is missing in the cluster", "n3 does not answer"});
   v.placement.microservice = v.nodes["n3"].microservice = "drink";
   CHECK(conditions(v) == strings{"drink is down"});
@@ -71,9 +71,9 @@ TEST_CASE("cluster status: a healthy cluster has a leader and no problems") {
 TEST_CASE("cluster status: a shard has too few voters while a node that should vote does not") {
   auto v = three_nodes();
   v.shard = 4;
-  v.who.voters = {1, 2};
+  v.configuration.voters = {1, 2};
   v.reports["n3"].declaration = 9;
-  SECTION("it is a learner") { v.who.learners = {3}; }
+  SECTION("it is a learner") { v.configuration.learners = {3}; }
   SECTION("it was removed, and runs again") { v.nodes.erase("n3"); }
   CHECK(problems(v) == strings{"Shard 4 has 2 voters instead of 3. n3 has no vote."});
   CHECK(conditions(v) == strings{"A shard has too few voters"});
@@ -81,7 +81,7 @@ TEST_CASE("cluster status: a shard has too few voters while a node that should v
 
 TEST_CASE("cluster status: a node that need not vote is not missed") {
   auto v = three_nodes();
-  v.who.voters = {1, 2};
+  v.configuration.voters = {1, 2};
   v.reports["n3"].declaration = 9;
   SECTION("there are enough replicas") { v.replicas = 2; }
   SECTION("it runs another microservice") { v.placement.microservice = v.nodes["n1"].microservice = v.nodes["n2"].microservice = "drink"; }
@@ -104,15 +104,16 @@ TEST_CASE("cluster status: settings that differ are named while the node is conn
 TEST_CASE("cluster status: the effect of a further loss is reported before the lost node") {
   auto v = three_nodes();
   v.peer_connections["n3"].up = false;
-  CHECK(problems(v) == strings{"If one more node is lost, nothing can be changed until it is back.", "n3 cannot be reached from n1."});
+  CHECK(problems(v) == strings{"If one more node fails, the cluster loses its majority and accepts no changes until a node is back.",
+                               "n3 cannot be reached from n1."});
 
   v.peer_connections["n2"].up = false;
-  v.agreement.leader = 0;
+  v.raft.leader = 0;
   CHECK(problems(v).front().starts_with("There is no leader"));
   CHECK(show(v).at("status") == "DOWN");
   v.shard = 4;
   CHECK(problems(v).front().starts_with("Shard 4 has no leader: n1 reaches 1 of the 3 voters."));
-  v.who = {};
+  v.configuration = {};
   CHECK(problems(v).front().starts_with("Shard 4 has no leader: n1 has not seen a leader since it started."));
 }
 
@@ -120,15 +121,16 @@ TEST_CASE("cluster status: an old announcement is no evidence of lost data") {
   auto v = three_nodes();
   v.announced = {{"n2", 2}, {"n3", 9}};
   CHECK(problems(v).empty());
-  v.agreement.leader = 0;
+  v.raft.leader = 0;
   v.peer_connections["n3"].up = false;
   CHECK(problems(v).at(1) == "n3 cannot be reached from n1.");
 }
 
 TEST_CASE("cluster status: a stalled node counts as lost, although its connection is up") {
   auto v = three_nodes();
-  v.fitness.reports["n3"].findings = {{defect::stalled, every_shard, "it hangs."}};
-  CHECK(problems(v) == strings{"If one more node is lost, nothing can be changed until it is back.", "n3 is unfit: it hangs."});
+  v.node_health.reports["n3"].findings = {{defect::stalled, every_shard, "it hangs."}};
+  CHECK(problems(v) == strings{"If one more node fails, the cluster loses its majority and accepts no changes until a node is back.",
+                               "n3 is degraded: it hangs."});
 }
 
 TEST_CASE("cluster status: a broken connection between two other nodes is reported, unless one has just started") {
@@ -144,7 +146,7 @@ TEST_CASE("cluster status: a broken connection between two other nodes is report
 TEST_CASE("cluster status: losing one of five nodes causes no warning about a further loss") {
   auto v = three_nodes();
   for (replica_id id = 4; id <= 5; ++id) {
-    v.who.voters.push_back(id);
+    v.configuration.voters.push_back(id);
     v.nodes["n" + std::to_string(id)] = {id, ""};
     v.peer_connections["n" + std::to_string(id)].up = true;
   }
@@ -155,9 +157,9 @@ TEST_CASE("cluster status: losing one of five nodes causes no warning about a fu
 TEST_CASE("cluster status: nodes are reported if they lag, have a full disk or another version, or lead while drained") {
   auto v = three_nodes();
   SECTION("behind") {
-    v.agreement.committed = 10'500;
+    v.raft.committed = 10'500;
     CHECK(problems(v).empty());
-    v.agreement.committed = 10'501;
+    v.raft.committed = 10'501;
     CHECK(problems(v).size() == 3);
     CHECK(problems(v).front() == "n1 is 10001 entries behind, and is catching up.");
   }
@@ -191,12 +193,12 @@ TEST_CASE("drain: a node that keeps its replica can be stopped once a current ma
   v.drained = {"n3"};
   v.replicas = GENERATE(0U, 3U);
   CHECK(evaluate_stop(v, "n3").state == stop_state::safe);
-  SECTION("it leads") { v.agreement.leader = 3; }
-  SECTION("nobody leads") { v.agreement.leader = 0; }
-  SECTION("the others are behind") { v.agreement.committed = 20'000; }
+  SECTION("it leads") { v.raft.leader = 3; }
+  SECTION("nobody leads") { v.raft.leader = 0; }
+  SECTION("the others are behind") { v.raft.committed = 20'000; }
   SECTION("another is silent") { v.reports.erase("n2"); }
-  SECTION("another has no vote yet") { v.who = {{2, 3}, {1}}; }
-  SECTION("the voters change") { v.who.voters_outgoing = {2, 3}; }
+  SECTION("another has no vote yet") { v.configuration = {{2, 3}, {1}}; }
+  SECTION("the voters change") { v.configuration.voters_outgoing = {2, 3}; }
   CHECK(evaluate_stop(v, "n3").state == stop_state::pending);
 }
 
@@ -217,9 +219,9 @@ TEST_CASE("drain: a node whose replicas move can be stopped once the last one ha
   v.peer_connections["n4"].up = true;
   const auto before = show(v);
   v.drained = {"n3"};
-  v.who.learners = {4};
+  v.configuration.learners = {4};
   const auto moving = show(v);
-  v.who = {{1, 2, 4}};
+  v.configuration = {{1, 2, 4}};
   const auto moved = show(v);
   CHECK(show_stop({before, before}, "n3").is_null());
   CHECK(show_stop({moved, before}, "n3").at("state") == "pending");

@@ -99,7 +99,7 @@ TEST_CASE("command forwarder: given a command whose client or time has gone befo
   all.pass(0);
   CHECK(all.under_way.empty());
   REQUIRE(answer->has_value());
-  CHECK((*answer)->refused->kind == stopped);
+  CHECK((*answer)->rejected->kind == stopped);
 }
 
 TEST_CASE("command forwarder: given no leader, when a command times out, then it is not done, or unknown if it has a key") {
@@ -108,7 +108,7 @@ TEST_CASE("command forwarder: given no leader, when a command times out, then it
   const auto answer = all.order(*all.n1, key);
   all.pass(5000);
   REQUIRE(answer->has_value());
-  CHECK((*answer)->refused->kind == (key ? unknown : stopped));  // an earlier attempt with that key may have executed it
+  CHECK((*answer)->rejected->kind == (key ? unknown : stopped));  // an earlier attempt with that key may have executed it
 }
 
 TEST_CASE("command forwarder: given a leader that is lost with a command, then the next one gets it under the same key") {
@@ -135,13 +135,13 @@ TEST_CASE("command forwarder: given a leader here that lost its majority with a 
   all.lead(2, "", nullptr);
   all.n1->actors_ended();
   all.pass(5000);
-  CHECK(answer->value().refused->kind == unknown);
+  CHECK(answer->value().rejected->kind == unknown);
 }
 
-TEST_CASE("command forwarder: given a command that went on to the next leader, when the former one refuses it, then that is no answer") {
+TEST_CASE("command forwarder: given a command that went on to the next leader, when the former one rejects it, then that is no answer") {
   two_nodes all;
   const auto first = std::make_shared<fake::facade>(), second = std::make_shared<fake::facade>();
-  first->how = fake::facade::mode::refuse;
+  first->how = fake::facade::mode::reject;
   second->how = fake::facade::mode::hold;
   all.lead(1, "n2", first);
   const auto answer = all.order(*all.n1);
@@ -152,7 +152,7 @@ TEST_CASE("command forwarder: given a command that went on to the next leader, w
   CHECK_FALSE(answer->has_value());
   second->replayed = true;
   second->release();
-  CHECK(completion_of(answer->value().refused) == completion::done);
+  CHECK(completion_of(answer->value().rejected) == completion::done);
   CHECK_FALSE(answer->value().replayed);  // its caller sent it once, without a key
 }
 
@@ -168,7 +168,7 @@ TEST_CASE("command forwarder: given actors that ended without an answer, when ot
   all.deliver();
   all.pass(1);
   all.deliver();
-  CHECK(completion_of(answer->value().refused) == completion::done);
+  CHECK(completion_of(answer->value().rejected) == completion::done);
 }
 
 TEST_CASE(
@@ -186,12 +186,12 @@ TEST_CASE(
     first->held.at(0).second({rejection{why, "The node is stopping.", {}, 0}, {}, false});
     all.deliver();
     REQUIRE(answer->has_value());
-    CHECK((*answer)->refused.has_value() != goes_on);
+    CHECK((*answer)->rejected.has_value() != goes_on);
     CHECK(second->asked.size() == (goes_on ? 1 : 0));
   }
 }
 
-TEST_CASE("command forwarder: given a leader that has failed or hands over, when it refuses its commands, then they go to the next one") {
+TEST_CASE("command forwarder: given a leader that has failed or hands over, when it rejects its commands, then they go to the next one") {
   two_nodes all;
   const auto first = std::make_shared<fake::facade>(), second = std::make_shared<fake::facade>();
   first->how = fake::facade::mode::hold;
@@ -209,7 +209,7 @@ TEST_CASE("command forwarder: given a leader that has failed or hands over, when
   all.deliver();
   for (const auto& answer : {here, elsewhere}) {
     REQUIRE(answer->has_value());
-    CHECK_FALSE((*answer)->refused);
+    CHECK_FALSE((*answer)->rejected);
   }
 }
 
@@ -223,9 +223,9 @@ TEST_CASE("command forwarder: given a local node that stopped without responding
   all.n1->actors_ended();
   all.deliver();
   REQUIRE(without->has_value());
-  CHECK((*without)->refused->kind == unknown);
+  CHECK((*without)->rejected->kind == unknown);
   REQUIRE(with->has_value());
-  CHECK_FALSE((*with)->refused);
+  CHECK_FALSE((*with)->rejected);
 }
 
 TEST_CASE("command forwarder: actors get no command of a later term, and a later attempt has only the time that is left") {
@@ -244,14 +244,14 @@ TEST_CASE("command forwarder: actors get no command of a later term, and a later
 TEST_CASE("command forwarder: given a context that is stopped on purpose, then the caller is told so") {
   two_nodes all;
   const auto node = std::make_shared<fake::facade>();
-  node->how = fake::facade::mode::refuse;
-  node->refusal = {stopped, "The context 'cup' is stopped.", {}, 1000};
+  node->how = fake::facade::mode::reject;
+  node->next_rejection = {stopped, "The context 'cup' is stopped.", {}, 1000};
   for (const auto* const leader : {"n1", "n2"}) {
     all.lead(1, leader, node);
     const auto answer = all.order(*all.n1);
     all.deliver();
     REQUIRE(answer->has_value());
-    CHECK((*answer)->refused->detail == "The context 'cup' is stopped.");
+    CHECK((*answer)->rejected->detail == "The context 'cup' is stopped.");
   }
 }
 
@@ -259,15 +259,15 @@ TEST_CASE("command forwarder: given a command that a lost leader may have execut
   two_nodes all;
   const auto first = std::make_shared<fake::facade>(), second = std::make_shared<fake::facade>();
   first->how = fake::facade::mode::hold;
-  second->how = fake::facade::mode::refuse;
+  second->how = fake::facade::mode::reject;
   const auto kind = GENERATE(rejection_kind::fenced, rejection_kind::stopped);
-  second->refusal = {kind, "It has lost data.", {}, 0};
+  second->next_rejection = {kind, "It has lost data.", {}, 0};
   all.lead(1, "n2", first);
   const auto repeated = all.order(*all.n1);
   all.deliver();
   all.lead(2, "n1", second);
-  CHECK(repeated->value().refused->kind == rejection_kind::outcome_unknown);
-  CHECK(all.order(*all.n1)->value().refused->kind == kind);
+  CHECK(repeated->value().rejected->kind == rejection_kind::outcome_unknown);
+  CHECK(all.order(*all.n1)->value().rejected->kind == kind);
 }
 
 TEST_CASE("command forwarder: generated keys ascend, and differ from those after a restart") {
@@ -336,8 +336,8 @@ TEST_CASE(
   });
   CHECK(node->asked.empty());
   const auto& answer = told->value();
-  CHECK_THAT(answer.refused.value().detail, Catch::Contains("another version"));
-  CHECK(completion_of(answer.refused) == completion::unknown);  // a leader of the sender's version may have carried it out
+  CHECK_THAT(answer.rejected.value().detail, Catch::Contains("another version"));
+  CHECK(completion_of(answer.rejected) == completion::unknown);  // a leader of the sender's version may have carried it out
 }
 
 TEST_CASE("command forwarder: bytes that are not a command of this system are rejected and not executed") {

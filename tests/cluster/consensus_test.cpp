@@ -54,12 +54,12 @@ class group {
   int messages = 0;
   std::map<replica_id, std::string> applied;
   std::map<replica_id, snapshot_metadata> marks;
-  std::map<replica_id, stored_replica> disks;   // each replica's initial state, and all later entries
-  std::map<replica_id, std::set<heard>> found;  // by receiver
+  std::map<replica_id, stored_replica> disks;         // each replica's initial state, and all later entries
+  std::map<replica_id, std::set<step_result>> found;  // by receiver
 
  private:
   static void write(stored_replica& disk, const work& w) {
-    if (w.cast) disk.last_ballot = *w.cast;
+    if (w.new_ballot) disk.last_ballot = *w.new_ballot;
     if (w.install) {
       disk.state = w.install->of;
       disk.entries.clear();
@@ -72,7 +72,7 @@ class group {
     auto& mark = marks[id];
     mark.index = e.index;
     mark.term = e.term;
-    if (e.changed_to) mark.who = *e.changed_to;
+    if (e.changed_to) mark.configuration = *e.changed_to;
   }
 
   std::map<replica_id, std::unique_ptr<consensus>> all_;
@@ -85,7 +85,7 @@ TEST_CASE("consensus: given one voter, when it stands for election, then it lead
   CHECK_FALSE(g[7].propose("early"));
   g[7].campaign();
   g.settle();
-  CHECK(g[7].status().as == role::leader);
+  CHECK(g[7].status().current_role == role::leader);
   CHECK(g[7].propose("a") == 3U);  // after the first entry of its term
   const auto w = g[7].take_work();
   REQUIRE(w);
@@ -98,14 +98,14 @@ TEST_CASE("consensus: given one voter, when it stands for election, then it lead
 
 TEST_CASE("consensus: given one voter and a learner, when the voter leads, then nobody hears of its term before that is durable") {
   auto stored = new_shard({1});
-  stored.state.who.learners = {2};
+  stored.state.configuration.learners = {2};
   consensus_options o;
   o.id = 1;
   consensus alone(o, stored);
   alone.campaign();
   const auto w = alone.take_work();
   REQUIRE(w);
-  CHECK(w->cast);
+  CHECK(w->new_ballot);
   CHECK(w->send.empty());
   CHECK_FALSE(w->send_when_durable.empty());
 }
@@ -114,20 +114,22 @@ TEST_CASE("consensus: given three voters, when one leads and hands over, then th
   group g({1, 2, 3});
   g[1].campaign();
   g.settle();
-  REQUIRE(g[1].status().as == role::leader);
+  REQUIRE(g[1].status().current_role == role::leader);
   CHECK(g[2].status().leader == 1);
   CHECK_FALSE(g[2].propose("of a follower"));
   const auto term = g[1].status().term;
   g[2].transfer_to(3);  // no leadership to transfer
   g.settle();
-  CHECK(g[1].status().as == role::leader);
+  CHECK(g[1].status().current_role == role::leader);
   g[1].transfer_to(3);
   g.settle();
-  CHECK(g[3].status().as == role::leader);
+  CHECK(g[3].status().current_role == role::leader);
   CHECK(g[3].status().term == term + 1);
 }
 
-TEST_CASE("consensus: given a replica that gives way, when nobody leads, then another one does, and it does itself where it is needed") {
+TEST_CASE(
+    "consensus: given a replica that defers its elections, when nobody leads, then another one does, and it does itself where it is "
+    "needed") {
   for (const bool other_is_there : {true, false}) {
     CAPTURE(other_is_there);
     group g({1, 2, 3});
@@ -154,7 +156,7 @@ TEST_CASE("consensus: given a new replica, when it is made a learner and then a 
   g[1].campaign();
   CHECK(g[1].propose("a"));
   g.settle();
-  g.marks[1].who.voters = {1};
+  g.marks[1].configuration.voters = {1};
   g.add(2, {});
   CHECK(g[1].change_members({1}, {2}));
   CHECK_FALSE(g[1].change_members({1, 2}, {}));  // one change at a time
@@ -163,10 +165,10 @@ TEST_CASE("consensus: given a new replica, when it is made a learner and then a 
     g[1].tick();
     g.settle();
   }
-  CHECK(g.marks[2].who == members{{1}, {2}, {}, {}, false});
+  CHECK(g.marks[2].configuration == members{{1}, {2}, {}, {}, false});
   CHECK(g[1].change_members({1, 2}, {}));
   g.settle();
-  CHECK(g.marks[2].who.voters == std::vector<replica_id>{1, 2});
+  CHECK(g.marks[2].configuration.voters == std::vector<replica_id>{1, 2});
   CHECK(g[1].propose("b"));
   g.settle();
   CHECK(g.applied[2] == "b");
@@ -176,7 +178,7 @@ TEST_CASE("consensus: given a state from before a replica became a member, then 
   group g({1});
   g[1].campaign();
   g.settle();
-  g.marks[1].who.voters = {1};
+  g.marks[1].configuration.voters = {1};
   g[1].supply({g.marks[1], "state"});
   g.add(2, {});
   CHECK(g[1].change_members({1}, {2}));
@@ -185,7 +187,7 @@ TEST_CASE("consensus: given a state from before a replica became a member, then 
     g[1].tick();
   }
   CHECK(g.disks[2].state.index == g.marks[1].index);
-  CHECK(g.disks[2].state.who == g.marks[1].who);
+  CHECK(g.disks[2].state.configuration == g.marks[1].configuration);
 }
 
 TEST_CASE("consensus: given a cluster that has grown, when all lose their power and any majority comes back, then it has a leader") {
@@ -194,10 +196,10 @@ TEST_CASE("consensus: given a cluster that has grown, when all lose their power 
     group g({1});
     g[1].campaign();
     g.settle();
-    g.marks[1].who.voters = {1};
+    g.marks[1].configuration.voters = {1};
     for (const replica_id id : {2U, 3U}) {
       g.add(id, {});
-      auto voters = g.marks[1].who.voters;
+      auto voters = g.marks[1].configuration.voters;
       CHECK(g[1].change_members(voters, {id}));
       for (int n = 0; n < 4; ++n) {
         g[1].tick();
@@ -207,9 +209,9 @@ TEST_CASE("consensus: given a cluster that has grown, when all lose their power 
       CHECK(g[1].change_members(voters, {}));
       g.settle();
     }
-    REQUIRE(g.marks[3].who.voters.size() == 3);
+    REQUIRE(g.marks[3].configuration.voters.size() == 3);
     g.restart(back);
-    const auto leads = [&](replica_id id) { return g[id].status().as == role::leader; };
+    const auto leads = [&](replica_id id) { return g[id].status().current_role == role::leader; };
     for (int ticks = 0; ticks < 200 && !leads(back[0]) && !leads(back[1]); ++ticks)
       for (const auto id : back) {
         g[id].tick();
@@ -220,7 +222,7 @@ TEST_CASE("consensus: given a cluster that has grown, when all lose their power 
     g.settle();
     for (const auto id : back) {
       CHECK(g.applied[id].ends_with("after"));
-      CHECK(g.marks[id].who.voters.size() == 3);
+      CHECK(g.marks[id].configuration.voters.size() == 3);
     }
   }
 }
@@ -233,7 +235,7 @@ TEST_CASE("consensus: given nodes that have just come back, when one asks for th
   const auto leads_when_asked = [&] {
     g[1].campaign();
     g.settle();
-    return g[1].status().as == role::leader;
+    return g[1].status().current_role == role::leader;
   };
   for (std::uint32_t ticks = 0; ticks < consensus_options().election_ticks; ++ticks) {
     CHECK_FALSE(leads_when_asked());
@@ -251,17 +253,17 @@ TEST_CASE("consensus: given a follower that lost durable entries, when its leade
   g.add(2, new_shard({1, 2, 3}));
   g[1].tick();
   g.settle();
-  CHECK(g.found[2].contains(heard::contradiction));
-  CHECK_FALSE(g.found[3].contains(heard::contradiction));
+  CHECK(g.found[2].contains(step_result::contradiction));
+  CHECK_FALSE(g.found[3].contains(step_result::contradiction));
 }
 
 TEST_CASE("consensus: invalid messages and messages for another replica are discarded") {
   group g({1, 2});
-  CHECK(g[1].step("\x01\x02 no message") == heard::discarded);
+  CHECK(g[1].step("\x01\x02 no message") == step_result::discarded);
   g[1].campaign();
   const auto w = g[1].take_work();
   REQUIRE((w && !w->send_when_durable.empty()));
-  CHECK(g[1].step(w->send_when_durable.front().payload) == heard::discarded);
+  CHECK(g[1].step(w->send_when_durable.front().payload) == step_result::discarded);
 }
 
 TEST_CASE("consensus: given a leader and a follower, when a read is asked for, then it is answered with an index that has all writes") {
@@ -348,7 +350,7 @@ TEST_CASE("consensus: skipped ticks cause no message, and the election timeout g
   }
   CHECK(g.messages == 0);
   g[2].tick();
-  CHECK(g[2].status().as == (silence == 0 ? role::follower : role::candidate));
+  CHECK(g[2].status().current_role == (silence == 0 ? role::follower : role::candidate));
 }
 
 }  // namespace crema::cluster::consensus_test

@@ -10,7 +10,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-read_index_asker noting_in(std::vector<std::uint64_t>& asked) {
+read_index_requester noting_in(std::vector<std::uint64_t>& asked) {
   return [&asked](std::uint64_t number) {
     asked.push_back(number);
     return actors::request_handle();

@@ -53,22 +53,22 @@ TEST_CASE("membership: given fewer replicas than nodes, then only assigned nodes
   const membership::time now{seconds(100)};
   membership m({2, 2});  // n3 and n1
   for (const replica_id id : {2U, 3U}) {
-    REQUIRE(m.consider(*leader, {"n" + std::to_string(id), {id, ""}, 0}, now));
+    REQUIRE(m.handle_announcement(*leader, {"n" + std::to_string(id), {id, ""}, 0}, now));
     leader->advance();
   }
-  CHECK(leader->who().learners == std::vector<replica_id>{3});
-  std::optional<rejection> refused;
-  m.remove(*leader, "n2", now, [&](const std::optional<rejection>& why) { refused = why; });
-  CHECK(refused.value().detail.find("is running") != std::string::npos);
+  CHECK(leader->configuration().learners == std::vector<replica_id>{3});
+  std::optional<rejection> rejected;
+  m.remove(*leader, "n2", now, [&](const std::optional<rejection>& why) { rejected = why; });
+  CHECK(rejected.value().detail.find("is running") != std::string::npos);
 }
 
 TEST_CASE("membership: given a short log, then a learner still votes only once it has a state") {
   leading_replica leader;
   membership m;
   const auto votes_with = [&](std::uint64_t applied) {
-    REQUIRE(m.consider(*leader, {"n2", {2, ""}, applied}, {}));
+    REQUIRE(m.handle_announcement(*leader, {"n2", {2, ""}, applied}, {}));
     leader->advance();
-    return has(leader->who().voters, 2);
+    return has(leader->configuration().voters, 2);
   };
   CHECK_FALSE(votes_with(0));
   CHECK_FALSE(votes_with(0));
@@ -82,9 +82,9 @@ TEST_CASE("membership: given a microservice with one voter, then a learner gets 
   leader->advance();
   membership m({0, 64, "a"});
   const auto voters_after = [&](replica_id id, std::uint64_t applied, seconds now) {
-    REQUIRE(m.consider(*leader, {"n" + std::to_string(id), row_of(id), applied}, membership::time(now)));
+    REQUIRE(m.handle_announcement(*leader, {"n" + std::to_string(id), row_of(id), applied}, membership::time(now)));
     leader->advance();
-    return leader->who().voters.size();
+    return leader->configuration().voters.size();
   };
   for (const replica_id id : {2U, 3U}) REQUIRE(voters_after(id, 0, seconds(100)) == 1);
   CHECK(voters_after(2, 1, seconds(100)) == 1);
@@ -96,7 +96,7 @@ TEST_CASE("membership: given a microservice with one voter, then a learner gets 
 TEST_CASE("membership: given a node that returns with an empty disk during another change, then its old replica is still removed") {
   leading_replica leader;
   membership m;
-  const auto announce = [&](const std::string& name, replica_id id) { REQUIRE(m.consider(*leader, {name, {id, ""}, 0}, {})); };
+  const auto announce = [&](const std::string& name, replica_id id) { REQUIRE(m.handle_announcement(*leader, {name, {id, ""}, 0}, {})); };
   announce("n2", 2);
   leader->advance();
   announce("n3", 3);
@@ -104,29 +104,29 @@ TEST_CASE("membership: given a node that returns with an empty disk during anoth
   leader->advance();
   announce("n2", 22);
   leader->advance();
-  REQUIRE(has(leader->who().learners, 2));
+  REQUIRE(has(leader->configuration().learners, 2));
   m.retire_replica(*leader, {});
   leader->advance();
-  CHECK(std::set(leader->who().learners.begin(), leader->who().learners.end()) == std::set<replica_id>{3, 22});
+  CHECK(std::set(leader->configuration().learners.begin(), leader->configuration().learners.end()) == std::set<replica_id>{3, 22});
 }
 
 TEST_CASE("membership: given a leader that was paused, then no node times out before it has had time to respond") {
   leading_replica leader;
   membership m;
   membership::time now{seconds(100)};
-  const auto look = [&] {
-    m.hear(3, now);
+  const auto inspect = [&] {
+    m.record_contact(3, now);
     m.remove_silent(*leader, {}, {}, seconds(8), now);
     leader->advance();
   };
-  m.hear(2, now);
-  look();
+  m.record_contact(2, now);
+  inspect();
   now += seconds(60);
-  look();
+  inspect();
   CHECK(leader.knows("n2"));
-  for (const auto end = now + seconds(8); now < end; now += milliseconds(500)) look();
+  for (const auto end = now + seconds(8); now < end; now += milliseconds(500)) inspect();
   CHECK(leader.knows("n2"));
-  look();
+  inspect();
   CHECK_FALSE(leader.knows("n2"));
   CHECK(leader.knows("n3"));
 }

@@ -88,7 +88,7 @@ struct depot {
     return value::of(p);
   }
 
-  // An empty row is erased. With shards, creation times are independent of the numbers.
+  // An empty row is erased. With shards, creation times are independent of the ids.
   void put(std::uint64_t id, const value& row) {
     auto& kept = model.try_emplace(id, stored_row{id, 1, {}, {shards.size() > 1 ? 1 + below(50) : 0}}).first->second;
     storage::commit_item item;
@@ -282,7 +282,7 @@ TEST_CASE("pages: an index serves any depth without sorting or passing over a ro
   CHECK_FALSE(d.list(paid)->complete);
 }
 
-TEST_CASE("pages: what an index selects is listed by number, however many other rows lie between") {
+TEST_CASE("pages: what an index selects is listed by id, however many other rows lie between") {
   depot d(GENERATE(1U, 3U), 200);
   d.sort_rows_max = 2;
   const row_filter heavy{weight, comparison::greater, owned_scalar(std::int64_t{255})};
@@ -302,7 +302,7 @@ TEST_CASE("pages: an index that is being built is not read") {
 
 TEST_CASE("pages: a forged position is rejected, or leads to rows that the filters select") {
   depot d(GENERATE(1U, 3U), 60);
-  int refused = 0, shown = 0;
+  int rejected = 0, shown = 0;
   for (int round = 0; round < 2000; ++round) {
     auto q = d.any_request();
     q.may_be_short = true;
@@ -314,13 +314,13 @@ TEST_CASE("pages: a forged position is rejected, or leads to rows that the filte
     const auto found = d.list(q);
     if (!found) {
       REQUIRE(found.why().field == "cursor");
-      ++refused;
+      ++rejected;
       continue;
     }
     for (const auto& r : found->rows) REQUIRE(std::ranges::count(allowed, r.id) == 1);
     shown += !found->rows.empty();
   }
-  CHECK(std::min(refused, shown) > 30);
+  CHECK(std::min(rejected, shown) > 30);
 }
 
 }  // namespace crema::cluster::merged_page_test

@@ -38,7 +38,7 @@ struct three_nodes : tests::connected_layers {
     deliver();
     return *nodes.at(name);
   }
-  std::string refused(const json& fields) {
+  std::string rejected(const json& fields) {
     const auto r = at("n1").add(fields);
     REQUIRE_FALSE(r);
     return r.why().field;
@@ -104,29 +104,29 @@ TEST_CASE("node faults: an invalid fault is rejected, naming the field") {
     return fields;
   };
   const json cut{{"target", "n1->n2"}, {"kind", "cut"}, {"durationMs", 5000}};
-  CHECK(t.refused(with(cut, {{"target", "n1->n9"}})) == "target");
-  CHECK(t.refused(with(cut, {{"target", "node/n2"}})) == "target");
-  CHECK(t.refused(with(cut, {{"kind", "pause"}})) == "target");
-  CHECK(t.refused(with(cut, {{"kind", "step-down"}})) == "target");
-  CHECK(t.refused(with(cut, {{"durationMs", 0}})) == "durationMs");
-  CHECK(t.refused(with(cut, {{"durationMs", 600'001}})) == "durationMs");
-  CHECK(t.refused(with(cut, {{"kind", "delay"}})) == "delayMaxMs");
-  CHECK(t.refused(with(cut, {{"kind", "delay"}, {"delayMinMs", 20}, {"delayMaxMs", 10}})) == "delayMaxMs");
-  CHECK(t.refused({{"target", "node"}, {"kind", "hung-disk"}}) == "durationMs");
-  CHECK(t.refused({{"target", "node"}, {"kind", "slow-disk"}, {"durationMs", 1}}) == "delayMaxMs");
-  CHECK(t.refused({{"target", "node"}, {"kind", "wrong-clock"}}) == "byMs");
-  CHECK(t.refused(with(cut, {{"byMs", 1}})) == "byMs");
+  CHECK(t.rejected(with(cut, {{"target", "n1->n9"}})) == "target");
+  CHECK(t.rejected(with(cut, {{"target", "node/n2"}})) == "target");
+  CHECK(t.rejected(with(cut, {{"kind", "pause"}})) == "target");
+  CHECK(t.rejected(with(cut, {{"kind", "step-down"}})) == "target");
+  CHECK(t.rejected(with(cut, {{"durationMs", 0}})) == "durationMs");
+  CHECK(t.rejected(with(cut, {{"durationMs", 600'001}})) == "durationMs");
+  CHECK(t.rejected(with(cut, {{"kind", "delay"}})) == "delayMaxMs");
+  CHECK(t.rejected(with(cut, {{"kind", "delay"}, {"delayMinMs", 20}, {"delayMaxMs", 10}})) == "delayMaxMs");
+  CHECK(t.rejected({{"target", "node"}, {"kind", "hung-disk"}}) == "durationMs");
+  CHECK(t.rejected({{"target", "node"}, {"kind", "slow-disk"}, {"durationMs", 1}}) == "delayMaxMs");
+  CHECK(t.rejected({{"target", "node"}, {"kind", "wrong-clock"}}) == "byMs");
+  CHECK(t.rejected(with(cut, {{"byMs", 1}})) == "byMs");
   CHECK(t.did.empty());
 }
 
 TEST_CASE("node faults: faults within a node are not handled as cluster faults") {
   three_nodes t;
   const auto& n1 = t.at("n1");
-  CHECK(n1.is_between_nodes({{"target", "n1->n9"}}));
-  CHECK(n1.is_between_nodes({{"target", "shard"}}));
-  CHECK_FALSE(n1.is_between_nodes({{"target", "order->payment"}}));
-  CHECK_FALSE(n1.is_between_nodes({{"target", 5}}));
-  CHECK_FALSE(n1.is_between_nodes(json::array()));
+  CHECK(n1.is_node_fault({{"target", "n1->n9"}}));
+  CHECK(n1.is_node_fault({{"target", "shard"}}));
+  CHECK_FALSE(n1.is_node_fault({{"target", "order->payment"}}));
+  CHECK_FALSE(n1.is_node_fault({{"target", 5}}));
+  CHECK_FALSE(n1.is_node_fault(json::array()));
 }
 
 TEST_CASE("a kill strikes the node that is asked, or the one that is named") {

@@ -17,7 +17,7 @@ struct three_nodes : tests::connected_layers {
   struct told {
     int times = 0;
     std::optional<node_response> answer;
-    std::string refused;
+    std::string rejected;
   };
 
   three_nodes() {
@@ -29,7 +29,7 @@ struct three_nodes : tests::connected_layers {
         return others;
       };
       nodes[name] = std::make_shared<node_requests>(node_requests::parts{start(name), 0, [this] { return serving; }, reachable});
-      nodes[name]->answer_by([name](const node_request& r, const std::function<void(node_response)>& done) {
+      nodes[name]->set_request_handler([name](const node_request& r, const std::function<void(node_response)>& done) {
         done({200, "application/json", "", name + " did " + r.method + " " + r.target + r.body});
       });
     }
@@ -42,7 +42,7 @@ struct three_nodes : tests::connected_layers {
       if (a)
         t->answer = std::move(*a);
       else
-        t->refused = a.why().detail;
+        t->rejected = a.why().detail;
     });
     return t;
   }
@@ -75,7 +75,7 @@ TEST_CASE("node requests: given a leader whose actors do not run, then a request
   all.deliver();
   CHECK(t->times == 0);
   all.pass(1);
-  CHECK(t->refused.starts_with("Only the leader has this information, and no leader"));
+  CHECK(t->rejected.starts_with("Only the shard's leader can handle this request, and no leader"));
 }
 
 TEST_CASE("node requests: given a lost leader, then a read goes to the next leader, and the outcome of a change is unknown") {
@@ -84,8 +84,8 @@ TEST_CASE("node requests: given a lost leader, then a read goes to the next lead
   all.deliver();
   const auto read = all.ask_leader("n1", "GET"), written = all.ask_leader("n1", "POST");
   all.under_way.clear();
-  all.route("n1").lose("n2");
-  CHECK(written->refused.starts_with("The node 'n2' did not answer"));
+  all.route("n1").on_connection_lost("n2");
+  CHECK(written->rejected.starts_with("The node 'n2' did not answer"));
   all.serving = GENERATE("n3", "n1");
   all.elect(2, all.serving);
   all.deliver();
@@ -106,7 +106,7 @@ TEST_CASE("node requests: given a request to all nodes, then nodes that time out
   ask();
   all.deliver();
   CHECK(answers == std::vector<std::string>{"n2 did GET /x", "n3 did GET /x"});
-  all.nodes["n3"]->answer_by({});
+  all.nodes["n3"]->set_request_handler({});
   ask();
   all.deliver();
   all.pass(2000);

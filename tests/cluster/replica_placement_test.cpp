@@ -63,23 +63,23 @@ TEST_CASE("placement: a microservice has an odd number of replicas, and a single
   CHECK(replica_placement{0, 64, "a"}.among(nodes, {"first"}) == names{"added", "fourth", "third"});
 }
 
-TEST_CASE("placement: a spare shard is on one node of each microservice, until an added one claims it") {
+TEST_CASE("placement: a reserved shard is on one node of each microservice, until an added one claims it") {
   node_rows nodes{{"a1", {1, "", "a"}}, {"a2", {2, "", "a"}}, {"b", {3, "", "b"}}};
-  const replica_placement spare{7, 64, "", true, true};
-  CHECK(spare.among(nodes, {}) == names{"a1", "b"});
-  nodes["c"] = {4, "", "c"};  // it has taken another spare microservice
-  CHECK(spare.among(nodes, {}) == names{"a1", "b", "c"});
+  const replica_placement reserved{7, 64, "", true, true};
+  CHECK(reserved.among(nodes, {}) == names{"a1", "b"});
+  nodes["c"] = {4, "", "c"};  // it has taken another reserved shard range
+  CHECK(reserved.among(nodes, {}) == names{"a1", "b", "c"});
   nodes["d"] = {5, "", "d", true};
-  CHECK(spare.among(nodes, {}) == names{"d"});
-  CHECK(spare.as_claimed(nodes).microservice == "d");
+  CHECK(reserved.among(nodes, {}) == names{"d"});
+  CHECK(reserved.as_claimed(nodes).microservice == "d");
 }
 
-TEST_CASE("placement: at a first start, only its claimant founds a spare shard, also if the others do not know that microservice") {
+TEST_CASE("placement: at a first start, only its claimant founds a reserved shard, also if the others do not know that microservice") {
   const node_row older{1, "", "a"}, claimant{2, "", "d", true};
   const bootstrap_status both{{"a", "d"}, true};
   bootstrap a("a", {}), d("d", {});
-  a.hear("d", both, {}, claimant);
-  d.hear("a", both, {}, older);
+  a.observe("d", both, {}, claimant);
+  d.observe("a", both, {}, older);
   CHECK_FALSE(a.is_bootstrap_node({}, {7, 64, "", true, true}, older));
   CHECK(d.is_bootstrap_node({}, {7, 64, "d", false, true}, claimant));
 }

@@ -58,14 +58,14 @@ struct node : testing::scratch_disk {
 };
 
 void idle(replica_slot&) {}
-void bootstrap_cluster(replica_slot& slot) { slot.found(3); }
+void bootstrap_cluster(replica_slot& slot) { slot.initialize(3); }
 
 void commit_data(replica_slot& slot) {
   slot->advance();
   REQUIRE(slot->is_ready_to_lead());  // without a tick
   std::string changes;
   storage::append_change(changes, {storage::table::meta, "format", "acknowledged"});
-  auto result = proposal_result::refused;
+  auto result = proposal_result::rejected;
   slot->propose(changes, [&](proposal_result r) { result = r; });
   slot->advance();
   REQUIRE(result == proposal_result::committed);
@@ -91,12 +91,12 @@ void fail_each_operation(const action& prepare, const action& act, const action&
         REQUIRE(operation > 1);
         return;
       }
-      has_power ? n.disk->go_on() : n.disk->restart(operation);
+      has_power ? n.disk->resume_after_kill() : n.disk->restart(operation);
       REQUIRE_NOTHROW(n.run(check));
     }
 }
 
-TEST_CASE("replica slot: given a missing log, then an empty replica starts again, and a member of a cluster is refused") {
+TEST_CASE("replica slot: given a missing log, then an empty replica starts again, and a member of a cluster is rejected") {
   node n;
   const auto log = storage::log_directory_of(n.root);
   n.run(idle);
@@ -138,14 +138,14 @@ TEST_CASE("replica slot: given the data of a standalone node, then a named node 
   });
 }
 
-TEST_CASE("replica slot: given a replica with another member, or one that waits to join, then a standalone node is refused") {
+TEST_CASE("replica slot: given a replica with another member, or one that waits to join, then a standalone node is rejected") {
   node n;
   const bool has_joined = GENERATE(false, true);
   n.run([&](replica_slot& slot) {
     if (!has_joined) return;
-    slot.found(1);
+    slot.initialize(1);
     commit_data(slot);
-    REQUIRE(slot->agreement().change_members({slot->id()}, {2}));
+    REQUIRE(slot->raft().change_members({slot->id()}, {2}));
     slot->advance();
   });
   n.make_standalone();
@@ -155,7 +155,7 @@ TEST_CASE("replica slot: given a replica with another member, or one that waits 
 TEST_CASE("replica slot: given a bootstrap that fails at any disk operation, then the node starts again and completes it") {
   fail_each_operation(nullptr, bootstrap_cluster, [](replica_slot& slot) {
     if (slot.cluster_id() == 0) bootstrap_cluster(slot);
-    CHECK(slot->who().voters == std::vector{slot->id()});
+    CHECK(slot->configuration().voters == std::vector{slot->id()});
     CHECK(read_first_voters(*slot->state().read()) == 3U);
   });
 }

@@ -16,17 +16,17 @@ namespace {
 
 /// Replicas 1 to 3, of the nodes n1 to n3. Replica 1 leads. Snapshots are collected, and not delivered.
 struct three_replicas {
-  explicit three_replicas(const members& who) {
+  explicit three_replicas(const members& configuration) {
     auto rows = put_node("n1", {1, ""}) + put_node("n2", {2, ""}) + put_node("n3", {3, ""});
     storage::append_change(rows, {storage::table::state, "a", "precious"});
     for (const replica_id id : {1U, 2U, 3U}) {
       auto p = parts_of(id);
       p.storage = storage::with_node_log(p.storage, p.directory);
       if (id == 1) leaders_log = p.storage.node_log;
-      make_replica(p, has(who.voters, id) ? who : members{}, rows);
+      make_replica(p, has(configuration.voters, id) ? configuration : members{}, rows);
       all.try_emplace(id, parts[id] = p);
     }
-    leader().agreement().campaign();
+    leader().raft().campaign();
     run();
   }
   replica_dependencies parts_of(replica_id id) {
@@ -57,7 +57,7 @@ struct three_replicas {
   }
   /// Makes replica 3 a learner, and returns the snapshot that it is offered.
   outgoing add_learner() {
-    REQUIRE(leader().agreement().change_members({1, 2}, {3}));
+    REQUIRE(leader().raft().change_members({1, 2}, {3}));
     run();
     return snapshots.at(0);
   }
@@ -99,14 +99,14 @@ struct three_replicas {
     return found;
   }
   /// Repairs replica 2 from the leader's copy. `meanwhile` runs after the copy is made.
-  mend_result repair_follower(const std::function<void()>& meanwhile = [] {}) {
+  repair_result repair_follower(const std::function<void()>& meanwhile = [] {}) {
     all.at(2).mark_damaged();
     all.at(2).tick();
     const auto index = leader().copy_for_repair(all.at(2).applied()).value();
     meanwhile();
-    const auto result = all.at(2).mend(leader().offered_state(), index);
-    if (result != mend_result::intact) return result;
-    REQUIRE(all.at(2).repair(all.at(2).mended_state(), index, [] {}));
+    const auto result = all.at(2).repair_copy(leader().offered_state(), index);
+    if (result != repair_result::intact) return result;
+    REQUIRE(all.at(2).repair(all.at(2).repaired_state(), index, [] {}));
     all.erase(2);
     all.try_emplace(2, parts.at(2)).first->second.advance();
     return result;
@@ -141,17 +141,17 @@ TEST_CASE("replicas: an acknowledged change survives a power cut on a majority")
   }
 }
 
-TEST_CASE("replicas: a change that was decided in an earlier term is refused") {
+TEST_CASE("replicas: a change that was decided in an earlier term is rejected") {
   three_replicas t({{1, 2, 3}});
-  t.put("b", t.leader().agreement().status().term - 1);
+  t.put("b", t.leader().raft().status().term - 1);
   t.run();
-  CHECK(t.last_result == proposal_result::refused);
+  CHECK(t.last_result == proposal_result::rejected);
   CHECK_FALSE(t.leader().state().read()->get(storage::table::state, "b"));
 }
 
 TEST_CASE("replicas: a leader applies a commit before it announces it, so that a read under its lease sees it") {
   three_replicas t({{1, 2, 3}});
-  t.on_send = [&] { CHECK(t.leader().applied() == t.leader().agreement().status().committed); };
+  t.on_send = [&] { CHECK(t.leader().applied() == t.leader().raft().status().committed); };
   t.put("b");
   t.run();
   CHECK(t.last_result == proposal_result::committed);
@@ -206,14 +206,14 @@ TEST_CASE("snapshot: given a copy from before its receiver became a member, then
     return *t.parts.at(id).storage.recent_commits->after(t.snapshots.back().what.snapshot, 1U << 20U);
   };
   const auto change_members = [&](const std::vector<replica_id>& learners) {
-    REQUIRE(t.leader().agreement().change_members({1}, learners));
+    REQUIRE(t.leader().raft().change_members({1}, learners));
     t.run();
   };
   change_members({2});
   const auto before = t.snapshots.at(0).what.snapshot;
   change_members({});
   // The copy for replica 2 is completed only now, as a large one would be.
-  t.leader().agreement().supply({{before, t.leader().agreement().term_of(before), {{1}, {2}}}, {}});
+  t.leader().raft().supply({{before, t.leader().raft().term_of(before), {{1}, {2}}}, {}});
   change_members({3});
   const auto offer = t.snapshots.back();
   REQUIRE(offer.what.to == 3);
@@ -229,7 +229,7 @@ TEST_CASE("damage: a snapshot is verified before it is sent") {
   three_replicas t({{1, 2}});
   const bool is_damaged = GENERATE(false, true);
   if (is_damaged) t.damage_leader();
-  REQUIRE(t.leader().agreement().change_members({1, 2}, {3}));
+  REQUIRE(t.leader().raft().change_members({1, 2}, {3}));
   t.run();
   CHECK(t.snapshots.size() == (is_damaged ? 0U : 1U));
   CHECK(t.leader().is_damaged() == is_damaged);
@@ -258,7 +258,7 @@ TEST_CASE("snapshot: the log is retained during the transfer, and as long again,
     CHECK_FALSE(is_retained_after(20));
   }
   SECTION("no member is behind") {
-    REQUIRE(t.leader().agreement().change_members({1, 2}, {}));
+    REQUIRE(t.leader().raft().change_members({1, 2}, {}));
     CHECK_FALSE(is_retained_after(3));
   }
 }
@@ -266,7 +266,7 @@ TEST_CASE("snapshot: the log is retained during the transfer, and as long again,
 TEST_CASE("damage: a replica is copied after all if its shard cannot commit otherwise") {
   three_replicas t({{1}});
   t.damage_leader();
-  REQUIRE(t.leader().agreement().change_members({1, 2}, {}));
+  REQUIRE(t.leader().raft().change_members({1, 2}, {}));
   int ticks = 0;
   for (t.run(); t.snapshots.empty() && ticks < 1000; ++ticks, t.run()) t.leader().tick();
   CHECK(ticks == 200);
@@ -298,12 +298,12 @@ TEST_CASE("damage: two replicas that are damaged in different entries make an in
   const auto expected = t.entries(2, where);
   t.damage(1, of_leader);
   t.damage(2, of_follower);
-  REQUIRE(t.repair_follower() == mend_result::intact);
+  REQUIRE(t.repair_follower() == repair_result::intact);
   CHECK(t.entries(2, where) == expected);
   CHECK_FALSE(t.all.at(2).is_damaged());
 }
 
-TEST_CASE("damage: adjacent rows are mended from each other, but an index block that both replicas have lost is not guessed") {
+TEST_CASE("damage: adjacent rows are repaired from each other, but an index block that both replicas have lost is not guessed") {
   three_replicas t({{1, 2}});
   const auto where = GENERATE(storage::table::state, storage::table::index);
   t.fill(where);
@@ -311,7 +311,7 @@ TEST_CASE("damage: adjacent rows are mended from each other, but an index block 
   t.damage(1, "value-150.");
   t.damage(2, "value-151.");
   const bool shares_a_block = where == storage::table::index;
-  REQUIRE(t.repair_follower() == (shares_a_block ? mend_result::impossible : mend_result::intact));
+  REQUIRE(t.repair_follower() == (shares_a_block ? repair_result::impossible : repair_result::intact));
   if (!shares_a_block) CHECK(t.entries(2, where) == expected);
 }
 
@@ -323,11 +323,11 @@ TEST_CASE("damage: a damaged key, or several damaged bytes of an index block, ar
   t.damage(1, where == storage::table::state ? "150-key-0" : "value-150.");
   t.damage(1, "value-151.");
   t.damage(1, "value-152.");
-  REQUIRE(t.repair_follower() == mend_result::intact);
+  REQUIRE(t.repair_follower() == repair_result::intact);
   CHECK(t.entries(2, where) == expected);
 }
 
-TEST_CASE("damage: a mended copy has the changes that came after it, and no erased entry returns") {
+TEST_CASE("damage: a repaired copy has the changes that came after it, and no erased entry returns") {
   three_replicas t({{1, 2}});
   t.fill(storage::table::state);
   auto expected = t.entries(2, storage::table::state);
@@ -337,7 +337,7 @@ TEST_CASE("damage: a mended copy has the changes that came after it, and no eras
     t.commit({storage::table::state, "160-key-0", expected["160-key-0"] = "changed"});
     t.commit({storage::table::state, "170-key-0", expected["170-key-0"] = "changed"});
   };
-  REQUIRE(t.repair_follower(change) == mend_result::intact);
+  REQUIRE(t.repair_follower(change) == repair_result::intact);
   expected.erase("150-key-0");
   CHECK(t.entries(2, storage::table::state) == expected);
 }
@@ -347,7 +347,7 @@ TEST_CASE("damage: an entry that both replicas have lost is not dropped") {
   t.fill(storage::table::state);
   t.damage(1, "value-150.");
   t.damage(2, GENERATE("value-150.", "150-key-0"));
-  CHECK(t.repair_follower() == mend_result::impossible);
+  CHECK(t.repair_follower() == repair_result::impossible);
 }
 
 TEST_CASE("damage: the copy for a repair is verified") {

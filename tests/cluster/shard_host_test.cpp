@@ -83,7 +83,7 @@ struct hosted_node {
     };
     node_settings named;
     p.node = named.node = name;
-    p.fitness = std::make_shared<fitness_monitor>(named, p.env, time, metrics);
+    p.node_health = std::make_shared<node_health_monitor>(named, p.env, time, metrics);
     p.join = join;
     p.seed = seed;
     p.placement.replicas = replicas;
@@ -93,7 +93,7 @@ struct hosted_node {
     p.replica.open_state = [this](const std::filesystem::path& at) {
       return storage::make_faulty_store(storage::open_state_store(at, small_store()), disk);
     };
-    p.replica.mend_copy = replica_dependencies_of(directory, small_store()).mend_copy;
+    p.replica.repair_copy = replica_dependencies_of(directory, small_store()).repair_copy;
     p.replica.storage.log.segment_bytes = 1U << 16U;
     p.replica.storage.log.kept_bytes = 0;
     p.replica.storage.node_log = std::make_shared<storage::shared_log>(storage::log_directory_of(directory), p.replica.storage.log, seed,
@@ -181,14 +181,14 @@ class three_nodes {
   }
   /// Returns the leader's error, or an empty string on success. Like the facade, retries if the node is not yet or no longer the leader.
   std::string change(const std::string& name, node_change what) {
-    std::optional<rejection> refused;
+    std::optional<rejection> rejected;
     REQUIRE(eventually([&] {
       std::promise<std::optional<rejection>> said;
       at(leader()).change_node(name, what, [&](const std::optional<rejection>& why) { said.set_value(why); });
-      refused = said.get_future().get();
-      return !refused || refused->kind != rejection_kind::stopped;
+      rejected = said.get_future().get();
+      return !rejected || rejected->kind != rejection_kind::stopped;
     }));
-    return refused ? refused->detail : "";
+    return rejected ? rejected->detail : "";
   }
   void put(const std::string& key, const std::string& value) { put_at({}, key, value); }
   void put_at(const std::string& node, const std::string& key, const std::string& value) {
@@ -249,7 +249,7 @@ class scripted_transport final : public peer_transport {
     if (calls_.reaches_n2()) all.push_back({.node = "n2", .address = "there", .up = true, .reported_name = "n2"});
     return all;
   }
-  refusals refused() const override { return {}; }
+  rejections rejected() const override { return {}; }
 
  private:
   const link_calls calls_;
@@ -323,7 +323,7 @@ TEST_CASE("a new cluster takes requests only when all its first nodes vote") {
   const auto count_voters = [&](host_dependencies p) {
     p.start_actors = [&, once = std::make_shared<std::once_flag>()](storage::store& state, const auto&) {
       const auto row = decode<replica_row>(state.read()->get(table::applied, "replica").value());
-      std::call_once(*once, [&] { voters.set_value(row.who.voters.size()); });
+      std::call_once(*once, [&] { voters.set_value(row.configuration.voters.size()); });
       return running_actors{};
     };
     return p;
@@ -364,8 +364,8 @@ TEST_CASE("one of several shards is read only once its leader is confirmed, and 
 
 TEST_CASE("a node whose cluster.join names only itself lets no other node in") {
   lone_leader one({}, false);
-  const node_row stranger{77, "there"};
-  one.events.message("n2", membership_channel, encode(announcement{"n2", stranger, 0}));
+  const node_row foreign_node{77, "there"};
+  one.events.message("n2", membership_channel, encode(announcement{"n2", foreign_node, 0}));
   one.commit(put_drained("nobody", false));  // ordered after any proposal from the announcement
   CHECK(read_nodes(*one.node.host.state().read()).size() == 1);
 }
@@ -434,9 +434,9 @@ TEST_CASE("a temporarily isolated leader stays leader if no other node was elect
     const auto woken = std::make_shared<std::counting_semaphore<>>(0);
     while (!t.at(leader).confirm_leadership([woken] { woken->release(); })) woken->acquire();
   });
-  std::promise<bool> refused;
-  t.at(leader).await_linearizable([&](const std::optional<rejection>& why) { refused.set_value(why.has_value()); });
-  CHECK(refused.get_future().get());
+  std::promise<bool> rejected;
+  t.at(leader).await_linearizable([&](const std::optional<rejection>& why) { rejected.set_value(why.has_value()); });
+  CHECK(rejected.get_future().get());
   t.cut_off(leader, false);
   CHECK_NOTHROW(confirmed.get());
 }
@@ -558,7 +558,7 @@ TEST_CASE("a damaged replica stays so after a restart, and is repaired while the
   CHECK(eventually([&] { return std::filesystem::exists(set_aside) && !std::filesystem::exists(mark) && t.at("n2").has_replica(); }));
   t.put("a", "b");
   CHECK(eventually([&] { return t.get("n2", "a") == "b"; }));
-  CHECK(has(t.at("n1").view().who.voters, id));
+  CHECK(has(t.at("n1").view().configuration.voters, id));
 }
 
 // A read that was released just before accesses the state without waiting again.
@@ -678,9 +678,9 @@ TEST_CASE("a leader that is asked for a read index while it applies an entry tel
     host.await_linearizable([&](const std::optional<rejection>&) { has_lease.set_value(); });
     has_lease.get_future().wait();
     applied_before = storage::read_state_position(*host.state().read()).value().index;
-    n1.node.disk->advise(ask_during_flush);
+    n1.node.disk->set_commit_hook(ask_during_flush);
     n1.commit(changes);
-    n1.node.disk->advise({});
+    n1.node.disk->set_commit_hook({});
     return told.has_value();
   }));
   CHECK(*told > applied_before);
@@ -700,7 +700,8 @@ TEST_CASE("a restart is awaited until the new leader can be reached, and a later
     return p;
   });
   auto& host = gateway.host;
-  shard_metadata leader{.cluster = 1, .term = 1, .leader = 2, .who = {{2}}, .nodes = {{"n2", {2, "there", "sale"}}}, .replicas = 1};
+  shard_metadata leader{
+      .cluster = 1, .term = 1, .leader = 2, .configuration = {{2}}, .nodes = {{"n2", {2, "there", "sale"}}}, .replicas = 1};
   const auto hear_of_leader = [&] {  // returns once that has had its effect
     ++leader.applied;
     events.message("n2", metadata_channel, encode(leader));
@@ -711,7 +712,7 @@ TEST_CASE("a restart is awaited until the new leader can be reached, and a later
     events.unreachable("n2");
   };
   hear_of_leader();
-  events.message("n2", request_channel, envelope_of(stop_notice{leader.term}));
+  events.message("n2", request_channel, envelope_of(shutdown_notice{leader.term}));
   disconnect();
   REQUIRE(eventually([&] { return host.is_restarting(); }));
 

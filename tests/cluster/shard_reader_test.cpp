@@ -135,24 +135,24 @@ TEST_CASE("shard reader: a row says whether it has an intent, and the open recor
     storage::encode_open_entry(r, entry);
     t.put("leader", table::outbox, storage::open_key(r, t.system.catalog()), std::string(entry.view()));
   };
-  const auto sequences = [&](const storage::open_query& wanted, const std::optional<storage::chain_id>& chain) {
+  const auto sequences = [&](const storage::open_query& wanted, const std::optional<storage::transaction_id>& transaction) {
     std::vector<std::uint64_t> all;
     t.asker().fetch_open_entries(wanted, true, [&](const auto& found) {
       for (const auto& entry : *found)
-        if (entry.chain == chain) all.push_back(entry.sequence);
+        if (entry.transaction == transaction) all.push_back(entry.sequence);
     });
     return all;
   };
-  const storage::chain_id chain{1, 300, 7};
+  const storage::transaction_id transaction{1, 300, 7};
   storage::journal_record r;
   for (const std::uint64_t id : {1U, 3U}) {
     r.sequence = 10 + id;
     r.subject.id = id;
-    r.intent = storage::intent{id == 1 ? std::optional(chain) : std::nullopt, {}, {}, {}, {}, {}};
+    r.intent = storage::intent{id == 1 ? std::optional(transaction) : std::nullopt, {}, {}, {}, {}, {}};
     put_open(r);
   }
   r.intent.reset();
-  r.verdict = chain;
+  r.commit_decision = transaction;
   for (r.sequence = 20; r.sequence <= 21; ++r.sequence) put_open(r);
   t.put_cup("leader", 1, 5);
   t.put_cup("leader", 2, 5);
@@ -161,9 +161,9 @@ TEST_CASE("shard reader: a row says whether it has an intent, and the open recor
   CHECK(*t.fetch(2) == "cup 2");
   CHECK(*t.fetch(3) == "none, pending");
   using list = std::vector<std::uint64_t>;
-  CHECK(sequences({stored_id_of("cup"), 1}, chain) == list{11});
+  CHECK(sequences({stored_id_of("cup"), 1}, transaction) == list{11});
   CHECK(sequences({stored_id_of("cup")}, std::nullopt) == list{13});
-  CHECK(sequences({.verdicts_from = 21}, chain) == list{21});
+  CHECK(sequences({.commit_decisions_from = 21}, transaction) == list{21});
 }
 
 TEST_CASE("shard reader: row requests wait for the previous response, and are then sent as a batch") {
@@ -258,7 +258,7 @@ TEST_CASE("shard reader: a page is sorted, cut short or rejected on the remote n
   for (std::uint64_t id = 1; id <= 10; ++id) t.put_cup("leader", id, static_cast<std::int64_t>(id % 4));
   t.put("leader", table::meta, storage::row_count_key({false, stored_id_of("cup")}), storage::number_key(10));
   const page_query largest_first{{}, {1, 3, {{1, true}}}};
-  const auto found = t.asker().ask_for(largest_first);
+  const auto found = t.asker().read_page(largest_first);
   REQUIRE(found);
   CHECK(found->total == 10);
   std::vector<std::uint64_t> ids;
@@ -266,14 +266,14 @@ TEST_CASE("shard reader: a page is sorted, cut short or rejected on the remote n
   CHECK(ids == std::vector<std::uint64_t>{3, 10, 6});
   CHECK(found->has_more);
   const row_filter few{1, comparison::less, owned_scalar(std::int64_t{2})};
-  CHECK(t.asker().ask_for({{}, {.sort = {{1, true}}, .after = found->end}})->rows.at(0).id == 2);
-  CHECK(t.asker().ask_for({{}, {.sort = {}, .filters = {few}}})->total == 5);
+  CHECK(t.asker().read_page({{}, {.sort = {{1, true}}, .after = found->end}})->rows.at(0).id == 2);
+  CHECK(t.asker().read_page({{}, {.sort = {}, .filters = {few}}})->total == 5);
   t.put("leader", table::meta, storage::row_count_key({false, stored_id_of("cup")}), storage::number_key(11));
   t.put_cup("leader", 11, 0);
-  CHECK(t.asker().ask_for(largest_first)->needed_full_sort);
-  CHECK(t.asker().ask_for({{}, {11, 3, {{1, true}}}}).why().field == "page");
+  CHECK(t.asker().read_page(largest_first)->needed_full_sort);
+  CHECK(t.asker().read_page({{}, {11, 3, {{1, true}}}}).why().field == "page");
   const row_filter none{1, comparison::equal, owned_scalar(std::int64_t{9})};
-  CHECK(t.asker().ask_for({{}, {.sort = {}, .filters = {none}, .may_be_short = true}})->stopped_at.value().id == 11);
+  CHECK(t.asker().read_page({{}, {.sort = {}, .filters = {none}, .may_be_short = true}})->stopped_at.value().id == 11);
 }
 
 TEST_CASE("shard reader: a query that is resent while it runs is not run again") {
@@ -283,10 +283,10 @@ TEST_CASE("shard reader: a query that is resent while it runs is not run again")
   dynamic_cast<watched_store&>(*t.nodes["leader"].state).on_read = [&] {
     if (++reads > 1) return;
     t.pass(1000);
-    (void)t.asker().ask_for({});  // the other thread takes this after the repeat
+    (void)t.asker().read_page({});  // the other thread takes this after the repeat
     second.set_value();
   };
-  CHECK(t.asker().ask_for({}).ok());
+  CHECK(t.asker().read_page({}).ok());
   second.get_future().wait();
   CHECK(reads == 2);
 }
@@ -294,28 +294,28 @@ TEST_CASE("shard reader: a query that is resent while it runs is not run again")
 TEST_CASE("shard reader: a view is rejected if the remote node is building it or declares it differently") {
   three_readers t;
   const collection_ref view{true, 0};
-  const auto refusals = [&] {
-    int refused = 0;
-    const auto count = [&](const auto& answer) { refused += !answer && answer.why().kind == rejection_kind::building; };
+  const auto rejections = [&] {
+    int rejected = 0;
+    const auto count = [&](const auto& answer) { rejected += !answer && answer.why().kind == rejection_kind::building; };
     t.asker().fetch(view, 1, [&](const auto& row, shard_mask) { count(row); });
-    count(t.asker().ask_for({view, {}}));
-    count(t.asker().ask_for({view, {}, &t.system.views[0].resource.finders[0], {std::string_view("ann")}}));
-    return refused;
+    count(t.asker().read_page({view, {}}));
+    count(t.asker().read_page({view, {}, &t.system.views[0].resource.finders[0], {std::string_view("ann")}}));
+    return rejected;
   };
   const storage::derived_catalog declared(t.system);
   const auto note = [&](storage::build_phase phase) {
     for (const auto& [what, e] : declared.entries()) t.put("leader", table::meta, what.key(), e.complete.entering(phase).encode());
   };
   note(storage::build_phase::filling);
-  CHECK(refusals() == 3);
+  CHECK(rejections() == 3);
   CHECK_THROWS_AS(t.asker().get(view, 1), query_rejected);
   note(storage::build_phase::complete);
-  CHECK(refusals() == 0);
+  CHECK(rejections() == 0);
 
   t.system.views[0].version = 2;
   t.asker().stop();
   t.start("asker");
-  CHECK(refusals() == 3);
+  CHECK(rejections() == 3);
 }
 
 TEST_CASE("shard reader: a row travels with its creation time") {

@@ -23,7 +23,7 @@ struct three {
   fake::facade shards[3];
   shard_router whole{{{&shards[0], &shards[1], &shards[2]}, rows_max, 1}};
 
-  three() {  // 1 to 9, each in the shard for its number
+  three() {  // 1 to 9, each in the shard for its id
     for (std::uint64_t id = 1; id <= 9; ++id)
       shards[id % 3].rows[id] = {id, 1, value::of(fake::cup{id < 5 ? "ann" : "bob", static_cast<std::int64_t>(10 - id), {}})};
   }
@@ -104,7 +104,7 @@ TEST_CASE("shard router: it requests the pages of all shards before it waits for
   CHECK(calls == "request request wait wait ");
 }
 
-TEST_CASE("shard router: oldest and newest mean time, whatever the numbers are") {
+TEST_CASE("shard router: oldest and newest mean time, whatever the ids are") {
   three t;
   std::int64_t ms = 0;
   for (const std::uint64_t id : numbers{3, 6, 9, 1, 2, 4, 7, 5, 8}) t.shards[id % 3].rows[id].created = {++ms};
@@ -115,7 +115,7 @@ TEST_CASE("shard router: oldest and newest mean time, whatever the numbers are")
   CHECK(ids(*t.whole.find({}, finder, {scalar(std::string_view("ann"))}, {0, 4, {}})) == numbers{3, 1, 2, 4});
 }
 
-TEST_CASE("shard router: given a shard whose times are not in the order of its numbers, then each row is on one page") {
+TEST_CASE("shard router: given a shard whose times are not in the order of its ids, then each row is on one page") {
   three t;
   std::int64_t ms = 0;
   for (const std::uint64_t id : numbers{9, 1, 6, 5, 7, 2, 3, 8, 4}) t.shards[id % 3].rows[id].created = {++ms};
@@ -170,9 +170,9 @@ TEST_CASE("shard router: a shard without a majority is named or left out, and is
   std::vector<shard_facade*> facades{&t.shards[0], &t.shards[1], &t.shards[2]};
   facades[shard] = &down;
   shard_router whole{{facades, rows_max, 1}};
-  std::string refusal;
-  whole.await_linearizable([&](const std::optional<rejection>& why) { refusal = why.value().detail; });
-  CHECK(refusal == "Shard " + std::to_string(shard) + " is unavailable. No majority.");
+  std::string rejection_text;
+  whole.await_linearizable([&](const std::optional<rejection>& why) { rejection_text = why.value().detail; });
+  CHECK(rejection_text == "Shard " + std::to_string(shard) + " is unavailable. No majority.");
   page_request wanted{0, 8, {}};
   whole.await_available_shards({}, [&](const result<shard_mask>& missing) { wanted.without_shards = *missing; });
   CHECK(ids(*whole.list({}, wanted)) == (shard == 0 ? numbers{1, 2, 4, 5, 7, 8} : numbers{1, 3, 4, 6, 7, 9}));
@@ -335,9 +335,9 @@ TEST_CASE("shard router: a partial stream has each event once and in its shard's
       return page.at_end;
     };
     const auto check_running_shards = [&] {
-      const auto level = t.whole.next_offset() / 3;
+      const auto watermark = t.whole.next_offset() / 3;
       for (std::size_t shard = 0; shard < 3; ++shard)
-        if (t.shards[shard].has_leader) record(shard, level);
+        if (t.shards[shard].has_leader) record(shard, watermark);
       while (!read(false)) {}
       for (std::size_t shard = 0; shard < 3; ++shard)
         if (t.shards[shard].has_leader) REQUIRE(received[shard] == recorded[shard]);
@@ -350,7 +350,7 @@ TEST_CASE("shard router: a partial stream has each event once and in its shard's
   }
 }
 
-TEST_CASE("shard router: a command goes to its number's shard, and without a placement the same key always selects the same shard") {
+TEST_CASE("shard router: a command goes to its id's shard, and without a placement the same key always selects the same shard") {
   three t;
   const auto ask = [&](std::optional<std::uint64_t> id, std::uint8_t key) {
     command_request r;
@@ -366,15 +366,15 @@ TEST_CASE("shard router: a command goes to its number's shard, and without a pla
   CHECK(t.shards[1].asked.size() == 2);
 }
 
-TEST_CASE("shard router: while it does not know where old numbers live, it reads no shard that is elsewhere to find out") {
+TEST_CASE("shard router: while it does not know where old ids live, it reads no shard that is elsewhere to find out") {
   three t;
   const storage::shard_map shard_map([](shard_id) -> const storage::store& { throw std::logic_error("a shard was read"); }, 3,
                                      t.shards[0].system());
   shard_router whole{{{&t.shards[0], &t.shards[1], &t.shards[2]}, rows_max, 1, &shard_map}};
   t.shards[1].is_remote = true;
-  std::optional<rejection> refused;
-  whole.await_linearizable_of({collection_ref{}, 3}, [&](const std::optional<rejection>& why) { refused = why; });
-  CHECK(refused.has_value());
+  std::optional<rejection> rejected;
+  whole.await_linearizable_of({collection_ref{}, 3}, [&](const std::optional<rejection>& why) { rejected = why; });
+  CHECK(rejected.has_value());
   CHECK_FALSE(whole.ready());
 }
 

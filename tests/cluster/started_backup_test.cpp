@@ -19,7 +19,7 @@ TEST_CASE("replica: given a backup, when a cluster is started on it, then the st
   {
     const auto backup = parts.open_state(parts.directory);
     const auto tx = backup->write();
-    tx->put(storage::table::meta, "history", "0000000000000001");
+    tx->put(storage::table::meta, "timeline", "0000000000000001");
     storage::put_state_position(*tx, {.log_id = 1, .index = 1, .closed = true, .copy_of = 1});
     tx->commit();
   }

@@ -76,19 +76,19 @@ TEST_CASE("state comparison: a digest request is distinguished from all other en
 }
 
 TEST_CASE("state comparison: a majority of all voters decides") {
-  CHECK(compare_digests({{"n1", 1}, {"n2", 1}, {"n3", 1}}, 3) == digest_verdict{});
-  CHECK(compare_digests({{"n1", 1}, {"n2", 2}, {"n3", 1}}, 3).odd == names{"n2"});
-  CHECK(compare_digests({{"n1", 1}, {"n2", 1}}, 3) == digest_verdict{});
-  CHECK(compare_digests({{"n1", 1}, {"new", 2}}, 1).odd == names{"new"});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 1}, {"n3", 1}}, 3) == digest_comparison{});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 2}, {"n3", 1}}, 3).outliers == names{"n2"});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 1}}, 3) == digest_comparison{});
+  CHECK(compare_digests({{"n1", 1}, {"new", 2}}, 1).outliers == names{"new"});
 }
 
 TEST_CASE("digests that are only late raise no alarm, and a backup is needed only where no majority is possible") {
-  using kind = digest_verdict::kind;
-  CHECK(compare_digests({}, 3) == digest_verdict{kind::incomplete});
-  CHECK(compare_digests({{"n1", 1}, {"n2", 1}}, 4) == digest_verdict{kind::incomplete});
-  CHECK(compare_digests({{"n1", 1}, {"n2", 2}}, 3) == digest_verdict{kind::disputed});
-  CHECK(compare_digests({{"n1", 1}, {"n2", 2}}, 2) == digest_verdict{kind::diverged});
-  CHECK(compare_digests({{"n1", 1}, {"n2", 2}, {"n3", 3}}, 4) == digest_verdict{kind::diverged});
+  using kind = digest_comparison::kind;
+  CHECK(compare_digests({}, 3) == digest_comparison{kind::incomplete});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 1}}, 4) == digest_comparison{kind::incomplete});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 2}}, 3) == digest_comparison{kind::disputed});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 2}}, 2) == digest_comparison{kind::diverged});
+  CHECK(compare_digests({{"n1", 1}, {"n2", 2}, {"n3", 3}}, 4) == digest_comparison{kind::diverged});
 }
 
 }  // namespace crema::cluster::state_comparison_test

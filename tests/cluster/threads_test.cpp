@@ -20,7 +20,7 @@ namespace {
 
 class silent_sink final : public notification_sink {
  public:
-  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({call_verdict::kind::succeeded}); }
+  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({call_result::kind::succeeded}); }
 };
 
 struct running_node {
@@ -93,7 +93,7 @@ TEST_CASE(
       r.context = orders.index;
       r.command = value::of(cafeteria::place_order{"0" + std::to_string(++sent), "coffee", 1, 10});
       const auto answer = wait_for_value<command_response>(env, patience, [&](auto done) { at.ask(r, done); });
-      if (answer && !answer->refused) ++granted;
+      if (answer && !answer->rejected) ++granted;
       (void)wait_for_value<std::optional<rejection>>(env, patience, [&](auto go) { at.await_linearizable(go); });
       try {
         (void)at.list(orders, {});

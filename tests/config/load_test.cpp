@@ -193,7 +193,7 @@ TEST_CASE("settings: constraints between settings are checked") {
   }
 }
 
-TEST_CASE("settings: given cluster.replicas and one shard, then they are refused, and the message says what to set") {
+TEST_CASE("settings: given cluster.replicas and one shard, then they are rejected, and the message says what to set") {
   const flag node{"cluster.node", "n1", "--node"}, replicas{"cluster.replicas", "3", "--set"};
   const auto names_the_fix = Contains("there is only one shard, so additional nodes would be idle: set cluster.shards to 2 or more");
   CHECK_THAT(fault({{}, {}, {node, replicas}}), names_the_fix);

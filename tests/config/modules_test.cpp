@@ -15,7 +15,7 @@ TEST_CASE("modules: a program without them has none of their settings") {
   }
 }
 
-TEST_CASE("modules: a system is refused with the names of those that the program lacks") {
+TEST_CASE("modules: a system is rejected with the names of those that the program lacks") {
   auto system = find_system("cafeteria");
   system.views.front().resource.grants.push_back({anonymous_role, {}, {"read"}});
   auto linked = detail::linked_modules();

@@ -99,7 +99,7 @@ TEST_CASE("settings: an external service has its own settings with its own defau
       .checks_settings(
           [](const system_settings& s) { return s.at("payment.provider") == setting_value("none") ? "payment.provider is none" : ""; })
       .call<notification>([](const auto&, const auto&) { return http_request(); },
-                          [](const auto&, const auto&, const auto&) { return call_verdict::succeeded(); });
+                          [](const auto&, const auto&, const auto&) { return call_result::succeeded(); });
   const auto system = std::move(b).build();
   const auto with = [&](std::vector<flag> flags) {
     const auto v = load(settings_with_modules(system, "bar."), {{}, {}, std::move(flags)});

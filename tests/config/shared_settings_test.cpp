@@ -56,7 +56,7 @@ TEST_CASE("shared settings: a permissions file opens by the grants that it adds,
 
 TEST_CASE("shared settings: cluster.allowOpen names only what can open a node") {
   CHECK_NOTHROW(changed_by({{"cluster.allowOpen", "sign-in,faults.enabled,security.permissionsFile"}}));
-  CHECK_THROWS_WITH(changed_by({{"cluster.allowOpen", "node.timeZone"}}), Catch::Contains("may name only these: sign-in,"));
+  CHECK_THROWS_WITH(changed_by({{"cluster.allowOpen", "node.timeZone"}}), Catch::Contains("may name only these settings: sign-in,"));
 }
 
 }  // namespace crema::config::shared_settings_test

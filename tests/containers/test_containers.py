@@ -156,7 +156,7 @@ def test_orders_go_on_while_the_container_of_a_microservice_is_dead(containers):
 
         containers.run("podman", "kill", "crema-test_drink_1")
         assert place().status_code == 201
-        wait_until(lambda: "The microservice 'drink' is unavailable" in str(drinks()), "the refusal names the microservice")
+        wait_until(lambda: "The microservice 'drink' is unavailable" in str(drinks()), "the rejection names the microservice")
         containers.run("podman", "start", "crema-test_drink_1")
         wait_until(lambda: drinks() == 2, "both drinks")
     finally:
@@ -170,7 +170,7 @@ def test_three_nodes_behind_one_address_survive_the_loss_of_one(containers):
     base = f"http://127.0.0.1:{containers.port}"
 
     def place(key):
-        """Returns the order's number after a 201 response, otherwise None."""
+        """Returns the order's id after a 201 response, otherwise None."""
         try:
             answer = requests.post(f"{base}/orders", json=order_body("01012345678"), headers={"Idempotency-Key": key}, timeout=DEADLINE_S)
             return answer.headers["Location"].rsplit("/", 1)[1] if answer.status_code == 201 else None

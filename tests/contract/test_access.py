@@ -97,9 +97,9 @@ def test_a_customer_of_breakfast_joins_changes_and_leaves_by_herself(serve, toke
     joined = Caller(node, token("customer")).post("/customers", json={"name": "Kim"})
     assert joined.status_code == 201
     path = joined.headers["Location"].removeprefix(node.base)
-    number = path.rsplit("/", 1)[1]
+    customer_id = path.rsplit("/", 1)[1]
     assert Caller(node, token("customer")).get(path).status_code == 404
-    mine, other = (Caller(node, token("customer", customerid=of)) for of in (number, int(number) + 1))
+    mine, other = (Caller(node, token("customer", customerid=of)) for of in (customer_id, int(customer_id) + 1))
     assert mine.patch(path, json={"address": "Main Street 1"}).json()["address"] == "Main Street 1"
     assert other.get(path).status_code == other.patch(path, json={"name": "Lee"}).status_code == other.request("DELETE", path).status_code == 404
     assert mine.request("DELETE", path).status_code == 204
@@ -140,8 +140,8 @@ def test_who_repeats_the_request_that_removed_what_was_hers_gets_her_answer(serv
     # Another user can neither discover the resource nor change anything with that key.
     missing = other.request("DELETE", "/preReservations/999", headers=key)
     for path in made:
-        refused = other.request("DELETE", path, headers=key)
-        assert refused.status_code == missing.status_code == 404 and refused.json()["detail"] == missing.json()["detail"]
+        rejected = other.request("DELETE", path, headers=key)
+        assert rejected.status_code == missing.status_code == 404 and rejected.json()["detail"] == missing.json()["detail"]
     assert mine.request("DELETE", made[0]).status_code == 404
     assert mine.get(made[1]).status_code == 200
 
@@ -221,8 +221,8 @@ def test_a_customer_pays_for_a_phone_what_its_page_says(serve, token):
     page = (REPOSITORY / "behaviors" / "preorder" / "pages" / "reserve.tsx").read_text()
     shown = re.findall(r'id: (\d+), name: "([^"]+)".* price: ([\d_]+)', page)
     assert shown
-    for number, name, price in shown:
-        reserved = customer.post("/preReservations", json={"userId": 1, "productId": int(number), "productName": "x", "price": 1}).json()
+    for product_id, name, price in shown:
+        reserved = customer.post("/preReservations", json={"userId": 1, "productId": int(product_id), "productName": "x", "price": 1}).json()
         assert (reserved["productName"], reserved["price"]) == (name, int(price))
 
 
@@ -235,7 +235,7 @@ def test_a_host_finds_the_rooms_that_are_hers(serve, token):
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
-def test_what_is_not_said_is_refused(serve, token, system):
+def test_what_is_not_said_is_rejected(serve, token, system):
     """Every role against every collection: only operations listed in /actuator/permissions are allowed, and none without a token."""
     node = serve(system)
     said = Caller(node, token("operator")).get("/actuator/permissions").json()
@@ -271,7 +271,7 @@ def changes_of(item, words):
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
-def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
+def test_each_change_by_id_is_for_whom_it_is_granted(serve, token, system):
     """Every role against every change of every row: without claims, with another user's claims, and with the owner's."""
     token = functools.cache(token)  # each call starts a process
     node = serve(system, **SAMPLES[system].settings)
@@ -289,7 +289,7 @@ def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
             continue
         assert manager.get(f"/{collection}/1").ok
         row = {name: value for name, value in manager.get(f"/{collection}/1").json().items() if name != "_links"}
-        own = {grant["own"]: 1 for grant in grants if "own" in grant}  # for a hidden field, use the row's number
+        own = {grant["own"]: 1 for grant in grants if "own" in grant}  # for a hidden field, use the row's id
         own.update({name: row[name] for name in own if name in row})
         persons = ({}, {name: 987654 for name in own}, own)
         for method, body, what in changes:
@@ -328,8 +328,8 @@ def test_operators_and_probes(serve, token):
         assert nobody.get(path).status_code == 200, path
     assert nobody.get("/ui/").status_code != 401  # the pages are public
     for path in ("/actuator/prometheus", "/actuator/conditions", "/actuator/history", "/actuator/settings", "/actuator/traces", "/actuator/contexts", "/events", "/orders"):
-        refused = nobody.get(path)
-        assert refused.status_code == 401 and refused.headers["WWW-Authenticate"] == "Bearer", path
+        rejected = nobody.get(path)
+        assert rejected.status_code == 401 and rejected.headers["WWW-Authenticate"] == "Bearer", path
 
 
 def part(data):
@@ -358,8 +358,8 @@ def test_forged_old_and_foreign_tokens_do_not_count(serve, token, secrets, tmp_p
     }
     assert Caller(node, good).get("/orders").status_code == 200
     for what, forged in bad.items():
-        refused = Caller(node, forged).get("/orders")
-        assert refused.status_code == 401 and 'error="invalid_token"' in refused.headers["WWW-Authenticate"], what
+        rejected = Caller(node, forged).get("/orders")
+        assert rejected.status_code == 401 and 'error="invalid_token"' in rejected.headers["WWW-Authenticate"], what
 
 
 def openssl(*words, data=b""):
@@ -433,7 +433,7 @@ def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):
         wait_until(lambda: Caller(node, new).get("/orders").status_code == 200, "the new keys")
         assert Caller(node, old).get("/orders").status_code == 401
         served.update(body=b"{}", asked=0)
-        wait_until(lambda: node.get("/actuator/health").json()["components"]["duties"]["status"] == "DEGRADED", "overdue keys")
+        wait_until(lambda: node.get("/actuator/health").json()["components"]["backgroundJobs"]["status"] == "DEGRADED", "overdue keys")
         assert served["asked"] >= 2 and Caller(node, new).get("/orders").status_code == 200
         without_token = run("health", "--url", node.base)
         assert without_token.returncode == 1 and "give an operator's --token" in without_token.stdout
@@ -470,7 +470,7 @@ def test_a_node_that_checks_nobody_says_so(make_node):
     await_log(node, "security.insecure")
 
 
-def test_the_audit_log_says_who_managed_and_who_was_refused(serve, token):
+def test_the_audit_log_says_who_managed_and_who_was_rejected(serve, token):
     node = serve()
     operator, barista = Caller(node, token("operator", sub="kim")), Caller(node, token("barista", sub="lee"))
     json_body = {"Content-Type": "application/json"}
@@ -507,7 +507,7 @@ def test_nobody_fills_the_audit_log(serve, token):
     await_text(log, '"kim"')
     lines = [json.loads(line) for line in log.read_text().splitlines()]
     assert lines[-1]["who"] == "kim"
-    assert sum(line.get("refusalsOmitted", 0) for line in lines) >= 80  # the test may span two minutes
+    assert sum(line.get("rejectionsOmitted", 0) for line in lines) >= 80  # the test may span two minutes
     assert len(log.read_text()) < 100_000
 
 
@@ -539,8 +539,8 @@ def test_a_key_ends_though_another_file_is_wrong(make_node, token, tmp_path):
     node.reload(lambda: Caller(node, key).get("/drinks").status_code == 401)
 
 
-def test_the_ceiling_of_strangers_does_not_apply_to_customers(serve, token):
-    node = serve(**{"http.budget.writesPerMinute": 4})
+def test_the_ceiling_of_anonymous_clients_does_not_apply_to_customers(serve, token):
+    node = serve(**{"http.quota.writesPerMinute": 4})
     caller = Caller(node, token("customer", sub="kim", phoneNumber=MINE))
     assert {caller.post("/orders", json=order_body(MINE)).status_code for _ in range(20)} == {201}
 
@@ -569,9 +569,9 @@ def test_an_operator_may_change_what_roles_may_do(serve, token, tmp_path, make_n
 
     for wrong, why in (({"drinks": [{"role": "barista", "may": ["drink"]}]}, "'drink' in 'drinks', but there is no such operation"),
                        ({"drinks": [{"role": "barista", "may": ["read"], "own": "phone"}]}, "there is no field"),
-                       ({"drinks": [{"role": "customer", "may": ["read"], "owns": "phoneNumber"}]}, "a grant has no 'owns'"),
+                       ({"drinks": [{"role": "customer", "may": ["read"], "owns": "phoneNumber"}]}, "a grant has the unknown member 'owns'"),
                        ({"cups": []}, "there is no collection 'cups'")):
         file.write_text(json.dumps(wrong))
-        refused = make_node({"security.permissionsFile": file}, started=False).launch()
-        assert refused.process.wait(DEADLINE_S) != 0
-        assert why in refused.output.read_text()
+        rejected = make_node({"security.permissionsFile": file}, started=False).launch()
+        assert rejected.process.wait(DEADLINE_S) != 0
+        assert why in rejected.output.read_text()

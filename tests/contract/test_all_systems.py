@@ -57,7 +57,7 @@ def test_the_root_lists_the_systems(house):
 @pytest.mark.parametrize("path", ["/orders", "/hotels", "/events", "/actuator/contexts"])
 def test_what_belongs_to_a_system_is_not_above_it(house, path):
     answer = house.get(path)
-    assert answer.status_code == 404 and "GET / lists them" in answer.json()["detail"]
+    assert answer.status_code == 404 and "GET / lists the prefixes" in answer.json()["detail"]
 
 
 @pytest.mark.parametrize("path", ["/%63afeteria/orders", "/cafeteri%61/%6frders", "/cafeteria/orders/"])
@@ -97,7 +97,7 @@ def test_settings_of_contexts_carry_the_system(house):
 
 
 def test_no_two_systems_use_the_same_notification_id(house):
-    """An id is SYSTEM-HISTORY-SEQUENCE-INDEX. Each system counts from 1, so SEQUENCE-INDEX alone is not unique."""
+    """An id is SYSTEM-TIMELINE-SEQUENCE-INDEX. Each system counts from 1, so SEQUENCE-INDEX alone is not unique."""
     log = house.data / "logs" / "crema.log"
     book = {"roomId": 1, "price": 1, "startDate": 20210505, "endDate": 20210508, "guestId": 4}
 
@@ -121,11 +121,11 @@ def test_no_two_systems_use_the_same_notification_id(house):
     assert any(same_place_in_both() for _ in range(200)), "the systems never notified at the same sequence and index"
     ids = told()
     assert len(ids) == len(set(ids))
-    histories = {system: house.get(f"/{system}/events").headers["Crema-History"] for system in FIRST}
-    assert len(set(histories.values())) == len(histories)
+    timelines = {system: house.get(f"/{system}/events").headers["Crema-Timeline"] for system in FIRST}
+    assert len(set(timelines.values())) == len(timelines)
     for id in ids:
-        system, history, sequence, index = id.split("-")
-        assert history == histories[system] and sequence.isdecimal() and index.isdecimal()
+        system, timeline, sequence, index = id.split("-")
+        assert timeline == timelines[system] and sequence.isdecimal() and index.isdecimal()
 
 
 def test_the_command_line_speaks_to_one_of_them(house):

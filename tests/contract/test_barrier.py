@@ -7,13 +7,13 @@ import pytest
 
 from crema import barrier, by_order, inject, mypages, place
 from microservices import Microservices
-from resources import refused
+from resources import rejected
 
 NO_TIMEOUT = "/actuator/barrier?timeoutMs=600000"  # far beyond the client's deadline
 
 
 def pending(answer, *named):
-    problem = refused(answer, 409, *named)
+    problem = rejected(answer, 409, *named)
     assert problem["type"] == "/problems/effects-pending"
     return problem["pending"]
 
@@ -64,7 +64,7 @@ def test_it_names_a_message_whose_handler_hangs_after_its_timeout(make_node):
 
 @pytest.mark.parametrize("query", ["timeoutMs=0", "timeoutMs=600001", "timeoutMs=-1", "timeoutMs=soon", "timeout=1"])
 def test_a_wrong_parameter_is_named(node, query):
-    assert refused(node.get(f"/actuator/barrier?{query}"), 400)["field"] == query.split("=")[0]
+    assert rejected(node.get(f"/actuator/barrier?{query}"), 400)["field"] == query.split("=")[0]
 
 
 def test_the_shortest_timeout_is_accepted(node):
@@ -73,14 +73,14 @@ def test_the_shortest_timeout_is_accepted(node):
 
 def test_it_needs_the_management_token(make_node):
     node = make_node({"http.managementToken": "secret"})
-    refused(node.get("/actuator/barrier"), 401)
+    rejected(node.get("/actuator/barrier"), 401)
     assert node.get("/actuator/barrier", headers=node.as_manager).status_code == 200
 
 
 def test_a_stopping_node_answers_503(make_node):
     node = make_node({"http.drainDelayMs": 60_000})
     node.begin_to_stop()
-    refused(node.get(NO_TIMEOUT), 503, "stopping")
+    rejected(node.get(NO_TIMEOUT), 503, "stopping")
 
 
 def test_it_names_a_microservice_that_is_down_and_passes_after_its_restart(tmp_path):

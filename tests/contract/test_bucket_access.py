@@ -71,7 +71,7 @@ def dry_run(amazon, **variables):
 def test_credentials_come_from_where_the_sdks_look(amazon, tmp_path, variables):
     (tmp_path / "token").write_text("proof+1")
     said = dry_run(amazon, **{name: value.format(url=amazon.url, file=tmp_path / "token") for name, value in variables.items()})
-    assert "there is no backup at this place" in said
+    assert "there is no backup at this location" in said
     _, headers, _ = amazon.to_bucket[0]
     assert headers["x-amz-security-token"] == "session"
     assert all(part in headers["Authorization"] for part in ("Credential=role/", "/eu-west-1/s3/", ";x-amz-security-token"))
@@ -84,7 +84,7 @@ def test_missing_credentials_are_named(amazon):
 def test_a_restore_outlasts_a_bucket_that_is_busy(amazon):
     amazon.failures = 2
     said = dry_run(amazon, AWS_ACCESS_KEY_ID="role", AWS_SECRET_ACCESS_KEY="not-a-secret")
-    assert "503 SlowDown" in said and "Trying again" in said and "there is no backup at this place" in said
+    assert "503 SlowDown" in said and "Trying again" in said and "there is no backup at this location" in said
 
 
 def test_each_upload_has_the_checksum_that_object_lock_requires(amazon, make_node, tmp_path):

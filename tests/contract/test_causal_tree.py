@@ -69,17 +69,17 @@ def test_it_shows_what_went_wrong_without_sampling(make_node):
     assert place(node) == 1
     assert node.post("/orders", json=crema.order_body()).status_code == 503
     schema = {"$ref": "#/components/schemas/causalTree", "components": node.get("/openapi.json").json()["components"]}
-    for number in (1, 2):
-        jsonschema.Draft202012Validator(schema).validate(complete_tree(node, f"/orders/{number}/trace"))
+    for order_id in (1, 2):
+        jsonschema.Draft202012Validator(schema).validate(complete_tree(node, f"/orders/{order_id}/trace"))
 
-    def marks(number):
-        lines = crema.run("trace", f"order/{number}", "--url", node.base).stdout.splitlines()[1:]
+    def marks(order_id):
+        lines = crema.run("trace", f"order/{order_id}", "--url", node.base).stdout.splitlines()[1:]
         return [line.split("! ")[1] if "! " in line else line.lstrip("|`- ").split("/")[0] for line in lines]
 
     assert marks(1) == ["order", "payment", "sale", "drink", "hit by injected fault 2 (drop)", "hit 2 times by injected fault 1 (throw)",
                         "crashed 2 times: its handler failed", "restarted 2 times", "redelivered 3 times", "customercenter"]
-    refusal = "refused: Too many requests wait for payment (runtime.mailboxMax)."
-    assert marks(2) == ["order", refusal, "payment", "hit by injected fault 3 (full)", refusal]
+    rejection = "rejected: Too many requests wait for payment (runtime.mailboxMax)."
+    assert marks(2) == ["order", rejection, "payment", "hit by injected fault 3 (full)", rejection]
     node.kill9()
     node.start()
     assert marks(1)[-1].startswith("Failures may be missing")
@@ -99,14 +99,14 @@ def test_what_has_no_tree(node):
     assert node.request("OPTIONS", "/orders/1/trace").headers["Allow"] == "GET, HEAD, OPTIONS"
 
 
-def test_a_partner_of_a_failed_chain_still_has_its_tree(make_node):
+def test_a_participant_of_a_failed_transaction_still_has_its_tree(make_node):
     node = make_node({"payment.slow.minMs": 300, "payment.slow.maxMs": 300, "payment.bulkhead.callTimeoutMs": 100})
     assert node.post("/orders", json=crema.order_body()).status_code == 504
     barrier(node)
     assert node.get("/payments/1").status_code == 404
     root, = node.get("/payments/1/trace").json()["steps"]
-    assert root["state"] == "refused"
-    assert [(mark["kind"], mark["note"]) for mark in root["marks"]] == [("refusal", "'payment' did not answer in time.")]
+    assert root["state"] == "rejected"
+    assert [(mark["kind"], mark["note"]) for mark in root["marks"]] == [("rejection", "'payment' did not answer in time.")]
 
 
 def test_it_survives_a_restart(make_node):

@@ -8,7 +8,7 @@ import signal
 import pytest
 
 from cluster import Cluster, place_with_key
-from crema import all_rows, await_backup, backup_health, barrier, books_balance, place, run, run_ok, wait_until
+from crema import all_rows, await_backup, backup_health, barrier, assert_invariants_hold, place, run, run_ok, wait_until
 from erasure import SMALL_FILES, files_with, forget
 from lost_changes import reverting
 from s3 import KEY, SERVERS, put, s3_server
@@ -26,8 +26,8 @@ def restored_orders(make_node):
         said = run("restore", url, "--data", node.data, *options)
         assert said.returncode == 0 and "the backup has the changes up to 20" in said.stdout, said.stdout + said.stderr
         assert run("verify", "--data", node.data).returncode == 0
-        books_balance(node.start())
-        return {number for number, _ in all_rows(node, "orders")}
+        assert_invariants_hold(node.start())
+        return {row_id for row_id, _ in all_rows(node, "orders")}
     return restore
 
 
@@ -35,7 +35,7 @@ def await_error(node, words):
     wait_until(lambda: words in backup_health(node)["errors"], f"the backup's error '{words}'")
 
 
-def histories_in(directory):
+def timelines_in(directory):
     return [path for path in directory.iterdir() if path.is_dir()]
 
 
@@ -47,8 +47,8 @@ def test_an_empty_node_restores_its_backup_when_it_starts(make_node, directory, 
         await_backup(node)
         node.kill9()
         shutil.rmtree(node.data)
-        books_balance(node.start())
-        assert {number for number, _ in all_rows(node, "orders")} == orders and len(orders) == 3 * (loss + 1)
+        assert_invariants_hold(node.start())
+        assert {row_id for row_id, _ in all_rows(node, "orders")} == orders and len(orders) == 3 * (loss + 1)
     assert not (node.data / ".restore").exists()
 
 
@@ -67,7 +67,7 @@ def test_idle_shards_do_not_make_a_backup_look_older_than_it_is(make_node, direc
 
 
 def test_an_empty_node_does_not_start_without_its_store(make_node, directory):
-    said = make_node({"backup.url": directory / "unmounted"}, started=False).refusal()
+    said = make_node({"backup.url": directory / "unmounted"}, started=False).startup_error()
     assert "create or mount it" in said and "backup.autoRestore=false" in said
 
 
@@ -125,7 +125,7 @@ def test_a_restored_node_takes_over_the_place_and_its_ancestor_gets_its_erasures
     first = place(node, "01098765432")
     await_backup(node)
     node.kill9()
-    [ancestor] = histories_in(directory)
+    [ancestor] = timelines_in(directory)
     assert "not empty" in run("restore", directory, "--data", node.data).stderr
     shutil.rmtree(node.data)
     assert run("restore", directory, "--data", node.data, *options).returncode == 0
@@ -143,9 +143,9 @@ def test_two_nodes_at_one_place_keep_their_backups_apart(make_node, directory, r
         for _ in range(count):
             place(node)
         await_backup(node)
-    assert "several histories" in run("restore", directory, "--dry-run").stderr
-    assert sorted(len(restored_orders(history)) for history in histories_in(directory)) == [1, 2]
-    assert "several histories" in make_node({"backup.url": directory}, started=False).refusal()
+    assert "several timelines" in run("restore", directory, "--dry-run").stderr
+    assert sorted(len(restored_orders(timeline)) for timeline in timelines_in(directory)) == [1, 2]
+    assert "several timelines" in make_node({"backup.url": directory}, started=False).startup_error()
 
 
 def test_a_restore_does_not_choose_between_copies_of_a_data_directory(make_node, directory, restored_orders):
@@ -201,7 +201,7 @@ def test_shards_continue_their_backups_after_a_failover(tmp_path, directory, res
 
 
 @pytest.mark.parametrize("program", SERVERS)
-def test_a_bucket_that_hangs_or_refuses_stops_no_order(make_node, directory, restored_orders, program):
+def test_a_bucket_that_hangs_or_rejects_stops_no_order(make_node, directory, restored_orders, program):
     with s3_server(program, directory) as (server, settings):
         node = make_node({**settings, "backup.url": "s3://bucket/a/b"})
         orders = {place(node)}

@@ -54,6 +54,6 @@ def test_any_origin_but_without_credentials(make_node):
     (["http.corsOrigins=*", "http.corsCredentials=true"], "name the origins"), (["http.corsOrigins=shop.example"], "http.corsOrigins"),
     (["http.corsOrigins=https://shop.example/"], "http.corsOrigins"), (["http.corsOrigins=https://Shop.example"], "http.corsOrigins"),
 ])
-def test_what_makes_no_sense_is_refused_at_the_start(settings, complaint):
+def test_what_makes_no_sense_is_rejected_at_the_start(settings, complaint):
     said = run("config", "explain", *(word for s in settings for word in ("--set", s)))
     assert said.returncode == 2 and complaint in said.stderr

@@ -59,7 +59,7 @@ def test_nothing_found_is_a_line_of_names(node):
     assert answer.text == "id,phoneNumber,productName,qty,amt,createTime,status\r\n"
 
 
-def test_a_refused_question_is_a_problem_and_no_file(node):
+def test_a_rejected_question_is_a_problem_and_no_file(node):
     assert node.get("/orders/search/findByPhoneNumber", headers=CSV).status_code == 400
     assert node.get("/orders?sort=nothing", headers=CSV).headers["Content-Type"] == "application/problem+json"
 
@@ -79,6 +79,6 @@ def test_times_are_local_and_phone_numbers_keep_their_zero(make_node, prefer, zo
     assert row["createTime"] == f"{created.astimezone(ZoneInfo(zone)):%Y-%m-%dT%H:%M:%S}"
 
 
-def test_an_unknown_time_zone_is_refused(node):
+def test_an_unknown_time_zone_is_rejected(node):
     answer = node.get("/orders", headers={**CSV, "Prefer": "timezone=Asia/Soul"})
     assert (answer.status_code, answer.json()["field"]) == (400, "Prefer")

@@ -34,17 +34,17 @@ def mounted(tmp_path):
         subprocess.run(["umount", "--lazy", path], check=True)
 
 
-def refused(node):
+def rejected(node):
     """Starts the node, which must fail. Returns the error line."""
     node.launch()
     assert node.wait_for_exit() == 1, node.tail()
     return [line for line in node.tail().splitlines() if line.startswith("crema: ")][-1]
 
 
-def start_or_refusal(node):
+def start_or_rejection(node):
     """Returns None if the node started, otherwise the error line."""
     node.launch()
-    wait_until(lambda: node.process.poll() is not None or node.is_ready(), "a start or a refusal")
+    wait_until(lambda: node.process.poll() is not None or node.is_ready(), "a start or a rejection")
     if node.process.poll() is None:
         return None
     assert node.wait_for_exit() == 1, node.tail()
@@ -92,13 +92,13 @@ def test_an_empty_or_missing_data_file_is_not_a_new_system(make_node):
     data = node.data / "shard-0" / "data.mdb"
     kept = data.read_bytes()
     data.write_bytes(b"")
-    assert "is empty: its contents are lost; 'crema recover' shows" in refused(node)
+    assert "is empty: its contents are lost; 'crema recover' shows" in rejected(node)
     assert data.stat().st_size == 0
     data.unlink()
-    assert "is missing from an initialized directory; 'crema recover' shows" in refused(node)
+    assert "is missing from an initialized directory; 'crema recover' shows" in rejected(node)
     assert not data.exists()
     data.write_bytes(kept[: len(kept) // 2])
-    assert "is incomplete (it is shorter than its contents require)" in refused(node)
+    assert "is incomplete (it is shorter than its contents require)" in rejected(node)
     data.write_bytes(kept)
     node.start()
     assert total(node, "orders") == 1
@@ -110,7 +110,7 @@ def test_a_lost_shard_is_not_a_new_system(make_node):
     node.stop()
     assert {"shard-0", "log"} <= {entry.name for entry in node.data.iterdir()}
     shutil.rmtree(node.data / "shard-0")
-    assert "lacks shard-0; 'crema recover' shows" in refused(node)
+    assert "lacks shard-0; 'crema recover' shows" in rejected(node)
 
 
 def test_the_directory_of_a_single_shard_is_only_verified(make_node, tmp_path):
@@ -118,7 +118,7 @@ def test_the_directory_of_a_single_shard_is_only_verified(make_node, tmp_path):
     place(node)
     node.stop()
     node.data /= "shard-0"
-    for error in (refused(node), run("recover", "--data", node.data).stderr, run("restore", node.data, "--data", tmp_path / "restored").stderr):
+    for error in (rejected(node), run("recover", "--data", node.data).stderr, run("restore", node.data, "--data", tmp_path / "restored").stderr):
         assert "is the directory of a single shard" in error
     run_ok("verify", "--data", node.data)
 
@@ -132,7 +132,7 @@ def test_a_first_start_that_was_killed_can_be_repeated_with_another_number_of_sh
     place(node.start())
 
 
-def test_copies_taken_while_the_node_writes_are_whole_or_refused(make_node, tmp_path):
+def test_copies_taken_while_the_node_writes_are_whole_or_rejected(make_node, tmp_path):
     node = make_node()
     copies = []
     with Orders(node) as orders:
@@ -146,14 +146,14 @@ def test_copies_taken_while_the_node_writes_are_whole_or_refused(make_node, tmp_
             orders.await_placed(before + 21)
     node.stop()
     for copy, before in copies:
-        why = start_or_refusal(copy)
+        why = start_or_rejection(copy)
         if why is None:
             assert total(copy, "orders") >= before
             copy.stop()
             assert run("verify", "--data", copy.data).returncode == 0
         else:
             assert "is incomplete" in why or "damaged" in why, why
-            assert start_or_refusal(copy) is not None  # the second start rejects the incomplete copy too
+            assert start_or_rejection(copy) is not None  # the second start rejects the incomplete copy too
 
 
 def test_a_killed_nodes_copy_is_checked_and_served(make_node):
@@ -171,7 +171,7 @@ def test_a_killed_nodes_copy_is_checked_and_served(make_node):
     assert "is verified before" not in node.tail()
 
 
-def test_a_killed_nodes_copy_with_damaged_pages_is_refused_with_the_place(make_node):
+def test_a_killed_nodes_copy_with_damaged_pages_is_rejected_with_the_place(make_node):
     node = make_node()
     for _ in range(20):
         place(node)
@@ -192,7 +192,7 @@ def test_a_killed_nodes_copy_with_damaged_pages_is_refused_with_the_place(make_n
         if damaged["readable"] or "list of tables" in damaged["faults"][0]:
             continue
         tried += 1
-        why = refused(copy)
+        why = rejected(copy)
         assert f"and it is incomplete. The first of {damaged['faultsTotal']} faults: {damaged['faults'][0]}" in why, why
         if tried == 5:
             break
@@ -200,7 +200,7 @@ def test_a_killed_nodes_copy_with_damaged_pages_is_refused_with_the_place(make_n
 
 
 @pytest.mark.parametrize("copies", [False, True])
-def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_whole(make_node, tmp_path, rng, copies):
+def test_what_was_being_made_when_its_maker_was_killed_is_rejected_until_it_is_whole(make_node, tmp_path, rng, copies):
     node = make_node()
     with Orders(node) as orders:
         orders.await_placed(300)
@@ -234,15 +234,15 @@ def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_wh
             killed_at(rng.random(), "restore", source, "--data", target.data)
         if not target.data.exists():
             continue
-        why = start_or_refusal(target) if (target.data / "shard-0" / "contents").exists() else None
+        why = start_or_rejection(target) if (target.data / "shard-0" / "contents").exists() else None
         if why is None and target.process is not None:
             target.stop()
             assert total_of(target.data) == placed
             outcomes.add("whole")
         elif why is not None:
             assert "crema restore" in why, why
-            outcomes.add("refused")
-    assert "refused" in outcomes
+            outcomes.add("rejected")
+    assert "rejected" in outcomes
     if copies:
         return
 
@@ -252,7 +252,7 @@ def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_wh
         checked = run("verify", "--data", node.data)
         if checked.returncode != 0:
             assert "--rebuild-views" in checked.stdout
-            assert "crema verify --rebuild-views" in refused(node)
+            assert "crema verify --rebuild-views" in rejected(node)
     assert run("verify", "--rebuild-views", "--data", node.data).returncode == 0
     node.start()
     assert total(node, "orders") == total(node, "drinks") == placed
@@ -274,23 +274,23 @@ def test_a_directory_is_of_one_system_or_of_several(make_node):
     place(one)
     both = make_node(name="both", system="--all", started=False)
     both.data = one.data
-    assert "Another process" in refused(both)
+    assert "Another process" in rejected(both)
     one.stop()
-    assert "holds one system; serve that one without --all" in refused(both)
+    assert "holds one system; serve that system without --all" in rejected(both)
     assert not (one.data / "hotel").exists()
 
     several = make_node(name="several", system="--all")
     assert several.post("/cafeteria/orders", json=order_body()).status_code == 201
     alone = make_node(name="alone", started=False)
     alone.data = several.data
-    assert "holds several systems" in refused(alone)
+    assert "holds several systems" in rejected(alone)
     several.stop()
-    assert "holds several systems" in refused(alone)
+    assert "holds several systems" in rejected(alone)
     assert not (several.data / "shard-0").exists()
     said = run("verify", "--data", several.data)
     assert said.returncode == 1 and "holds several systems" in said.stderr
     shutil.rmtree(several.data / "hotel")
-    assert str(several.data / "hotel") in refused(several)
+    assert str(several.data / "hotel") in rejected(several)
     assert not (several.data / "hotel").exists()
 
     alone.data = several.data / "cafeteria"

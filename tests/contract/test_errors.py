@@ -80,7 +80,7 @@ def test_each_limit_at_its_edge(node, field, good, bad):
 
 
 @pytest.mark.parametrize("value", [10**30, -(10**30), 2**63])
-def test_numbers_that_no_machine_word_holds_are_refused(node, value):
+def test_numbers_that_no_machine_word_holds_are_rejected(node, value):
     answer = node.post("/orders", json=with_field(amt=value))
     assert answer.status_code in (400, 422)
 
@@ -178,19 +178,19 @@ def nothing_remains(node):
     return [total(node, c) for c in ("orders", "payments", "drinks", "sales")] == [0, 0, 0, 0]
 
 
-@pytest.mark.parametrize("partner", ["payment", "sale"])
-def test_a_stopped_partner_is_503_and_nothing_is_kept(make_node, partner):
+@pytest.mark.parametrize("participant", ["payment", "sale"])
+def test_a_stopped_participant_is_503_and_nothing_is_kept(make_node, participant):
     fresh = make_node()
-    fresh.context(partner).stop()
+    fresh.context(participant).stop()
     answer = fresh.post("/orders", json=order_body())
     assert answer.status_code in (500, 503)
     is_problem(answer, answer.status_code, "/orders")
     assert nothing_remains(fresh)
-    fresh.context(partner).start()
+    fresh.context(participant).start()
     assert fresh.post("/orders", json=order_body()).status_code == 201
 
 
-def test_a_stopped_context_refuses_its_own_commands_with_503(make_node):
+def test_a_stopped_context_rejects_its_own_commands_with_503(make_node):
     fresh = make_node()
     order_id = place(fresh)
     drink = drink_of(fresh, order_id)
@@ -200,7 +200,7 @@ def test_a_stopped_context_refuses_its_own_commands_with_503(make_node):
     assert set_status(fresh, f"/drinks/{drink}", "Receipted").status_code == 200
 
 
-def test_a_partner_that_times_out_is_504_and_nothing_remains(make_node):
+def test_a_participant_that_times_out_is_504_and_nothing_remains(make_node):
     slow = make_node({"payment.slow.minMs": 600, "payment.slow.maxMs": 600, "payment.bulkhead.callTimeoutMs": 200})
     is_problem(slow.post("/orders", json=order_body()), 504, "/orders")
     # The late success of the timed-out step is dropped as well.
@@ -211,16 +211,16 @@ def test_a_partner_that_times_out_is_504_and_nothing_remains(make_node):
     assert nothing_remains(slow)
 
 
-def test_an_overloaded_partner_is_503_with_retry_after(make_node):
+def test_an_overloaded_participant_is_503_with_retry_after(make_node):
     full = make_node({"faults.enabled": "true", "http.managementToken": "t", "payment.bulkhead.maxConcurrent": 1, "payment.bulkhead.maxQueued": 0})
     hang = inject(full, target="payment", kind="hang", count=1)
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         first = pool.submit(full.post, "/orders", json=order_body())
         await_fired(full, hang)  # this payment holds the only slot
-        refused = [full.post("/orders", json=order_body()) for _ in range(7)]
+        rejected = [full.post("/orders", json=order_body()) for _ in range(7)]
         assert full.delete("/actuator/faults", headers=full.as_manager).ok
     assert first.result().status_code == 201
-    for answer in refused:
+    for answer in rejected:
         is_problem(answer, 503, "/orders")
         assert int(answer.headers["Retry-After"]) >= 1
     assert total(full, "orders") == total(full, "payments") == 1

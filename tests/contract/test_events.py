@@ -19,8 +19,8 @@ class Sse:
         self.answer = node.get(path, headers={**SSE, **headers}, stream=True)
         assert self.answer.status_code == 200, self.answer.text
         assert self.answer.headers["Content-Type"].startswith("text/event-stream")
-        self.history = self.answer.headers["Crema-History"]
-        assert re.fullmatch("[0-9a-f]{16}", self.history)
+        self.timeline = self.answer.headers["Crema-Timeline"]
+        assert re.fullmatch("[0-9a-f]{16}", self.timeline)
         self.lines = self.answer.iter_lines(chunk_size=1)
 
     def next(self):
@@ -154,7 +154,7 @@ def test_sse_has_ids_and_data_and_goes_on(told):
     with Sse(told, "/events?type=Ordered") as stream:
         for e in expected:
             got = stream.next()
-            assert got["id"] == f"{stream.history}-{e['offset']}" and json.loads(got["data"]) == e
+            assert got["id"] == f"{stream.timeline}-{e['offset']}" and json.loads(got["data"]) == e
         place(told, "01044444444")
         assert json.loads(stream.next()["data"])["phoneNumber"] == "01044444444"
 
@@ -163,11 +163,11 @@ def test_sse_resumes_after_last_event_id(told):
     events = all_events(told)
     with Sse(told, "/events") as stream:
         seen = [stream.next()["id"] for _ in range(3)]
-        history = stream.history
-    for last in (seen[-1], seen[-1].removeprefix(f"{history}-")):  # a plain number refers to the current history
+        timeline = stream.timeline
+    for last in (seen[-1], seen[-1].removeprefix(f"{timeline}-")):  # a plain number refers to the current timeline
         for path in ("/events", "/events?from=1"):
             with Sse(told, path, **{"Last-Event-ID": last}) as stream:
-                assert stream.next()["id"] == f"{history}-{events[3]['offset']}"
+                assert stream.next()["id"] == f"{timeline}-{events[3]['offset']}"
 
 
 def test_a_place_ahead_of_the_end_is_lost(told):
@@ -176,15 +176,15 @@ def test_a_place_ahead_of_the_end_is_lost(told):
         with Sse(told, path, **{"Last-Event-ID": str(ahead)}) as stream:
             reset = stream.next()
             assert reset["event"] == "reset" and str(ahead) in json.loads(reset["data"])["reason"]
-            assert json.loads(reset["data"])["history"] == stream.history
+            assert json.loads(reset["data"])["timeline"] == stream.timeline
             with pytest.raises(AssertionError, match="the stream ended"):
                 stream.next()
-        refused = told.get(f"{path}?from={ahead}", headers=NDJSON)
-        assert refused.status_code == 410 and refused.json()["type"] == "/problems/place-lost"
+        rejected = told.get(f"{path}?from={ahead}", headers=NDJSON)
+        assert rejected.status_code == 410 and rejected.json()["type"] == "/problems/position-lost"
 
 
 def test_after_a_restore_a_followers_place_is_lost(make_node, tmp_path):
-    """The reader's position is invalid whether it is before or after the restore point, because the history has changed."""
+    """The reader's position is invalid whether it is before or after the restore point, because the timeline has changed."""
     first = make_node()
     for _ in range(5):
         place(first)
@@ -192,7 +192,7 @@ def test_after_a_restore_a_followers_place_is_lost(make_node, tmp_path):
     events = all_events(first)
     with Sse(first, "/events") as stream:
         ids = [stream.next()["id"] for _ in events]
-        history = stream.history
+        timeline = stream.timeline
     assert run("backup", str(tmp_path / "backup"), "--url", first.base).returncode == 0
     first.stop()
     second = make_node(name="second", started=False)
@@ -204,11 +204,11 @@ def test_after_a_restore_a_followers_place_is_lost(make_node, tmp_path):
     assert all_events(second)[-1]["offset"] > events[-1]["offset"]
     for last in (ids[0], ids[-1]):
         with Sse(second, "/events", **{"Last-Event-ID": last}) as stream:
-            assert stream.history != history
-            assert history in json.loads(stream.next()["data"])["reason"]
+            assert stream.timeline != timeline
+            assert timeline in json.loads(stream.next()["data"])["reason"]
         assert second.get(f"/events?from={last}", headers=NDJSON).status_code == 410
         told = run("events", "--from", last, "--url", second.base)
-        assert told.returncode == 1 and history in told.stderr
+        assert told.returncode == 1 and timeline in told.stderr
 
 
 def test_sse_resumes_after_a_crash(make_node):
@@ -237,8 +237,8 @@ def test_streams_are_limited(make_node):
     fresh = make_node({"http.eventStreamsMax": 2})
     open_streams = [fresh.get("/events", headers=SSE, stream=True) for _ in range(2)]
     assert [s.status_code for s in open_streams] == [200, 200]
-    refused = fresh.get("/events", headers=SSE, stream=True)
-    assert refused.status_code == 503 and refused.headers["Retry-After"]
+    rejected = fresh.get("/events", headers=SSE, stream=True)
+    assert rejected.status_code == 503 and rejected.headers["Retry-After"]
     open_streams[0].close()
     wait_until(lambda: fresh.get("/events", headers=SSE, stream=True).status_code == 200, "a place for a stream")
 

@@ -46,8 +46,8 @@ def test_without_a_token_they_are_for_this_machine_and_not_for_its_web_pages(mak
         assert node.post("/actuator/faults", json=zombie, headers=foreign).status_code == 403, foreign
     assert node.post("/actuator/faults", data='{"target":"node","kind":"zombie"}', headers={"Content-Type": "text/plain"}).status_code == 415
     for redirected in ({}, {"Sec-Fetch-Site": "none"}):
-        refused = node.get("/makeZombie", headers=redirected)
-        assert refused.status_code == 403 and "http.managementToken" in refused.json()["detail"]
+        rejected = node.get("/makeZombie", headers=redirected)
+        assert rejected.status_code == 403 and "http.managementToken" in rejected.json()["detail"]
     assert node.get("/actuator/faults").json() == []
     assert node.post("/actuator/faults", json=zombie).status_code == 201
     assert node.get("/isHealthy").status_code == 500
@@ -177,9 +177,9 @@ def test_every_system_has_its_own_under_all(make_node):
     assert node.get("/actuator/faults", headers=TOKEN).status_code == 404
 
 
-def test_a_shard_that_is_no_number_is_refused(node):
-    refused = node.get("/actuator/faults?shard=first", headers=node.as_manager)
-    assert (refused.status_code, refused.json()["field"]) == (400, "shard")
+def test_a_shard_that_is_no_number_is_rejected(node):
+    rejected = node.get("/actuator/faults?shard=first", headers=node.as_manager)
+    assert (rejected.status_code, rejected.json()["field"]) == (400, "shard")
 
 
 def test_the_command_line_adds_lists_and_clears(node):
@@ -189,7 +189,7 @@ def test_the_command_line_adds_lists_and_clears(node):
     listed = run("fault", "list", *at)
     assert "order->payment" in listed.stdout and "drop" in listed.stdout
     assert run("fault", "list", "--url", node.base).returncode == 1
-    refused = run("fault", "add", "order", "--kind", "drop", *at)
-    assert refused.returncode == 1 and "a route between two contexts" in refused.stderr
+    rejected = run("fault", "add", "order", "--kind", "drop", *at)
+    assert rejected.returncode == 1 and "a route between two contexts" in rejected.stderr
     assert run("fault", "clear", *at).stdout == "No faults are left.\n"
     assert run("fault", "list", *at).stdout == "There are no faults.\n"

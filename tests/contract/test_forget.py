@@ -1,4 +1,4 @@
-"""Erasing a person while the node serves: the orders stay in the books, and no file or answer identifies the person."""
+"""Erasing a person while the node serves: the orders stay in the invariants, and no file or answer identifies the person."""
 
 import concurrent.futures
 import json
@@ -9,7 +9,7 @@ import time
 import pytest
 
 from cluster import Cluster, answered, back_up, place_with_key
-from crema import all_events, all_rows, barrier, books_balance, mypages, order_body, place, run, run_ok, set_status, total, wait_until
+from crema import all_events, all_rows, barrier, assert_invariants_hold, mypages, order_body, place, run, run_ok, set_status, total, wait_until
 from erasure import SMALL_FILES, answers_with, files_of_nodes_with, files_with, forget
 
 HIS, OTHERS = "01098765432", "01011112222"
@@ -49,7 +49,7 @@ def test_no_file_and_no_answer_has_the_number_and_his_orders_still_work(with_ord
     assert set_status(node, f"/orders/{his}", "OrderCanceled").ok
     barrier(node)
     assert [sale["sumAmt"] for _, sale in all_rows(node, "sales")] == [1000, 1000]
-    books_balance(node)
+    assert_invariants_hold(node)
     assert not files_of_nodes_with(node, HIS_DIGITS) and not answers_with(node, HIS_DIGITS)
     assert files_of_nodes_with(node, OTHERS) >= {"data.mdb", "logs/crema.log"}
     place(node, HIS)  # he can return as a new customer
@@ -67,12 +67,12 @@ def test_a_dry_run_prints_his_data_and_erases_nothing(with_orders):
     assert with_orders.get("/orders/3").json()["phoneNumber"] == HIS and last_erasure(with_orders)["state"] == "previewed"
 
 
-def test_a_management_action_refuses_what_it_does_not_understand(with_orders):
+def test_a_management_action_rejects_what_it_does_not_understand(with_orders):
     node, subjects = with_orders, {"subjects": ["order/1"]}
-    refused = [node.post("/actuator/erasures?dryrun=true", json=subjects), node.post("/actuator/erasures?dryRun=yes", json=subjects),
+    rejected = [node.post("/actuator/erasures?dryrun=true", json=subjects), node.post("/actuator/erasures?dryRun=yes", json=subjects),
                node.post("/actuator/erasures", json={**subjects, "dryRun": True}), node.post("/actuator/contexts/drink/stop?dryRun=true", json={}),
                node.post("/actuator/contexts/drink/stop", json={"dryRun": True}), node.request("DELETE", "/actuator/groups/a?dryRun=true")]
-    assert [answer.status_code for answer in refused] == [400, 400, 422, 400, 422, 400]
+    assert [answer.status_code for answer in rejected] == [400, 400, 422, 400, 422, 400]
     assert node.get("/actuator/erasures").json()["erasures"] == []
 
 
@@ -87,7 +87,7 @@ def test_an_erasure_ends_while_he_keeps_ordering(with_orders):
             done.result()
     assert with_orders.get("/orders/1").json()["phoneNumber"] != HIS
     place(with_orders, HIS)
-    books_balance(with_orders)
+    assert_invariants_hold(with_orders)
 
 
 def test_the_access_log_is_deleted_after_a_week(make_node):
@@ -155,7 +155,7 @@ def test_a_cluster_loses_its_leader_in_the_middle_and_waits_for_its_files(tmp_pa
         wait_until(lambda: last_erasure(follower)["state"] == "complete", "the erasure")
         assert [files_with(node.data, HIS_DIGITS) for node in cluster.running()] == [set()] * 3
         assert not answers_with(leader, HIS_DIGITS)
-        books_balance(follower)
+        assert_invariants_hold(follower)
     verify(leader.data)
     assert run("restore", tmp_path / "backup", "--data", tmp_path / "restored").returncode == 0
     assert not files_with(tmp_path / "restored", HIS_DIGITS)

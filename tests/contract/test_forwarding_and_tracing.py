@@ -80,7 +80,7 @@ def test_an_invalid_traceparent_begins_a_new_trace(node, sent):
 
 
 @pytest.mark.every_layout
-def test_the_whole_chain_of_an_order_carries_its_trace(node):
+def test_the_whole_transaction_of_an_order_carries_its_trace(node):
     trace_id = "0af7651916cd43dd8448eb211c80319c"
     answer = node.post("/orders", json=order_body(), headers={"traceparent": f"00-{trace_id}-b7ad6b7169203331-01"})
     assert answer.status_code == 201

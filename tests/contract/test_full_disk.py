@@ -28,10 +28,10 @@ def fill(node, placed=0):
         wait_until(lambda: node.get("/actuator/health").json()["components"]["storage"]["bytesInMemory"] <= MIB // 2, "the flush")
         if node.get("/actuator/health/readiness").status_code != 200:
             return placed, answer
-    raise AssertionError("no refusal stood")
+    raise AssertionError("no rejection stood")
 
 
-def test_callers_are_refused_while_there_is_room_for_what_is_under_way(make_node, small_disk):
+def test_callers_are_rejected_while_there_is_room_for_what_is_under_way(make_node, small_disk):
     node = make_node({"data.reserveBytes": RESERVE, "data.preallocateBytes": MIB, "data.logSegmentBytes": 65536, "log.fileBytesMax": 65536}, started=False)
     node.data = small_disk / "data"
     node.start()
@@ -57,7 +57,7 @@ def test_callers_are_refused_while_there_is_room_for_what_is_under_way(make_node
     run_ok("verify", "--data", node.data)
 
 
-def test_near_the_maps_limit_callers_are_refused_also_after_a_restart_and_a_higher_limit_lets_them_in(make_node):
+def test_near_the_maps_limit_callers_are_rejected_also_after_a_restart_and_a_higher_limit_lets_them_in(make_node):
     node = make_node({"data.mapBytesMax": 4 * MIB})
     placed, answer = fill(node)
     for _ in range(3):

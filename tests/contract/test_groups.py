@@ -96,10 +96,10 @@ def test_a_reader_that_leaves_any_node_while_it_waits_keeps_no_partition(tmp_pat
         with node.connect() as left:
             left.sendall(b"GET /events?group=billing&context=order&waitMs=30000 HTTP/1.1\r\nHost: localhost\r\n\r\n")
             left.shutdown(socket.SHUT_WR)
-            number = place(node)
+            order_id = place(node)
             assert b"Crema-Receipt" not in left.makefile("rb").read()
         events, receipt = wait_until(lambda: (batch := take(node, "billing", waitMs=5000))[1] and batch, "the batch that nobody got")
-        assert ids(events) == [number] and acknowledge(node, "billing", receipt) == 204
+        assert ids(events) == [order_id] and acknowledge(node, "billing", receipt) == 204
 
 
 def test_an_offset_is_reported_as_committed_only_when_it_is_durable(make_node):
@@ -163,5 +163,5 @@ def test_a_group_goes_on_at_the_same_events_in_another_number_of_shards(make_nod
         back_up(node, tmp_path / "backup")
     restored = make_node(started=False)
     planned, done = (run("restore", tmp_path / "backup", "--data", restored.data, "--shards", 1, *more) for more in (["--dry-run"], []))
-    assert "not kept: the history" in done.stdout and planned.stdout.split("would restore ")[1] in done.stdout
+    assert "not kept: the timeline" in done.stdout and planned.stdout.split("would restore ")[1] in done.stdout
     assert ids(read_to_the_end(restored.start(), "billing")) == unread

@@ -29,14 +29,14 @@ def test_the_same_key_and_body_give_the_first_answer_again(node, phone):
 def test_a_damaged_retry_is_not_told_that_nothing_was_done(node, phone, status, body, media):
     assert node.post("/orders", json=order_body(phone), headers=key(phone)).status_code == 201
     for headers, outcome in ((key(phone), "unknown"), ({}, "not-done")):
-        refused = node.post("/orders", data=body, headers={"Content-Type": f"application/{media}", **headers})
-        assert (refused.status_code, refused.json()["outcome"]) == (status, outcome)
+        rejected = node.post("/orders", data=body, headers={"Content-Type": f"application/{media}", **headers})
+        assert (rejected.status_code, rejected.json()["outcome"]) == (status, outcome)
 
 
 @pytest.mark.every_layout
-def test_a_refusal_under_an_unused_key_says_that_nothing_was_done(node, phone):
-    refused = node.patch(f"/orders/{place(node, phone)}", json={"status": "OrderCanceled"}, headers={"If-Match": '"999"', **key(phone)})
-    assert (refused.status_code, refused.json()["outcome"]) == (412, "not-done")
+def test_a_rejection_under_an_unused_key_says_that_nothing_was_done(node, phone):
+    rejected = node.patch(f"/orders/{place(node, phone)}", json={"status": "OrderCanceled"}, headers={"If-Match": '"999"', **key(phone)})
+    assert (rejected.status_code, rejected.json()["outcome"]) == (412, "not-done")
 
 
 @pytest.mark.every_layout
@@ -67,7 +67,7 @@ def test_a_key_with_another_value_in_any_field_is_422(node, phone):
         assert (answer.status_code, answer.json()["type"].rsplit("/", 1)[-1]) == (422, "idempotency-key-reused"), field
 
 
-def test_several_keys_are_refused_and_nothing_is_done(node, phone):
+def test_several_keys_are_rejected_and_nothing_is_done(node, phone):
     with node.connect() as s:
         body = json.dumps(order_body(phone)).encode()
         s.sendall(b"POST /orders HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\nIdempotency-Key: a\r\n"
@@ -94,7 +94,7 @@ def test_one_key_on_two_paths_is_422(node, phone):
 
 
 @pytest.mark.parametrize("value", ["", "x" * 256, b"\xc3\xa9", "a\tb"])
-def test_an_unusable_key_is_refused_and_nothing_is_done(node, phone, value):
+def test_an_unusable_key_is_rejected_and_nothing_is_done(node, phone, value):
     answer = node.post("/orders", json=order_body(phone), headers={"Idempotency-Key": value})
     assert answer.status_code == 400
     assert node.get(f"/orders/search/findByPhoneNumber?phoneNumber={phone}").json()["_embedded"]["orders"] == []
@@ -147,11 +147,11 @@ def test_a_request_that_failed_for_a_while_may_be_repeated_under_its_key(make_no
     assert total(fresh, "orders") == 1
 
 
-def test_with_the_setting_a_change_without_a_key_is_refused(make_node, phone):
+def test_with_the_setting_a_change_without_a_key_is_rejected(make_node, phone):
     strict = make_node({"http.requireIdempotencyKey": "true"})
-    refused = strict.post("/orders", json=order_body(phone))
-    assert (refused.status_code, refused.json()["type"]) == (400, "/problems/idempotency-key-missing")
-    assert "Idempotency-Key" in strict.get(refused.json()["type"]).text
+    rejected = strict.post("/orders", json=order_body(phone))
+    assert (rejected.status_code, rejected.json()["type"]) == (400, "/problems/idempotency-key-missing")
+    assert "Idempotency-Key" in strict.get(rejected.json()["type"]).text
     placed = strict.post("/orders", json=order_body(phone), headers=key(phone))
     assert placed.status_code == 201 and total(strict, "orders") == 1
     assert set_status(strict, f"/orders/{id_of(placed.headers['Location'])}", "OrderCanceled").status_code == 400

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from crema import BINARY, DEADLINE_S, all_events, barrier, books_balance, order_body, place, run, run_ok, total, wait_until
+from crema import BINARY, DEADLINE_S, all_events, barrier, assert_invariants_hold, order_body, place, run, run_ok, total, wait_until
 from erasure import forget
 
 LINE_BYTES_MAX = 2**20 - 1
@@ -55,7 +55,7 @@ def test_an_import_resumes_after_kill_9_without_duplicates(make_node, tmp_path):
     assert counts(node, file) == (0, len(lines))
     barrier(node)
     assert total(node, "orders") == 1501
-    books_balance(node)
+    assert_invariants_hold(node)
     node.stop()
     run_ok("verify", "--data", node.data)
 
@@ -67,14 +67,14 @@ def test_bad_lines_are_listed_and_nothing_is_imported(make_node, tmp_path):
     said = load(node, file)
     assert said.returncode == 1 and total(node, "orders") == 0
     mistakes = [line.split("orders.jsonl:")[1] for line in said.stderr.splitlines() if "orders.jsonl:" in line]
-    assert len(mistakes) == 20 and "2 more bad lines" in said.stderr
+    assert len(mistakes) == 20 and "2 more invalid lines" in said.stderr
     assert mistakes[0].startswith("3: ") and "qty" in mistakes[0]
     assert mistakes[1].startswith("4: The line is longer") and mistakes[2].startswith("5: ")
     file.write_text(longest + "\n" + longest)  # the last line needs no line feed
     assert counts(node, file) == (2, 0)
 
 
-def test_a_rejected_line_is_corrected_in_place_and_moved_lines_are_refused(make_node, tmp_path):
+def test_a_rejected_line_is_corrected_in_place_and_moved_lines_are_rejected(make_node, tmp_path):
     node = make_node()
     lines = [order_line(0), order_line(1, phoneNumber="no number"), order_line(2)]  # only the node knows the format of a phone number
     file = write(tmp_path / "orders.jsonl", lines)
@@ -106,7 +106,7 @@ def test_an_import_is_remembered_after_an_erasure_and_a_replay(make_node, tmp_pa
     run_ok("restore", node.data, "--data", restored.data, "--replay", "--shards", str(shards))
     restored.start()
     assert counts(restored, file) == (0, 10)
-    # The shards know the lines too, except the erased one: its pseudonym has placed it, and its text leads to the shard of the old number.
+    # The shards know the lines too, except the erased one: its pseudonym has placed it, and its text leads to the shard of the old id.
     others = file.read_text().replace(order_line(3), "")
     again = restored.post(f"/actuator/imports/{file.name}/lines", data=others, headers={"Content-Type": "application/octet-stream"})
     assert again.json() == {"imported": 0, "skipped": 9}

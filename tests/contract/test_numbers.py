@@ -5,7 +5,7 @@ import json
 import pytest
 
 from crema import barrier, run
-from resources import create, find, refused
+from resources import create, find, rejected
 
 SYSTEM = "breakfast"
 AS_JSON = {"Content-Type": "application/json"}
@@ -54,8 +54,8 @@ def test_a_price_has_many_spellings_and_one_value(node, price, shown):
 @pytest.mark.parametrize("price, status", [
     ("0.0000001", 422), ("1.17e-38", 422), ("1000000000.000001", 422), ("1e18", 422), ("1e30", 422), ("1e999", 400), ('"1e999"', 422), ('"1,5"', 400), ("01", 400),
 ])
-def test_a_price_that_cannot_be_kept_is_refused(node, price, status):
-    refused(offer(node, price), status)
+def test_a_price_that_cannot_be_kept_is_rejected(node, price, status):
+    rejected(offer(node, price), status)
 
 
 @pytest.mark.parametrize("stock, kept", [("2.0", 2), ("1e3", 1000), ("-0", 0), ("-0.0", 0), ("999999999999.0", 999999999999)])
@@ -65,16 +65,16 @@ def test_a_whole_number_has_many_spellings(node, stock, kept):
 
 def test_a_number_that_a_double_cannot_tell_is_not_rounded(node):
     assert offer(node, "1", "2.5").status_code == 400
-    refused(offer(node, "1", "9007199254740993.0"), 422, "stock")
-    # An unbounded value is preserved exactly: here, the number of a customer that does not exist.
+    rejected(offer(node, "1", "9007199254740993.0"), 422, "stock")
+    # An unbounded value is preserved exactly: here, the id of a customer that does not exist.
     answer = post(node, "/orders", '{"qty":1,"foodcaltalogid":1,"customerid":9223372036854775808.0}')
-    refused(answer, 422, "customerid")
+    rejected(answer, 422, "customerid")
 
 
 def test_lengths_count_characters(node):
     longest = "☕" * 100
     assert node.post("/customers", json={"name": longest}).json()["name"] == longest
-    refused(node.post("/customers", json={"name": longest + "x"}), 422, "name")
+    rejected(node.post("/customers", json={"name": longest + "x"}), 422, "name")
     schema = node.get("/profile/customers", headers={"Accept": "application/schema+json"}).json()
     assert schema["properties"]["name"]["maxLength"] == 100
     assert "minLength" not in schema["properties"]["name"]  # personal data may be empty in a response
@@ -85,9 +85,9 @@ def test_lengths_count_characters(node):
     ('{"name":"Kim","n\\u0061me":"Kim"}', "name"),
     ('{"name":"Kim","address":{"street":[{"no":1,"no":2}]}}', "no"),
 ])
-def test_a_member_that_is_named_twice_is_refused(node, body, key):
+def test_a_member_that_is_named_twice_is_rejected(node, body, key):
     answer = post(node, "/customers", body)
-    refused(answer, 400)
+    rejected(answer, 400)
     assert f"'{key}' twice" in answer.json()["detail"]
 
 

@@ -51,7 +51,7 @@ def test_verify_of_a_cut_file_as_json(cut):
     assert report["faults"][0].startswith("Page ") and "crema recover" in report["advice"]
 
 
-def test_verify_of_a_cut_file_that_is_to_be_mended_writes_nothing(cut):
+def test_verify_of_a_cut_file_that_is_to_be_repaired_writes_nothing(cut):
     before = (cut / "shard-0" / "data.mdb").read_bytes()
     said = run("verify", "--rebuild-views", "--data", cut)
     assert said.returncode == 1 and "FAULT: Page " in said.stdout, said.stderr
@@ -81,7 +81,7 @@ def test_a_file_cut_anywhere_ends_with_a_word(data, tmp_path, per_mille):
         assert not to.exists()
 
 
-def test_a_target_that_is_not_in_the_journal_is_refused_with_the_range(data, tmp_path):
+def test_a_target_that_is_not_in_the_journal_is_rejected_with_the_range(data, tmp_path):
     last = json.loads(run("verify", "--data", data, "--json").stdout)["lastOffset"]
     for target in ("99999999", "0"):
         said = run("restore", data, "--data", tmp_path / "to", "--to", target)
@@ -97,7 +97,7 @@ def test_a_number_of_seconds_is_told_how_a_time_is_written(data, tmp_path):
     assert not (tmp_path / "to").exists()
 
 
-def test_a_time_outside_the_journal_is_refused_with_the_range(data, tmp_path):
+def test_a_time_outside_the_journal_is_rejected_with_the_range(data, tmp_path):
     for target, why in (("2001-02-25T04:00:00Z", "is before the first record"), ("2999-02-25T04:00:00Z", "is in the future")):
         said = run("restore", data, "--data", tmp_path / "to", "--to", target)
         assert said.returncode == 1
@@ -108,7 +108,7 @@ def test_a_time_outside_the_journal_is_refused_with_the_range(data, tmp_path):
 def test_a_dry_run_says_what_a_restore_does_and_writes_nothing(data, tmp_path):
     to = tmp_path / "to"
     before = sorted(p.name for p in data.iterdir())
-    planned = run("restore", data, "--data", to, "--to", "1", "--dry-run")  # the first order, whose chain is restored whole
+    planned = run("restore", data, "--data", to, "--to", "1", "--dry-run")  # the first order, whose transaction is restored whole
     assert planned.returncode == 0, planned.stderr
     assert planned.stdout.startswith("would restore ") and "the last event kept is 3," in planned.stdout
     assert not to.exists()
@@ -157,12 +157,12 @@ def test_a_killed_node_is_restored_and_its_views_are_rebuilt_with_all_of_its_log
     assert total(node.start(), "orders") == 6
 
 
-def test_a_damaged_log_is_refused_and_replaced_only_when_told_to(tmp_path):
+def test_a_damaged_log_is_rejected_and_replaced_only_when_told_to(tmp_path):
     node = Node(tmp_path)
     node.start()
     orders = [place(node) for _ in range(40)]
     barrier(node)
-    history = node.get("/events?from=end").headers["Crema-History"]
+    timeline = node.get("/events?from=end").headers["Crema-Timeline"]
     node.kill9()
     segment = node.data / "log" / "0000000000000001.log"
     sound = segment.read_bytes()
@@ -172,13 +172,13 @@ def test_a_damaged_log_is_refused_and_replaced_only_when_told_to(tmp_path):
     segment.write_bytes(spoilt)
 
     place_of_it = re.compile(re.escape(f"segment {segment} at offset ") + r"\d+")
-    for error in (node.refusal(), run("verify", "--data", node.data).stderr):
+    for error in (node.startup_error(), run("verify", "--data", node.data).stderr):
         assert place_of_it.search(error) and "'crema recover'" in error, error
     before = sorted(node.data.rglob("*"))
     said = run("recover", "--data", node.data)
     assert said.returncode == 1 and place_of_it.search(said.stdout) and "--yes" in said.stdout, said
     assert re.search(r"this directory: up to offset \d+, of 2", said.stdout)
-    assert re.search(r"loses: the damaged commit, and \d+ later ones", said.stdout)
+    assert re.search(r"loses: the damaged commit, and \d+ later commits", said.stdout)
     assert segment.read_bytes() == spoilt and sorted(node.data.rglob("*")) == before
 
     said = run("recover", "--yes", "--data", node.data)
@@ -188,7 +188,7 @@ def test_a_damaged_log_is_refused_and_replaced_only_when_told_to(tmp_path):
     node.start()
     kept = node.get("/orders").json()["page"]["totalElements"]
     assert 0 < kept < len(orders)
-    assert node.get(f"/events?from={history}-1").status_code == 410
+    assert node.get(f"/events?from={timeline}-1").status_code == 410
     assert place(node) > orders[kept - 1]
     node.stop()
 
@@ -200,6 +200,6 @@ def test_a_log_that_lost_all_its_entries_is_not_taken_for_a_new_one(tmp_path):
     await_path(node.data / "log" / "0000000000000002.log")  # the segment that is made ahead
     node.kill9()
     (node.data / "log" / "0000000000000001.log").unlink()
-    assert "0000000000000002.log at offset 0, which has no entry" in node.refusal()
+    assert "0000000000000002.log at offset 0, which has no entry" in node.startup_error()
     said = run("recover", "--data", node.data)
     assert said.returncode != 0 and "--from" in said.stderr, said

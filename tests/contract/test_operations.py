@@ -253,8 +253,8 @@ def test_dead_letters_are_listed(node):
 def test_management_asks_for_its_token_where_one_is_set(make_node):
     node = make_node({"http.managementToken": "a-secret-of-the-house"})
     assert node.get("/actuator/health").status_code == 200
-    refused = node.post("/actuator/contexts/drink/stop", json={})
-    assert refused.status_code == 401 and "Bearer" in refused.headers["WWW-Authenticate"]
+    rejected = node.post("/actuator/contexts/drink/stop", json={})
+    assert rejected.status_code == 401 and "Bearer" in rejected.headers["WWW-Authenticate"]
     assert node.post("/actuator/contexts/drink/stop", json={}, headers={"Authorization": "Bearer wrong"}).status_code == 401
     assert node.post("/actuator/contexts/drink/stop", json={}, headers={"Authorization": "Bearer a-secret-of-the-house"}).status_code == 200
     assert "a-secret-of-the-house" not in node.output.read_text()
@@ -268,8 +268,8 @@ def test_management_asks_for_its_token_where_one_is_set(make_node):
     ({"Content-Type": "text/plain"}, 415),  # a page can send this type without a preflight
 ])
 def test_management_without_a_token_is_for_programs_of_this_machine_only(node, headers, status):
-    refused = node.post("/actuator/contexts/drink/stop", headers={**node.as_manager, **headers})
-    assert refused.status_code == status, refused.text
+    rejected = node.post("/actuator/contexts/drink/stop", headers={**node.as_manager, **headers})
+    assert rejected.status_code == status, rejected.text
     assert node.context("drink").state() == "running"
 
 
@@ -285,12 +285,12 @@ def test_the_zombie_drill_exists_only_where_faults_are_enabled(node, make_node):
 
 @pytest.mark.parametrize("name, value, fix", [("callTimeoutM", 1, "payment.bulkhead.callTimeoutMs"), ("callTimeoutMs", 60001, "60000")])
 def test_a_wrong_setting_stops_the_start_with_one_line(make_node, name, value, fix):
-    [said] = make_node({f"payment.bulkhead.{name}": value}, started=False).refusal(2).strip().splitlines()
+    [said] = make_node({f"payment.bulkhead.{name}": value}, started=False).startup_error(2).strip().splitlines()
     assert f"payment.bulkhead.{name}" in said and fix in said
 
 
-def test_a_second_node_on_the_same_data_is_refused(make_node):
+def test_a_second_node_on_the_same_data_is_rejected(make_node):
     first = make_node(name="shared")
     second = make_node(name="shared", started=False)
-    second.refusal()
+    second.startup_error()
     place(first)

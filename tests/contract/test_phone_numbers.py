@@ -23,8 +23,8 @@ def test_all_spellings_are_stored_and_found_as_one(node):
     barrier(node)
     for spelling in SPELLINGS:
         assert len(mypages(node, spelling)) == 4
-    refused = node.post("/orders", json=order_body("abc"))
-    assert (refused.status_code, refused.json()["field"]) == (422, "phoneNumber") and "such as" in refused.json()["detail"]
+    rejected = node.post("/orders", json=order_body("abc"))
+    assert (rejected.status_code, rejected.json()["field"]) == (422, "phoneNumber") and "such as" in rejected.json()["detail"]
 
 
 def test_a_token_in_any_spelling_shows_only_her_orders(make_node, tmp_path):

@@ -30,29 +30,29 @@ def test_every_node_records_the_sender_and_shows_it_only_to_managers(tmp_path):
     with Cluster(tmp_path, settings={**people.settings, "security.machinesFile": tmp_path / "machines.json", "http.managementToken": "t"}) as cluster:
         for name, node in cluster.start().nodes.items():
             placed = answered(lambda: node.post("/orders", json=order_body(PHONE), headers=kim | {"Idempotency-Key": name}))
-            number = id_of(placed.headers["Location"])
+            order_id = id_of(placed.headers["Location"])
             barrier(node)
-            assert node.patch(f"/drinks/{number}", json={"status": "Receipted"}, headers=barista).ok
-            assert [e["principal"] for e in events(node, f"/drinks/{number}/events", manager)] == [KIM, {"kind": "key", "id": "till-3"}]
+            assert node.patch(f"/drinks/{order_id}", json={"status": "Receipted"}, headers=barista).ok
+            assert [e["principal"] for e in events(node, f"/drinks/{order_id}/events", manager)] == [KIM, {"kind": "key", "id": "till-3"}]
 
-            for path in ("/events?context=drink", f"/events?context=drink&group={name}-ROLE", f"/orders/{number}/events"):
+            for path in ("/events?context=drink", f"/events?context=drink&group={name}-ROLE", f"/orders/{order_id}/events"):
                 assert events(node, path.replace("ROLE", "managers"), manager)[0]["principal"] == KIM
                 assert not any("principal" in e for e in events(node, path.replace("ROLE", "baristas"), barista))
             assert node.get("/events?context=drink&group=g&principals=true", headers=barista).status_code == 400
 
-            assert node.get(f"/orders/{number}/trace", headers=manager).json()["steps"][0]["principal"] == KIM
-            her_own = node.get(f"/orders/{number}/trace?principals=true", headers=kim)
+            assert node.get(f"/orders/{order_id}/trace", headers=manager).json()["steps"][0]["principal"] == KIM
+            her_own = node.get(f"/orders/{order_id}/trace?principals=true", headers=kim)
             assert her_own.ok and "principal" not in her_own.text
-            of_drink = node.get(f"/drinks/{number}/trace?hidden=,", headers=barista)
+            of_drink = node.get(f"/drinks/{order_id}/trace?hidden=,", headers=barista)
             assert of_drink.ok and "PaymentApproved" not in of_drink.text
-        assert ", by user kim (customer)\n" in run("trace", f"order/{number}", "--url", node.base, "--token", manager_token).stdout
+        assert ", by user kim (customer)\n" in run("trace", f"order/{order_id}", "--url", node.base, "--token", manager_token).stdout
 
 
 @pytest.mark.parametrize("headers,setting,value", [({"Host": "other.example"}, "security.allowedHosts", ".example"),
                                                    ({"X-Forwarded-For": "192.0.2.1"}, "security.insecure", "true"),
                                                    ({"X-Real-IP": "192.0.2.1"}, "security.insecure", "true"),
                                                    ({"Via": "1.1 proxy"}, "security.insecure", "true")])
-def test_a_node_without_sign_in_refuses_foreign_requests_and_names_the_setting(node, make_node, headers, setting, value):
-    for refused in (node.get("/orders", headers=headers), node.get("/ui/", headers=headers), node.post("/orders", json=order_body(), headers=headers)):
-        assert refused.status_code == 403 and setting in refused.json()["detail"]
+def test_a_node_without_sign_in_rejects_foreign_requests_and_names_the_setting(node, make_node, headers, setting, value):
+    for rejected in (node.get("/orders", headers=headers), node.get("/ui/", headers=headers), node.post("/orders", json=order_body(), headers=headers)):
+        assert rejected.status_code == 403 and setting in rejected.json()["detail"]
     assert make_node({setting: value}).get("/orders", headers=headers).ok

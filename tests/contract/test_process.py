@@ -39,11 +39,11 @@ def test_closed_standard_streams_stay_away_from_the_data(make_node):
     assert node.get(f"/orders/{order_id}").status_code == 200
 
 
-def test_an_address_that_is_taken_is_refused_with_what_to_do(make_node):
+def test_an_address_that_is_taken_is_rejected_with_what_to_do(make_node):
     node = make_node()
     second = make_node(name="second", started=False)
     second.port = node.port
-    said = second.refusal()
+    said = second.startup_error()
     assert "Address already in use; choose another address with --listen" in said and str(node.port) in said
 
 
@@ -124,14 +124,14 @@ def test_the_access_log_does_not_say_whom_somebody_has_searched(make_node):
 
 @pytest.mark.parametrize("settings", [{"http.managementToken": ""}, {"http.managementToken": " "}])
 def test_an_empty_secret_stops_the_start_with_one_line(make_node, settings):
-    said = make_node(settings, started=False).refusal(2).splitlines()
+    said = make_node(settings, started=False).startup_error(2).splitlines()
     assert len(said) == 1 and "http.managementToken" in said[0]
 
 
 def test_an_empty_secret_file_stops_the_start_with_one_line(make_node, tmp_path):
     (tmp_path / "token").write_text("\n")
     node = make_node({"http.managementTokenFile": tmp_path / "token"}, started=False)
-    assert "is empty" in node.refusal(2)
+    assert "is empty" in node.startup_error(2)
 
 
 def test_told_to_stop_a_node_says_so_to_its_probes_before_the_door_closes(make_node):

@@ -125,7 +125,7 @@ def test_clients_need_tls_and_sign_in_and_their_forwarding_headers_are_dropped(m
 
 @as_told
 @pytest.mark.parametrize("settings,path", [({}, "/orders"), (INSECURE, "/actuator/settings")])
-def test_a_node_without_sign_in_refuses_what_the_proxy_forwards(make_node, start_proxy, kind, settings, path):
+def test_a_node_without_sign_in_rejects_what_the_proxy_forwards(make_node, start_proxy, kind, settings, path):
     node = make_node({**settings, "http.trustedProxies": "127.0.0.1"})
     assert start_proxy(kind, of_page(FILES[kind]), node).request("GET", path, headers={"Host": "localhost"}).status_code == 403
     assert node.get(path).status_code == 200
@@ -146,15 +146,15 @@ def test_a_slow_upload_is_waited_for_by_the_proxy(make_node, start_proxy, kind):
         assert through.recv(65536).startswith(b"HTTP/1.1 201 ")
 
 
-def test_who_is_refused_as_a_proxy_has_compressed_is_told_so_and_what_helps(make_node, start_proxy):
+def test_who_is_rejected_as_a_proxy_has_compressed_is_told_so_and_what_helps(make_node, start_proxy):
     node = make_node(INSECURE)
     path = f"/orders/{place(node)}"
     proxy = start_proxy("nginx", GZIP + AS_IT_COMES, node)
     tag = proxy.request("GET", path).headers["ETag"]
     assert tag.startswith('W/"')
-    refused = proxy.request("PATCH", path, json={"status": "OrderCanceled"}, headers={"If-Match": tag})
-    assert refused.status_code == 412 and "has not changed" in refused.json()["detail"]
-    version = refused.json()["detail"].rsplit(" ", 1)[1].rstrip(".")
+    rejected = proxy.request("PATCH", path, json={"status": "OrderCanceled"}, headers={"If-Match": tag})
+    assert rejected.status_code == 412 and "has not changed" in rejected.json()["detail"]
+    version = rejected.json()["detail"].rsplit(" ", 1)[1].rstrip(".")
     assert proxy.request("PATCH", path, json={"status": "OrderCanceled"}, headers={"If-Match": version}).status_code == 200
     # The documented nginx configuration preserves ETags.
     proxy = start_proxy("nginx", GZIP + of_page(FILES["nginx"]), node)

@@ -62,8 +62,8 @@ def placed(node):
 
 @pytest.fixture
 def orders(node, placed):
-    """All orders by number, with times in ms."""
-    return {number: {**row, "createTime": ms_of(row["createTime"])} for number, row in all_rows(node, "orders")}
+    """All orders by id, with times in ms."""
+    return {order_id: {**row, "createTime": ms_of(row["createTime"])} for order_id, row in all_rows(node, "orders")}
 
 
 @pytest.mark.every_layout
@@ -122,7 +122,7 @@ def test_a_time_is_the_same_in_any_zone(node, orders, placed):
     ("/orders?amt=1&amt=255", "amt"), ("/orders?status=Lost", "status"), ("/orders?createTime=2026-02-30", "createTime"),
     ("/orders?createTime[gte]=yesterday", "createTime"), ("/orders?createTime[gte]=2026-02-30T00:00:00Z", "createTime"),
     ("/mypages?limit=1", "size"), (f"{FINDER}{MINE}&limit=1", "size"), ("/orders?cursor=nonsense", "cursor")])
-def test_a_parameter_without_meaning_is_refused(node, url, named):
+def test_a_parameter_without_meaning_is_rejected(node, url, named):
     for accept in ("application/json", "text/csv"):
         answer = node.get(url, headers={"Accept": accept})
         assert answer.status_code == 400 and named in answer.json()["detail"], answer.text
@@ -145,12 +145,12 @@ def forgeries(cursor):
     others = [b"", b"\0", b"\1", b"\2", b"\3", b"\x7f", b"\xfe\xff\x7f", b"\xff" * 9 + b"\1"]
     for at in range(len(body)):
         for forged in (body[:at], *(body[:at] + other + body[at + 1:] for other in others)):
-            checksum = functools.reduce(lambda so_far, byte: (so_far ^ byte) * prime % 2**64, forged, seed)
+            checksum = functools.reduce(lambda digest, byte: (digest ^ byte) * prime % 2**64, forged, seed)
             yield (forged + checksum.to_bytes(8, "little")).hex()
 
 
 @pytest.mark.parametrize("sort", ["amt", in_every_layout("amt,desc"), "created,desc", "status"])
-def test_a_forged_cursor_is_refused_or_stays_within_the_filters(node, placed, sort):
+def test_a_forged_cursor_is_rejected_or_stays_within_the_filters(node, placed, sort):
     url = f"/orders?productName=tea&amt[gte]=255&amt[lte]=1000&sort={sort}&size=4"
     matching = set(ids_in(*follow(node, url)))
     answers = [node.get(url, params={"cursor": cursor}) for cursor in forgeries(cursor_of(node.get(url)))]
@@ -192,7 +192,7 @@ def test_a_plain_array_has_its_cursors_in_the_link_header(node, phone):
     assert sorted(row["orderId"] for page in (first, *follow(node, link_of(first))) for row in page.json()) == sorted(before)
 
 
-def test_the_document_and_a_refusal_name_the_filters(node):
+def test_the_document_and_a_rejection_name_the_filters(node):
     paths = node.get("/openapi.json").json()["paths"]
     listing = paths["/orders"]["get"]
     assert {"amt", "createTime"} <= set(listing["x-crema-indexed"]) and "qty" not in listing["x-crema-indexed"]
@@ -231,9 +231,9 @@ def test_neither_a_filter_nor_a_cursor_widens_the_scope_of_a_token(make_node, tm
     url = f"{FINDER}{MINE}&sort=createTime&size=2"
     assert ids_in(*follow(node, url, headers=me)) == mine
     theirs = node.get(url.replace(MINE, OTHERS), headers=other)
-    for refused in (link_of(theirs), f"{url}&cursor={cursor_of(theirs)}", f"{url}&phoneNumber={OTHERS}", f"{theirs.url}&phoneNumber={MINE}",
+    for rejected in (link_of(theirs), f"{url}&cursor={cursor_of(theirs)}", f"{url}&phoneNumber={OTHERS}", f"{theirs.url}&phoneNumber={MINE}",
                     f"/orders?phoneNumber={OTHERS}", "/orders?amt=1000"):
-        assert node.get(refused, headers=me).status_code in (400, 403), refused
+        assert node.get(rejected, headers=me).status_code in (400, 403), rejected
     for more in (f"phoneNumber[gt]={MINE}", "amt=1000", *(f"cursor={cursor}" for cursor in forgeries(cursor_of(node.get(url, headers=me))))):
         answer = node.get(f"{url}&{more}", headers=me)
         if answer.status_code != 400:

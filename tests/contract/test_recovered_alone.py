@@ -14,7 +14,7 @@ def place_all(node, first, count):
     return phones
 
 
-def history_in_tag(node, path):
+def timeline_in_tag(node, path):
     return answered(lambda: node.get(path)).headers["ETag"].split("-")[1]
 
 
@@ -27,23 +27,23 @@ def test_a_group_misses_no_new_event_and_etags_change(tmp_path, request):
         services.wait_until_whole()
         lost = place_all(gateway, 100, 10)
         assert set(lost) < set(read_as_a_group(gateway))
-        before = history_in_tag(gateway, kept)
+        before = timeline_in_tag(gateway, kept)
     order.start()
     services.wait_until_whole()
     new = place_all(gateway, 200, 20)
     assert read_as_a_group(gateway) == new
     assert [group["lag"] for group in answered(lambda: gateway.get("/actuator/groups")).json()] == [0]
-    assert history_in_tag(gateway, kept) == history_in_tag(order, kept) != before
+    assert timeline_in_tag(gateway, kept) == timeline_in_tag(order, kept) != before
 
 
-def test_all_shards_are_backed_up_in_the_new_history_of_the_first(make_node, tmp_path, request):
+def test_all_shards_are_backed_up_in_the_new_timeline_of_the_first(make_node, tmp_path, request):
     (backup := tmp_path / "backup").mkdir()
     cluster = Cluster(tmp_path / "nodes", settings={"backup.url": backup, "cluster.shards": 2, "cluster.replicas": 1}, names=["n1", "n2"])
     request.addfinalizer(cluster.end)
     first, second = cluster.start().nodes.values()
 
-    def history_at(node):
-        return answered(lambda: node.get("/events", params={"from": "end"})).headers["Crema-History"]
+    def timeline_at(node):
+        return answered(lambda: node.get("/events", params={"from": "end"})).headers["Crema-Timeline"]
 
     def place_and_back_up(number):
         place_all(second, number, 8)
@@ -51,11 +51,11 @@ def test_all_shards_are_backed_up_in_the_new_history_of_the_first(make_node, tmp
         await_backup(second)
 
     place_and_back_up(100)
-    before = history_at(second)
+    before = timeline_at(second)
     first.stop()
     run_ok("recover", "--yes", "--data", first.data, "--shard", 0)
     first.start()
-    wait_until(lambda: history_at(second) == history_at(first) != before, "the new history")
+    wait_until(lambda: timeline_at(second) == timeline_at(first) != before, "the new timeline")
     cluster.wait_for_members(cluster.nodes)
     place_and_back_up(200)
     restored = make_node({"cluster.shards": 2}, started=False)

@@ -31,7 +31,7 @@ def test_a_change_may_be_made_upon_any_representation_of_the_version(node):
         assert set_status(node, path, "OrderCanceled", headers={"If-Match": tag}).status_code == 412
 
 
-def test_if_none_match_star_refuses_to_change_what_is_there(node):
+def test_if_none_match_star_does_not_change_what_is_there(node):
     path = f"/orders/{place(node)}"
     assert set_status(node, path, "OrderCanceled", headers={"If-None-Match": "*"}).status_code == 412
     assert node.get(path).json()["status"] == "Ordered"
@@ -45,8 +45,8 @@ def test_if_match_on_a_reading(node):
     for wanted in (tag, "*", f'"9",,{tag}', '"1"'):
         assert node.get(path, headers={"If-Match": wanted}).status_code == 200, wanted
     for wanted in ('"9"', f"W/{tag}"):
-        refused = node.get(path, headers={"If-Match": wanted})
-        assert refused.status_code == 412 and refused.headers["Content-Type"] == "application/problem+json", wanted
+        rejected = node.get(path, headers={"If-Match": wanted})
+        assert rejected.status_code == 412 and rejected.headers["Content-Type"] == "application/problem+json", wanted
     assert node.get("/orders/99999999", headers={"If-Match": tag}).status_code == 404
 
 
@@ -128,9 +128,9 @@ def test_the_documents_of_an_original_promise_neither_a_date_time_nor_an_id(node
 def test_a_json_patch_is_415_and_what_is_taken_is_told(node):
     path = f"/orders/{place(node)}"
     patch = json.dumps([{"op": "replace", "path": "/status", "value": "OrderCanceled"}])
-    refused = node.patch(path, data=patch, headers={"Content-Type": "application/json-patch+json"})
+    rejected = node.patch(path, data=patch, headers={"Content-Type": "application/json-patch+json"})
     taken = {"application/merge-patch+json", "application/json"}
-    assert refused.status_code == 415 and listed(refused, "Accept-Patch") == taken
+    assert rejected.status_code == 415 and listed(rejected, "Accept-Patch") == taken
     assert listed(node.request("OPTIONS", path), "Accept-Patch") == taken
     assert listed(node.delete(path), "Accept-Patch") == taken
     assert "Accept-Patch" not in node.request("OPTIONS", "/orders").headers

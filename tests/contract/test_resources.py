@@ -61,7 +61,7 @@ def test_unknown_paths_and_resources_are_404(node, path):
     assert node.get(path).status_code == 404
 
 
-def test_the_payment_of_an_order_carries_its_number(node, phone):
+def test_the_payment_of_an_order_carries_its_id(node, phone):
     order_id = place(node, phone)
     answer = node.get(f"/payments/{order_id}")
     body = answer.json()
@@ -240,11 +240,11 @@ def test_orderinfos_are_read_from_the_drinks(node, phone):
 def test_orderinfos_are_read_from_the_drinks_of_other_nodes(tmp_path):
     with Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 1}) as cluster:
         nodes = list(cluster.start().nodes.values())
-        number = place(nodes[0], "01012345678")
+        order_id = place(nodes[0], "01012345678")
         barrier(nodes[0])
         for node in nodes:
-            found = by_order(node, "orderinfos", number)
-            assert found == [node.get(f"/orderinfos/{number}").json()] == embedded(node.get("/orderinfos?status=PaymentApproved"), "orderinfos")
+            found = by_order(node, "orderinfos", order_id)
+            assert found == [node.get(f"/orderinfos/{order_id}").json()] == embedded(node.get("/orderinfos?status=PaymentApproved"), "orderinfos")
             assert (found[0]["qty"], found[0]["status"]) == (2, "PaymentApproved")
 
 
@@ -330,10 +330,10 @@ def test_options_and_405_name_the_allowed_verbs(node, path, allowed):
     assert answer.status_code in (200, 204)
     assert {v.strip() for v in answer.headers["Allow"].split(",")} == allowed
     for verb in {"POST", "PUT", "PATCH", "DELETE", "TRACE"} - allowed:
-        refused = node.request(verb, path, json={} if verb != "TRACE" else None)
-        assert refused.status_code == 405, verb
-        assert {v.strip() for v in refused.headers["Allow"].split(",")} == allowed
-        same_type(refused, "application/problem+json")
+        rejected = node.request(verb, path, json={} if verb != "TRACE" else None)
+        assert rejected.status_code == 405, verb
+        assert {v.strip() for v in rejected.headers["Allow"].split(",")} == allowed
+        same_type(rejected, "application/problem+json")
 
 
 @pytest.mark.parametrize("path", ["/", "/orders", "/orders/{id}", "/orders/search", "/profile/orders", "/openapi.json",

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from cluster import Cluster, back_up, leader_of_three_shards
-from crema import Node, all_rows, barrier, books_balance, place, run, set_status
+from crema import Node, all_rows, barrier, assert_invariants_hold, place, run, set_status
 from erasure import unpack
 
 LISTS = ("orders", "payments", "sales", "drinks", "mypages", "orderinfos", "salePages")
@@ -13,11 +13,11 @@ PHONES = [f"010{n:08}" for n in range(6)]
 
 
 def lists_of(node):
-    return {name: [(number, {k: v for k, v in row.items() if k != "_links"}) for number, row in all_rows(node, name)] for name in LISTS}
+    return {name: [(row_id, {k: v for k, v in row.items() if k != "_links"}) for row_id, row in all_rows(node, name)] for name in LISTS}
 
 
-def history_of(node):
-    return node.get("/events?from=end").headers["Crema-History"]
+def timeline_of(node):
+    return node.get("/events?from=end").headers["Crema-Timeline"]
 
 
 def order_each(node, key):
@@ -33,7 +33,7 @@ def fill_and_back_up(node, backup):
     back_up(node, backup)
     reports = [json.loads(line) for line in run("verify", "--data", backup, "--json").stdout.splitlines()]
     assert reports and not any(r["outboxEntries"] for r in reports)
-    return orders, lists_of(node), history_of(node)
+    return orders, lists_of(node), timeline_of(node)
 
 
 def restore(backup, target, *options):
@@ -45,13 +45,13 @@ def restore(backup, target, *options):
     return done.stderr
 
 
-def check_goes_on(node, orders, lists, history):
+def check_goes_on(node, orders, lists, timeline):
     barrier(node)
     assert lists_of(node) == lists  # views resume from their checkpoints
-    assert history_of(node) != history
+    assert timeline_of(node) != timeline
     assert order_each(node, "first") == orders
     assert not set(order_each(node, "third")) & dict(lists["orders"]).keys()
-    books_balance(node)
+    assert_invariants_hold(node)
 
 
 @pytest.fixture(scope="module")
@@ -68,7 +68,7 @@ def test_one_node(original, make_node, options):
     backup, expected = original
     node = make_node(started=False)
     assert "because" not in restore(backup, node.data, *options)
-    assert (b"history/" in (node.data / "shard-0" / "data.mdb").read_bytes()) == (not options)  # only a copy notes where the old history ended
+    assert (b"timeline/" in (node.data / "shard-0" / "data.mdb").read_bytes()) == (not options)  # only a copy notes where the old timeline ended
     check_goes_on(node.start(), *expected)
 
 

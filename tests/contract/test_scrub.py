@@ -31,7 +31,7 @@ def test_a_flipped_bit_is_found_while_the_node_serves_what_is_whole(make_node):
     lines = [json.loads(line) for line in (node.data / "logs" / "crema.log").read_text().splitlines()]
     told = [line["error"] for line in lines if line.get("message") == "stored data is damaged"]
     assert len(told) == len(set(told)) == found
-    assert any(f"number {spoilt} in 'state' is damaged" in what and "crema restore" in what for what in told), told
+    assert any(f"id {spoilt} in 'state' is damaged" in what and "crema restore" in what for what in told), told
     assert run("verify", "--data", node.data).returncode == 1
 
 

@@ -74,8 +74,8 @@ def test_a_foreign_page_changes_nothing_by_the_cookie(serve, token, headers):
     browser = sign_in(node, token("manager", "operator"))
     for method, path, body in (("POST", "/orders", order_body()), ("PATCH", "/orders/1", {"status": "OrderCanceled"}), ("DELETE", "/session", None),
                                ("POST", "/session", {"token": token("customer")}), ("POST", "/actuator/contexts/drink/stop", {})):
-        refused = browser.request(method, path, json=body, headers=headers)
-        assert refused.status_code == 403, (method, path)
+        rejected = browser.request(method, path, json=body, headers=headers)
+        assert rejected.status_code == 403, (method, path)
     assert browser.get("/orders").json()["page"]["totalElements"] == 0
     assert browser.who()["signedIn"] and all(c["state"] == "running" for c in browser.get("/actuator/contexts").json())
     # The other origin cannot read either: no response has the CORS header that a browser requires.

@@ -115,7 +115,7 @@ def test_spans_reach_the_collector_also_one_that_is_busy_first(make_node, make_c
     assert "crema_spans_exported_total" in node.get("/actuator/prometheus").text
 
 
-def test_a_refused_order_is_traced_to_its_node_and_shard(tmp_path, make_collector):
+def test_a_rejected_order_is_traced_to_its_node_and_shard(tmp_path, make_collector):
     collector = make_collector([200])
     with Cluster(tmp_path, settings={"cluster.shards": 3, "trace.samplePercent": 0, "trace.otlp.url": collector.url, "trace.otlp.intervalMs": 20}) as cluster:
         nodes = list(cluster.start().nodes.values())
@@ -123,10 +123,10 @@ def test_a_refused_order_is_traced_to_its_node_and_shard(tmp_path, make_collecto
         shard = id_of(answered(lambda: nodes[0].post("/orders", json=order_body())).headers["Location"]) % 3
         leader, asked, third = (nodes[(shard + i) % 3] for i in range(3))
         assert answered(lambda: asked.post("/actuator/contexts/payment/stop", headers=asked.as_manager)).ok
-        refused = asked.post("/orders", json=order_body()).json()
-        assert refused["status"] == 503
-        await_spans(third, refused["traceId"], {"request", "handle", "ask"})
-        shown = run("trace", refused["traceId"], "--url", third.base).stdout
+        rejected = asked.post("/orders", json=order_body()).json()
+        assert rejected["status"] == 503
+        await_spans(third, rejected["traceId"], {"request", "handle", "ask"})
+        shown = run("trace", rejected["traceId"], "--url", third.base).stdout
         print(shown)
         assert re.search(rf"\nrequest POST /orders +{cluster.name_of(asked)} +\+.* failed, status=503\n", shown)
         assert re.search(rf"\n    ask approve_payment +payment\S* +{cluster.name_of(leader)} +{shard} .* failed, stopped\n", shown)
@@ -134,9 +134,9 @@ def test_a_refused_order_is_traced_to_its_node_and_shard(tmp_path, make_collecto
         def exported():
             return [{a["key"]: next(iter(a["value"].values())) for a in r["resource"]["attributes"] + s["attributes"]}
                     for *_, body in list(collector.posts) for r in body["resourceSpans"] for s in r["scopeSpans"][0]["spans"]
-                    if (s["traceId"], s["name"]) == (refused["traceId"], "ask approve_payment")]
+                    if (s["traceId"], s["name"]) == (rejected["traceId"], "ask approve_payment")]
 
-        await_export(collector, refused["traceId"], "ask approve_payment")
+        await_export(collector, rejected["traceId"], "ask approve_payment")
         ask, = exported()
         assert ask["crema.node"] == ask["service.instance.id"] == cluster.name_of(leader) and ask["crema.shard"] == str(shard)
         unknown = run("trace", TRACE, "--url", third.base)

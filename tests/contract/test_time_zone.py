@@ -24,6 +24,6 @@ def test_a_coffee_at_half_past_eight_on_the_first_belongs_to_the_new_month(make_
     assert 'data-time-zone="Asia/Seoul"' in node.get("/ui/").text
 
 
-def test_a_time_zone_that_nobody_knows_is_refused_at_the_start(tmp_path):
-    refused = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", "node.timeZone=Asia/Soul")
-    assert refused.returncode == 2 and "node.timeZone" in refused.stderr and "Asia/Seoul" in refused.stderr
+def test_a_time_zone_that_nobody_knows_is_rejected_at_the_start(tmp_path):
+    rejected = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", "node.timeZone=Asia/Soul")
+    assert rejected.returncode == 2 and "node.timeZone" in rejected.stderr and "Asia/Seoul" in rejected.stderr

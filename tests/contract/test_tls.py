@@ -103,10 +103,10 @@ def test_only_modern_tls_is_spoken(serve, certificates):
     with handshake(node, certificates, maximum_version=ssl.TLSVersion.TLSv1_2, alpn=["h2", "http/1.1"]) as older:
         assert older.version() == "TLSv1.2" and older.selected_alpn_protocol() == "http/1.1"
         assert older.cipher()[0].startswith("ECDHE")
-    for refused in ({"minimum_version": ssl.TLSVersion.TLSv1_1, "maximum_version": ssl.TLSVersion.TLSv1_1, "ciphers": "ALL:@SECLEVEL=0"},
+    for rejected in ({"minimum_version": ssl.TLSVersion.TLSv1_1, "maximum_version": ssl.TLSVersion.TLSv1_1, "ciphers": "ALL:@SECLEVEL=0"},
                     {"maximum_version": ssl.TLSVersion.TLSv1_2, "ciphers": "AES128-SHA:@SECLEVEL=0"}, {"alpn": ["h2"]}):
         with pytest.raises((ssl.SSLError, ConnectionResetError)):
-            handshake(node, certificates, **refused)
+            handshake(node, certificates, **rejected)
 
 
 def test_a_client_may_have_to_show_a_certificate(serve, certificates):
@@ -211,7 +211,7 @@ def test_a_thousand_broken_greetings_do_no_harm(serve, certificates, rng):
             except OSError as error:  # after a reset, shutdown() fails with ENOTCONN
                 assert isinstance(error, ConnectionError) or error.errno == errno.ENOTCONN, error
     assert caller.request("GET", "/orders").status_code == 200
-    assert "an io handler failed" not in (node.data / "logs" / "crema.log").read_text()
+    assert "an I/O handler of the HTTP server failed" not in (node.data / "logs" / "crema.log").read_text()
     await_metric(caller, "crema_http_connections 1\n")
 
 
@@ -252,7 +252,7 @@ def test_the_beginning_of_a_record_keeps_no_connection_open(serve, certificates)
             pass
 
 
-def test_a_refusal_is_read_though_the_client_is_still_sending(serve, certificates):
+def test_a_rejection_is_read_though_the_client_is_still_sending(serve, certificates):
     node, _ = serve()
     with handshake(node, certificates) as client:
         client.sendall(b"POST /orders HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 9000000\r\n\r\n")
@@ -300,7 +300,7 @@ def test_a_new_certificate_holds_without_a_restart(serve, certificates, tmp_path
     assert shown(own)
 
 
-def test_a_certificate_without_its_key_is_refused_at_the_start(certificates, tmp_path):
+def test_a_certificate_without_its_key_is_rejected_at_the_start(certificates, tmp_path):
     told = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", f"http.certificateFile={certificates}/localhost.pem")
     assert told.returncode != 0 and "http.keyFile is not set" in told.stderr
     told = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", f"http.keyFile={certificates}/localhost-key.pem")

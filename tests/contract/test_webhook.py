@@ -139,7 +139,7 @@ def test_receivers_that_take_nothing_hold_nobody_else_up(make_node, hook, status
     if status == 422:
         barrier(node)
         letters = [d for d in node.get("/actuator/deadletters").json() if d["message"] == "notification"]
-        assert letters[0]["error"] == "it answered 422"
+        assert letters[0]["error"] == "the webhook answered 422"
         assert len([1 for _, body, _ in list(hook.posts) if body["to"] == bad[0]]) == 1
     else:
         assert node.get("/actuator/health").json()["components"]["notifications"]["failingReceivers"] > 0
@@ -221,9 +221,9 @@ def test_each_post_is_signed_with_each_key(make_node, hook, tmp_path):
 
 
 def test_a_key_that_is_none_stops_the_start(tmp_path):
-    refused = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", "notify.adapter=webhook", "--set",
+    rejected = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", "notify.adapter=webhook", "--set",
                   "notify.webhookUrl=http://127.0.0.1:1/", "--set", "notify.webhookSecret=secret")
-    assert refused.returncode != 0 and "notify.webhookSecret: a key is whsec_" in refused.stderr and "openssl rand" in refused.stderr
+    assert rejected.returncode != 0 and "notify.webhookSecret: a key is whsec_" in rejected.stderr and "openssl rand" in rejected.stderr
 
 
 @pytest.mark.parametrize("system, path, body, told", [
@@ -232,7 +232,7 @@ def test_a_key_that_is_none_stops_the_start(tmp_path):
     ("hotel", "/books", {"roomId": 1, "price": 1, "startDate": 20210505, "endDate": 20210508, "guestId": 3},
      {"to": "guest 3", "data": {"bookingId": 1, "status": "PayApproved"}}),
 ])
-def test_programs_get_number_and_status_beside_the_text(make_node, hook, system, path, body, told):
+def test_programs_get_id_and_status_beside_the_text(make_node, hook, system, path, body, told):
     node = make_node(to(hook), system=system)
     assert node.post(path, json=body).ok
     barrier(node)

@@ -1,5 +1,5 @@
 """Responses stay true, and report nothing that did not happen. Covers replayed dead letters, rejections based on state that is not yet
-durable, and pending steps, using the real binary with injected faults."""
+durable, and intents, using the real binary with injected faults."""
 
 import concurrent.futures
 
@@ -7,7 +7,7 @@ import jsonschema
 import requests
 
 from crema import DEADLINE_S, all_events, barrier, dead_letters, inject, order_body, run, total, wait_until
-from pending_order import ORDER, STOCK, holds, pending_order, stock
+from pending_order import ORDER, STOCK, locks, pending_order, stock
 from pending_order import SETTINGS as PATIENT
 
 SETTINGS = {"faults.enabled": "true", "http.managementToken": "drill"}
@@ -42,9 +42,9 @@ def test_a_dead_request_is_sent_again_under_its_key_only(make_node):
     by_state = {letter["state"]: letter["id"] for letter in dead_letters(node)}
     outcome = node.post("/actuator/deadletters/replay?kind=request", headers=node.as_manager).json()
     jsonschema.validate(outcome, {**node.get("/openapi.json").json(), "$ref": "#/components/schemas/backlogOutcome"})
-    replayed, refused = outcome["entries"]
+    replayed, rejected = outcome["entries"]
     assert replayed == {"id": str(by_state["replayable"]), "message": "place_order", "to": "order/1", "outcome": "done"}
-    assert refused["outcome"] == "skipped" and "Idempotency-Key" in refused["reason"]
+    assert rejected["outcome"] == "skipped" and "Idempotency-Key" in rejected["reason"]
     again = node.post("/orders", json=body, headers={"Idempotency-Key": "mine"})
     assert again.status_code == 201
     barrier(node)
@@ -52,7 +52,7 @@ def test_a_dead_request_is_sent_again_under_its_key_only(make_node):
     assert total(node, "orders") == 1
 
 
-def test_a_refusal_waits_for_what_it_rests_on(make_node):
+def test_a_rejection_waits_for_what_it_rests_on(make_node):
     node = make_node(SETTINGS, system="breakfast")
     assert node.post("/customers", json={"name": "Kim"}).status_code == 201
     assert node.post("/foodCatalogs", json={"name": "egg", "stock": 1, "price": 1000}).status_code == 201
@@ -68,50 +68,50 @@ def test_a_refusal_waits_for_what_it_rests_on(make_node):
 
 
 def await_waiter(node):
-    """Returns the hold for which a command waits."""
-    return wait_until(lambda: next((hold for hold in holds(node) if hold["waiting"]), None), "a command that waits")
+    """Returns the lock for which a command waits."""
+    return wait_until(lambda: next((lock for lock in locks(node) if lock["waiting"]), None), "a command that waits")
 
 
 def counted(node, metric):
     return next(float(line.split()[-1]) for line in node.get("/actuator/prometheus").text.splitlines() if line.startswith(metric + " "))
 
 
-def test_a_pending_step_is_not_seen_and_a_command_that_waits_for_it_is_shown(make_node):
+def test_an_intent_is_not_seen_and_a_command_that_waits_for_it_is_shown(make_node):
     node = make_node(PATIENT, system="breakfast")
     with pending_order(node) as order:
         assert stock(node) == STOCK and all_events(node, type="StockChanged") == []
         restocked = order.meanwhile(node.patch, "/foodCatalogs/1", json={"stock": 50})
-        hold = await_waiter(node)
-        jsonschema.validate(hold, {**node.get("/openapi.json").json(), "$ref": "#/components/schemas/hold"})
-        assert (hold["aggregate"], hold["root"], hold["state"], hold["waiting"]) == ("foodCatalog/1", "order/1", "chain in progress", 1)
-        assert "foodCatalog/1 held by order/1; 1 message waits" in run("holds", "--url", node.base, "--token", "drill").stdout
+        lock = await_waiter(node)
+        jsonschema.validate(lock, {**node.get("/openapi.json").json(), "$ref": "#/components/schemas/lock"})
+        assert (lock["aggregate"], lock["coordinator"], lock["state"], lock["waiting"]) == ("foodCatalog/1", "order/1", "transaction in progress", 1)
+        assert "foodCatalog/1 locked by order/1; 1 message waits" in run("locks", "--url", node.base, "--token", "drill").stdout
         actor, = node.get("/actuator/actors?aggregate=foodCatalog/1", headers=node.as_manager).json()["actors"]
-        assert (actor["state"], actor["heldBy"]) == ("waiting", "order/1")
+        assert (actor["state"], actor["lockedBy"]) == ("waiting", "order/1")
     assert order.answer.result().status_code == 201 and restocked.result().status_code == 200
     assert [e["stock"] for e in all_events(node, context="foodCatalog")] == [STOCK, STOCK - ORDER["qty"], 50]
-    assert holds(node) == [] and counted(node, 'crema_conflicts_total{context="foodCatalog"}') == 1
+    assert locks(node) == [] and counted(node, 'crema_conflicts_total{context="foodCatalog"}') == 1
     assert '"kind":"conflict"' in node.get("/foodCatalogs/1/trace").text
 
 
-def test_steps_that_overlap_pass_a_pending_one_and_a_refusal_waits_for_its_verdict(make_node):
+def test_steps_that_overlap_pass_an_intent_and_a_rejection_waits_for_its_commit_decision(make_node):
     node = make_node(PATIENT, system="breakfast")
     with pending_order(node) as order:
         assert node.post("/orders", json=ORDER).status_code == 201
         assert stock(node) == STOCK - ORDER["qty"]
         too_many = order.meanwhile(node.post, "/orders", json=ORDER)
         await_waiter(node)
-        assert sorted((h["aggregate"], h["root"], h.get("oldestWaiter")) for h in holds(node)) == [
+        assert sorted((h["aggregate"], h["coordinator"], h.get("oldestWaiter")) for h in locks(node)) == [
             ("customer/1", "order/1", None), ("customer/1", "order/3", None), ("foodCatalog/1", "order/1", "order/3")]
     assert order.answer.result().status_code == 201 and too_many.result().status_code == 409
     assert [e["stock"] for e in all_events(node, type="StockChanged")] == [STOCK - ORDER["qty"], STOCK - 2 * ORDER["qty"]]
 
 
-def test_a_chain_whose_root_is_stopped_leaves_nothing(make_node):
+def test_a_transaction_whose_coordinator_is_stopped_leaves_nothing(make_node):
     node = make_node(PATIENT, system="breakfast")
     with pending_order(node) as order:
         before = all_events(node)
         node.context("order").stop()
         assert order.answer.result().status_code == 503 and order.answer.result().json()["outcome"] == "not-done"
-        assert holds(node) == [] and counted(node, "crema_steps_dropped_total") == 1
+        assert locks(node) == [] and counted(node, "crema_steps_dropped_total") == 1
     node.restart()  # a graceful stop completes the work in flight
     assert all_events(node) == before and stock(node) == STOCK and dead_letters(node) == []

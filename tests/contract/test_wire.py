@@ -128,7 +128,7 @@ def test_keep_alive_and_close(node):
         assert file.read() == b""
 
 
-def test_a_declared_length_over_the_limit_is_refused_before_the_body(node):
+def test_a_declared_length_over_the_limit_is_rejected_before_the_body(node):
     with node.connect() as s:
         s.sendall(b"POST /orders HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 9999999999\r\n\r\n")
         assert statuses(read_to_end(s)) == [413]
@@ -143,7 +143,7 @@ def test_a_declared_length_over_the_limit_is_refused_before_the_body(node):
     b"GET /\xff\xfe HTTP/1.1\r\nHost: localhost\r\n\r\n", b"GET /orders/../../etc/passwd HTTP/1.1\r\nHost: localhost\r\n\r\n", b"GET http:// HTTP/1.1\r\nHost: localhost\r\n\r\n",
     b"G" * 20000,
 ], ids=lambda g: repr(g[:24]))
-def test_garbage_is_refused_or_dropped(node, garbage):
+def test_garbage_is_rejected_or_dropped(node, garbage):
     with node.connect() as s:
         try:
             s.sendall(garbage)
@@ -207,7 +207,7 @@ def test_options_for_the_whole_server(node):
         assert statuses(read_to_end(s)) == [200, 400]
 
 
-def test_random_bytes_are_refused_or_dropped_and_counted(node, rng):
+def test_random_bytes_are_rejected_or_dropped_and_counted(node, rng):
     before = not_requests(node)
     for _ in range(50):
         with node.connect() as s:
@@ -221,7 +221,7 @@ def test_random_bytes_are_refused_or_dropped_and_counted(node, rng):
     assert node.get("/actuator/health/liveness").status_code == 200
 
 
-def test_damaged_requests_are_refused_or_taken_whole(node, rng):
+def test_damaged_requests_are_rejected_or_taken_whole(node, rng):
     """Mutates single bytes of a valid request. An order is created if and only if the response is 201."""
     before, taken = total(node, "orders"), 0
     for _ in range(100):

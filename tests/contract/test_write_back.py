@@ -3,7 +3,7 @@
 import pytest
 
 from crema import drink_of, place, set_status
-from resources import refused
+from resources import rejected
 
 
 @pytest.fixture
@@ -24,18 +24,18 @@ def test_nulls_and_the_id_of_the_path_mean_nothing(node, drink):
 
 
 @pytest.mark.parametrize("field, value", [("qty", 3), ("orderId", 1 << 40), ("createTime", "2021-02-25T04:28:24.716+0000"), ("phoneNumber", "0")])
-def test_another_value_of_a_read_only_field_is_refused(node, drink, field, value):
+def test_another_value_of_a_read_only_field_is_rejected(node, drink, field, value):
     before = node.get(drink)
-    refused(node.patch(drink, json={"status": "Receipted", field: value}), 422, field)
+    rejected(node.patch(drink, json={"status": "Receipted", field: value}), 422, field)
     assert node.get(drink).json() == before.json() and node.get(drink).headers["ETag"] == before.headers["ETag"]
 
 
-def test_a_representation_that_is_old_is_refused(node, drink):
+def test_a_representation_that_is_old_is_rejected(node, drink):
     """status is read-only unless the PATCH uses it to select a command. Here it is sent as part of a whole order."""
     order = f"/orders/{node.get(drink).json()['orderId']}"
     old = node.get(order).json()
     assert set_status(node, order, "OrderCanceled").status_code == 200
-    refused(node.patch(order, json={**old, "amt": old["amt"] + 1, "status": "OrderCanceled"}), 422, "amt")
+    rejected(node.patch(order, json={**old, "amt": old["amt"] + 1, "status": "OrderCanceled"}), 422, "amt")
 
 
 def test_a_repeated_request_gets_the_first_answer_though_what_it_had_read_is_not_so_any_more(make_node):
@@ -47,12 +47,12 @@ def test_a_repeated_request_gets_the_first_answer_though_what_it_had_read_is_not
     assert fresh.patch(customer, json={"age": 30}).status_code == 200
     again = fresh.patch(customer, json=whole, headers={"Idempotency-Key": "one"})
     assert again.status_code == 200 and again.headers["Idempotency-Replayed"] == "true", again.text
-    refused(fresh.patch(customer, json=whole), 422, "age")
+    rejected(fresh.patch(customer, json=whole), 422, "age")
 
 
 def test_a_new_resource_gets_its_read_only_fields_here(node):
     body = {"phoneNumber": "01012345678", "productName": "tea", "qty": 1, "amt": 1}
     assert node.post("/orders", json={**body, "id": None, "status": None, "createTime": None, "_links": {}}).status_code == 201
-    refused(node.post("/orders", json={**body, "status": "Ordered"}), 422, "status")
-    refused(node.post("/orders", json={**body, "id": 7}), 422, "id")
-    refused(node.post("/orders", json={**body, "stauts": None}), 422, "stauts")
+    rejected(node.post("/orders", json={**body, "status": "Ordered"}), 422, "status")
+    rejected(node.post("/orders", json={**body, "id": 7}), 422, "id")
+    rejected(node.post("/orders", json={**body, "stauts": None}), 422, "stauts")

@@ -13,7 +13,7 @@ import threading
 
 import requests
 
-from crema import BINARY, DEADLINE_S, PROGRAMS, books_balance, id_of, run_ok, wait_until
+from crema import BINARY, DEADLINE_S, PROGRAMS, assert_invariants_hold, id_of, run_ok, wait_until
 
 RECENT = 300
 REPLAYED_MAX = 3000
@@ -40,14 +40,14 @@ class Asked:
             assert self.answer in (None, said), f"key {self.key} has another answer now: {said} instead of {self.answer}"
             self.answer = said
         else:
-            assert self.answer is None, f"key {self.key} is refused now: {reply.text}"
+            assert self.answer is None, f"key {self.key} is rejected now: {reply.text}"
         return reply
 
-    def ask_until_answered(self, node, refusals):
-        """Nodes need some time to reconnect after a network fault. Without `refusals`, this sends one request."""
+    def ask_until_answered(self, node, rejections):
+        """Nodes need some time to reconnect after a network fault. Without `rejections`, this sends one request."""
         def answered():
             reply = self.ask(node.session, node.base)
-            return reply.status_code not in refusals and [reply]
+            return reply.status_code not in rejections and [reply]
         return wait_until(answered, f"an answer for key {self.key}")[0]
 
     def made(self):
@@ -78,11 +78,11 @@ class Person:
         return reply.status_code
 
     def note(self, reply, method, path, usual):
-        if reply.status_code not in usual | self.load.refusals:
+        if reply.status_code not in usual | self.load.rejections:
             self.load.odd[f"{method} {path.split('/')[1]} {reply.status_code} {reply.text}"] += 1
 
     def someone(self):
-        """The number of a recently created resource."""
+        """The id of a recently created resource."""
         known = self.story.known
         if not known:
             threading.Event().wait(0.01)  # nobody has ordered yet
@@ -93,9 +93,9 @@ class Person:
 class Load:
     """The clients of one round. They stop at the first broken connection, which marks the crash, unless rejections are expected."""
 
-    def __init__(self, node, story, rng, number, refusals=frozenset()):
-        self.node, self.story, self.round, self.refusals = node, story, number, refusals
-        self.patience_s = 2 if refusals else DEADLINE_S  # a client that gives up leaves an unknown outcome, as a refusal does
+    def __init__(self, node, story, rng, number, rejections=frozenset()):
+        self.node, self.story, self.round, self.rejections = node, story, number, rejections
+        self.patience_s = 2 if rejections else DEADLINE_S  # a client that gives up leaves an unknown outcome, as a rejection does
         self.over = threading.Event()
         self.asked, self.errors, self.odd = [], [], collections.Counter()
         people = [(act, Person(self, n, random.Random(rng.random()))) for n, act in enumerate(story.people())]
@@ -109,7 +109,7 @@ class Load:
                 try:
                     act(person)
                 except requests.RequestException:
-                    if not self.refusals:
+                    if not self.rejections:
                         return
                     self.over.wait(0.1)  # then try another node
         except BaseException as error:  # reported by end(); an assertion in a thread would otherwise be lost
@@ -121,11 +121,11 @@ class Load:
             thread.join(DEADLINE_S)
             assert not thread.is_alive()
         assert not self.errors, self.errors
-        assert not self.odd, f"refusals before the crash: {self.odd}"
+        assert not self.odd, f"rejections before the crash: {self.odd}"
 
 
 class Story:
-    """One system's clients and invariants. `known`: the numbers of created resources; `asked`: every request."""
+    """One system's clients and invariants. `known`: the ids of created resources; `asked`: every request."""
 
     may_be_gone = False  # whether a created resource can leave its collection
 
@@ -168,23 +168,23 @@ def verify(system, data, *more):
     run_ok("verify", "--system", system, "--data", data, *more, binary=PROGRAMS.get(system, BINARY))
 
 
-def kill_9_at_random_moments(node, story, rng, rounds, stop_and_get_data=stopped_data, refusals=frozenset()):
+def kill_9_at_random_moments(node, story, rng, rounds, stop_and_get_data=stopped_data, rejections=frozenset()):
     """`stop_and_get_data` returns None if it has verified the data itself.
-    `refusals`: the statuses that clients may get during a fault, and that leave the request's outcome unknown."""
+    `rejections`: the statuses that clients may get during a fault, and that leave the request's outcome unknown."""
     story.open(node)
     for number in range(1, rounds + 1):
-        load = Load(node, story, rng, number, refusals)
+        load = Load(node, story, rng, number, rejections)
         moment = rng.uniform(0.02, 1.0)
         threading.Event().wait(moment)  # randomizes the crash time; not a wait for a result
         node.kill9()
         load.end()
         node.start()
         story.asked += load.asked
-        lost = [a for a in load.asked if a.status is None or a.status in refusals]
+        lost = [a for a in load.asked if a.status is None or a.status in rejections]
         print(f"round {number}: killed after {moment:.3f} s, {len(load.asked)} requests, {len(lost)} without an answer")
         # An unanswered request took effect completely or not at all. Some clients retry it, and others do not.
         for a in lost[: len(lost) // 2 + 1]:
-            reply = a.ask_until_answered(node, refusals)
+            reply = a.ask_until_answered(node, rejections)
             assert a.status in a.usual, reply.text
             if a.status == 201:
                 story.known.append(a.made())
@@ -192,11 +192,11 @@ def kill_9_at_random_moments(node, story, rng, rounds, stop_and_get_data=stopped
             if a.answer and a.method == "POST":
                 assert node.get(a.answer[1]).status_code in (200, 404 if story.may_be_gone else 200)
     story.check(node)
-    books_balance(node)
+    assert_invariants_hold(node)
     story.finish(node, rng)
 
     answered = [a for a in story.asked if a.answer]
-    print(f"{len(answered)} requests answered, {sum(a.status is None for a in story.asked)} never, the others refused")
+    print(f"{len(answered)} requests answered, {sum(a.status is None for a in story.asked)} never, the others rejected")
     assert answered
     for a in rng.sample(answered, min(REPLAYED_MAX, len(answered))):
         a.ask(node.session, node.base)  # ask() compares the response
@@ -206,4 +206,4 @@ def kill_9_at_random_moments(node, story, rng, rounds, stop_and_get_data=stopped
         verify(node.system, data, "--rebuild-views")
     node.start()
     story.check(node)
-    books_balance(node)
+    assert_invariants_hold(node)

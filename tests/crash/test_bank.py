@@ -45,7 +45,7 @@ class Bank(Story):
         transfers = dict(all_rows(node, "transfers"))
         for a in self.answered("POST"):
             assert a.body.items() <= transfers[a.made()].items()
-        assert len(transfers) <= sum(a.status != 409 for a in self.asked), "a refused transfer exists"
+        assert len(transfers) <= sum(a.status != 409 for a in self.asked), "a rejected transfer exists"
         expected = collections.Counter(OPENED_WITH)
         for t in transfers.values():
             expected[t["payer"]] -= t["amount"] + t["express"]
@@ -88,4 +88,4 @@ def test_one_process(make_node, rng, rounds):
                          ids=["cluster", "microservices"])
 def test_several_processes(tmp_path, rng, rounds, layout, adapter, shards, stop):
     with layout(tmp_path, "bank", {"http.managementToken": TOKEN, "cluster.shards": shards}) as system:
-        kill_9_at_random_moments(adapter(system.start(), rng), Bank(shards == 1), rng, 3 * rounds, stop, refusals={503, 504})
+        kill_9_at_random_moments(adapter(system.start(), rng), Bank(shards == 1), rng, 3 * rounds, stop, rejections={503, 504})

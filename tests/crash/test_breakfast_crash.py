@@ -7,7 +7,7 @@ from crema import all_events, all_rows, barrier
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "breakfast"
-OPEN_CHAINS = {"pay.slow.minMs": 1, "pay.slow.maxMs": 15}  # so that the crash interrupts many chains
+OPEN_TRANSACTIONS = {"pay.slow.minMs": 1, "pay.slow.maxMs": 15}  # so that the crash interrupts many transactions
 CUSTOMERS, CANCELERS, COURIERS = 5, 2, 2
 SUPPLIED = {1: 10**9, 2: 10**9, 3: 200_000}  # the last one may run out
 COMPLETED, CANCELLED = "Delivery Completed", "Cancelled-delivery"
@@ -82,4 +82,4 @@ class Breakfast(Story):
 
 
 def test_kill_9_at_random_moments(make_node, rng, rounds):
-    kill_9_at_random_moments(make_node(OPEN_CHAINS), Breakfast(), rng, rounds)
+    kill_9_at_random_moments(make_node(OPEN_TRANSACTIONS), Breakfast(), rng, rounds)

@@ -86,8 +86,8 @@ def test_while_the_coordinator_is_down_a_row_with_an_intent_says_that_it_may_be_
     accounts = bank.system.nodes["account"]
     bank.delay_commits("transfer", 20_000)
     bank.pay_bob()
-    holds = lambda: accounts.get("/actuator/holds", params={"shard": bank.shards["account"]}, headers=accounts.as_manager).json()["holds"]
-    wait_until(lambda: len(holds()) >= 2, "the intents")
+    locks = lambda: accounts.get("/actuator/locks", params={"shard": bank.shards["account"]}, headers=accounts.as_manager).json()["locks"]
+    wait_until(lambda: len(locks()) >= 2, "the intents")
     for node, path in bank.reads_of_bob():  # the transaction is undecided, and its coordinator says so
         wait_until(lambda: PENDING not in (answer := node.get(path)).headers and balance_of_bob(answer) == 1, path)
 

@@ -8,7 +8,7 @@ from crema import all_rows, barrier
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "hotel"
-OPEN_CHAINS = {"pay.slow.minMs": 1, "pay.slow.maxMs": 15}  # so that the crash interrupts many chains
+OPEN_TRANSACTIONS = {"pay.slow.minMs": 1, "pay.slow.maxMs": 15}  # so that the crash interrupts many transactions
 GUESTS, CANCELERS = 7, 2
 ROOMS, DAYS = 40, 500
 ASKED_AGAIN_MAX = 40
@@ -88,4 +88,4 @@ def overlap(one, other):
 
 
 def test_kill_9_at_random_moments(make_node, rng, rounds):
-    kill_9_at_random_moments(make_node({**OPEN_CHAINS}), Hotel(), rng, rounds)
+    kill_9_at_random_moments(make_node({**OPEN_TRANSACTIONS}), Hotel(), rng, rounds)

@@ -72,7 +72,7 @@ class Person:
         if answer.status_code in (503, 504):
             return NOT_DONE if answer.json().get("outcome") == NOT_DONE else None
         if answer.status_code == 412:
-            return "refused"
+            return "rejected"
         assert answer.status_code == 200, answer.text
         return {"version": int(answer.headers["ETag"].strip('"').split("-")[0]), "value": answer.json()["stock"]}
 
@@ -184,7 +184,7 @@ WRITTEN = {"version": 2, "value": 7}
     [write(WRITTEN), read(12, 1, 0)],
     [write("unknown"), read(30, 1, 0), read(40, 2, 7)],
     [write("unknown"), read(30, 1, 0)],
-    [write("refused", **{"if": 3}), read(30, 1, 0)],
+    [write("rejected", **{"if": 3}), read(30, 1, 0)],
 ])
 def test_what_one_copy_would_answer_is_linearizable(judge, tmp_path, history):
     assert judge(history, tmp_path) == ""
@@ -195,7 +195,7 @@ def test_what_one_copy_would_answer_is_linearizable(judge, tmp_path, history):
     pytest.param([write(WRITTEN), read(12, 2, 7), read(18, 1, 0)], id="a read of less than another one before"),
     pytest.param([write("unknown"), read(30, 2, 7), read(40, 1, 0)], id="a write that is lost after it was seen"),
     pytest.param([write(WRITTEN), read(30, 3, 7)], id="a write that was carried out twice"),
-    pytest.param([read(30, 2, 7)], id="a write that is seen after it was refused for certain"),
+    pytest.param([read(30, 2, 7)], id="a write that is seen after it was rejected for certain"),
     pytest.param([write(WRITTEN, **{"if": 3})], id="a write in spite of its condition"),
 ])
 def test_what_no_single_copy_would_answer_is_not_linearizable(judge, tmp_path, history):

@@ -8,7 +8,7 @@ from resources import instant
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "preorder"
-OPEN_CHAINS = {"payment.slow.minMs": 1, "payment.slow.maxMs": 15}  # so that the crash interrupts many chains
+OPEN_TRANSACTIONS = {"payment.slow.minMs": 1, "payment.slow.maxMs": 15}  # so that the crash interrupts many transactions
 USERS, CANCELERS = 7, 2
 CARD, MASKED = "9876-5432-1098-7654", "9876-****-****-7654"
 
@@ -66,7 +66,7 @@ class Preorder(Story):
 
 
 def test_kill_9_at_random_moments(make_node, rng, rounds):
-    node = make_node(OPEN_CHAINS)
+    node = make_node(OPEN_TRANSACTIONS)
     kill_9_at_random_moments(node, Preorder(), rng, rounds)
     for file in (p for p in node.directory.rglob("*") if p.is_file()):
         content = file.read_bytes()

@@ -7,7 +7,7 @@ from crema import all_rows, barrier
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "rewards"
-OPEN_CHAINS = {"gift.slow.minMs": 1, "gift.slow.maxMs": 15}  # so that the crash interrupts many chains
+OPEN_TRANSACTIONS = {"gift.slow.minMs": 1, "gift.slow.maxMs": 15}  # so that the crash interrupts many transactions
 CUSTOMERS, EXCHANGERS = 5, 4
 
 
@@ -62,4 +62,4 @@ class Rewards(Story):
 
 
 def test_kill_9_at_random_moments(make_node, rng, rounds):
-    kill_9_at_random_moments(make_node(OPEN_CHAINS), Rewards(), rng, rounds)
+    kill_9_at_random_moments(make_node(OPEN_TRANSACTIONS), Rewards(), rng, rounds)

@@ -32,4 +32,4 @@ class Warehouse(Story):
 
 def test_kill_9_of_any_node(tmp_path, rng, rounds):
     with Cluster(tmp_path, "warehouse", {"http.managementToken": TOKEN, "cluster.shards": 3}) as cluster:
-        kill_9_at_random_moments(AsOneNode(cluster.start(), rng), Warehouse(), rng, 2 * rounds, backed_up_data, refusals={503, 504})
+        kill_9_at_random_moments(AsOneNode(cluster.start(), rng), Warehouse(), rng, 2 * rounds, backed_up_data, rejections={503, 504})

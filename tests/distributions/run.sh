@@ -22,7 +22,7 @@ done
 if [[ ${1:-} == --enter ]]; then
   root=${2:?name the root that an earlier run has kept}
   shift 2
-  chown -R root "$root$clone"  # git refuses a repository of another user
+  chown -R root "$root$clone"  # git rejects a repository of another user
   git -C "$root$clone" pull -q --ff-only "$source_dir" HEAD || echo "The clone was not updated." >&2
   chown -R --reference "$root/home/barista" "$root$clone"
   [[ $# -gt 0 ]] || as_user+=(--interactive --tty)

@@ -41,8 +41,8 @@ def test_a_stopped_context_stays_stopped_under_the_next_leader(cluster):
     leader.context("payment").stop()
     leader.kill9()
     from_all_shards(other, "/actuator/contexts")
-    refused = other.post("/orders", json=order_body()).json()
-    assert (refused["outcome"], refused["detail"]) == ("not-done", "The context 'payment' is stopped; try again when it runs.")
+    rejected = other.post("/orders", json=order_body()).json()
+    assert (rejected["outcome"], rejected["detail"]) == ("not-done", "The context 'payment' is stopped; try again when it runs.")
     other.context("payment").start()
     place(other)
 
@@ -130,8 +130,8 @@ def test_without_a_majority_nothing_is_done_and_it_is_said(cluster):
     place_with_key(leader)
     for node in others:
         node.kill9()
-    refused = survivor.post("/orders", json=order_body())
-    assert refused.status_code == 503, refused.text
+    rejected = survivor.post("/orders", json=order_body())
+    assert rejected.status_code == 503, rejected.text
     read = survivor.get("/orders")
     assert read.status_code == 503 and "majority" in read.json()["detail"]
     await_status(survivor, lambda status: not status["leader"] and not survivor.is_ready(), "it has no leader, and is not ready")
@@ -151,18 +151,18 @@ def test_a_group_that_is_deleted_without_a_majority_is_not_said_to_be_kept(clust
     assert leader.post("/events/acknowledgements", json={"group": "billing", "receipt": receipt}).status_code == 204
     for node in followers:
         node.pause()
-    refused = leader.delete("/actuator/groups/billing")
+    rejected = leader.delete("/actuator/groups/billing")
     for node in followers:
         node.resume()
-    assert refused.status_code == 503
-    assert refused.json()["outcome"] == "unknown" or "billing" in answered(lambda: leader.get("/actuator/groups")).text
+    assert rejected.status_code == 503
+    assert rejected.json()["outcome"] == "unknown" or "billing" in answered(lambda: leader.get("/actuator/groups")).text
 
 
 def test_an_empty_node_that_joins_nobody_begins_no_cluster(tmp_path):
     node = Cluster(tmp_path).nodes["n1"]
     del node.settings["cluster.join"]
     for _ in range(2):  # the first start leaves empty files
-        assert "cluster.join is not set" in node.refusal()
+        assert "cluster.join is not set" in node.startup_error()
 
 
 @pytest.mark.parametrize("leads", [True, False], ids=["leader", "follower"])
@@ -193,7 +193,7 @@ def test_a_node_that_lost_its_disk_comes_back_as_a_new_one(cluster, phone):
 
 
 @pytest.mark.parametrize("before, after", [(1, 3), (3, 1), (3, 2), (3, 5)])
-def test_another_number_of_shards_is_refused_and_changes_nothing(tmp_path, request, before, after):
+def test_another_number_of_shards_is_rejected_and_changes_nothing(tmp_path, request, before, after):
     cluster = Cluster(tmp_path, settings={"cluster.shards": before})
     request.addfinalizer(cluster.end)
     node = cluster.start().nodes["n1"]
@@ -226,15 +226,15 @@ def test_a_new_node_that_would_store_data_differently_joins_once_that_is_correct
 
 
 def test_who_has_no_certificate_of_the_cluster_does_not_join(cluster, tmp_path):
-    stranger = Cluster(tmp_path / "others").nodes["n2"]
-    stranger.settings["cluster.join"] = cluster.nodes["n1"].settings["cluster.listen"]
-    stranger.launch()
+    foreign_node = Cluster(tmp_path / "others").nodes["n2"]
+    foreign_node.settings["cluster.join"] = cluster.nodes["n1"].settings["cluster.listen"]
+    foreign_node.launch()
     try:
-        await_log(stranger, "certificate")
-        assert not stranger.is_ready()
+        await_log(foreign_node, "certificate")
+        assert not foreign_node.is_ready()
         assert set(cluster.roles(cluster.nodes["n1"])) == {"n1", "n2", "n3"}
     finally:
-        stranger.kill9()
+        foreign_node.kill9()
 
 
 def test_a_node_that_is_removed_while_it_is_down_joins_again_once_it_is_started(cluster):
@@ -335,9 +335,9 @@ def test_all_nodes_stay_ready_while_the_lead_is_handed_over(cluster, phone):
 def test_behind_haproxy_each_order_with_a_key_is_stored_once_during_a_rolling_restart(tmp_path):
     def place_twice():
         key = {"Idempotency-Key": str(uuid.uuid4())}
-        number = place(site, "01012345678", headers=key)
-        assert place(site, "01012345678", headers=key) == number
-        return number
+        order_id = place(site, "01012345678", headers=key)
+        assert place(site, "01012345678", headers=key) == order_id
+        return order_id
 
     site = BalancedCluster(tmp_path, "cafeteria")
     try:

@@ -27,7 +27,7 @@ def lose(*nodes):
         shutil.rmtree(node.data, ignore_errors=True)
 
 
-def refusal_without_serving(node, path):
+def rejection_without_serving(node, path):
     """Launches the node, and reads from it until it exits. Returns what it has printed."""
     def has_exited():
         for asked in (path, "/actuator/health/readiness"):
@@ -62,7 +62,7 @@ def test_a_microservice_that_lacks_its_restored_directory_does_not_serve_and_can
         system.gateway.launch()
         system.nodes[other].launch()
         empty = system.nodes[missing]
-        assert NOT_CURRENT + "it is empty" in empty.refusal()
+        assert NOT_CURRENT + "it is empty" in empty.startup_error()
 
         lose(empty)
         shutil.move(tmp_path / "restored" / missing, empty.data)
@@ -70,7 +70,7 @@ def test_a_microservice_that_lacks_its_restored_directory_does_not_serve_and_can
         check_sells(system, 1)
 
 
-def test_data_from_before_a_restore_or_from_another_one_are_refused_while_the_others_run(tmp_path):
+def test_data_from_before_a_restore_or_from_another_one_are_rejected_while_the_others_run(tmp_path):
     with two_microservices(tmp_path / "split").start() as system:
         payment = system.nodes["payment"]
         place_with_key(system.gateway)
@@ -90,8 +90,8 @@ def test_data_from_before_a_restore_or_from_another_one_are_refused_while_the_ot
         run_ok("recover", "--data", tmp_path / "recovered", "--from", tmp_path / "backup", "--shard", "payment", "--yes")
         for foreign in ("before", "another/payment", "recovered"):
             shutil.move(tmp_path / foreign, payment.data)
-            said = refusal_without_serving(payment, "/payments/1")
-            assert NOT_CURRENT in said and "of another history" in said, foreign
+            said = rejection_without_serving(payment, "/payments/1")
+            assert NOT_CURRENT in said and "of another timeline" in said, foreign
             lose(payment)
 
         shutil.move(tmp_path / "current", payment.data)
@@ -120,7 +120,7 @@ def test_a_reverted_node_of_a_sharded_cluster_is_not_read_and_does_not_write_the
         shutil.move(tmp_path / "snapshot", n3.data)
         objects = set(place.glob("*/shard-2/*/*"))
         assert objects
-        said = refusal_without_serving(n3, f"/orders/{lost}")
+        said = rejection_without_serving(n3, f"/orders/{lost}")
         assert NOT_CURRENT in said and "has gone back in time" in said
         assert set(place.glob("*/shard-2/*/*")) == objects
 
@@ -143,14 +143,14 @@ def test_a_reverted_microservice_with_several_replicas_is_not_read(tmp_path):
             shutil.move(node.directory / "snapshot", node.data)
             node.launch()
 
-        def is_refused():
+        def is_rejected():
             for node in nodes:
                 try:
                     assert requests.get(f"{node.base}/payments/{lost}").status_code == 503
                 except requests.ConnectionError:
                     pass
             return any(NOT_CURRENT in node.tail() for node in nodes)
-        wait_until(is_refused, "the refusal", pause_s=0.001)
+        wait_until(is_rejected, "the rejection", pause_s=0.001)
 
 
 def test_a_dead_microservice_does_not_keep_another_from_starting(tmp_path):
@@ -163,7 +163,7 @@ def test_a_dead_microservice_does_not_keep_another_from_starting(tmp_path):
         assert answered(lambda: payment.get(f"/payments/{order}")).status_code == 200
 
 
-@pytest.mark.parametrize("options", [["--shards", 2], ["--microservices", "order+sale+drink+customercenter", "--shards", 2, "--set", "cluster.spareMicroservices=0"]])
+@pytest.mark.parametrize("options", [["--shards", 2], ["--microservices", "order+sale+drink+customercenter", "--shards", 2, "--set", "cluster.reservedShardRanges=0"]])
 def test_a_restore_that_is_killed_at_any_step_leaves_nothing_that_starts_and_can_be_repeated(tmp_path, make_node, options):
     library = tmp_path / "killed_at_rename.so"
     subprocess.run(["cc", "-shared", "-fPIC", "-o", library, REPOSITORY / "tests/support/killed_at_rename.c"], check=True)
@@ -179,7 +179,7 @@ def test_a_restore_that_is_killed_at_any_step_leaves_nothing_that_starts_and_can
         if done.returncode != -signal.SIGKILL:
             break
         for node.data in (target, target / "order", target / "payment"):
-            assert NOT_CURRENT + "it is from a restore that was not finished" in node.refusal(), step
+            assert NOT_CURRENT + "it is from a restore that was not finished" in node.startup_error(), step
         for microservice in (target / "order", target / "payment"):  # an operator might move it away
             shards = {file.parent.name for name in ("data.mdb", "no-replica") for file in microservice.glob(f"shard-*/{name}")}
             assert not microservice.exists() or len(shards) == 5, step

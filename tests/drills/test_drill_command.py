@@ -70,12 +70,12 @@ def test_passes(tmp_path, name, measurements, system):
     if name == "breaker":
         assert len(re.findall(r"^Accepted from .* % of the capacity of", done.stdout, re.MULTILINE)) == len(overload["customers"])
         assert f"pause for up to {overload['pauseMsMax']} ms" in done.stdout and overload.get("originalLoad", "") in done.stdout
-    partner = DEFINITIONS[system].get("followUp", DEFINITIONS[system])["partner"]
+    participant = DEFINITIONS[system].get("followUp", DEFINITIONS[system])["participant"]
     if name == "scale":
-        assert re.findall(r"Adding the node \S+ to the microservice (\S+)", done.stdout) == [partner] * 4
+        assert re.findall(r"Adding the node \S+ to the microservice (\S+)", done.stdout) == [participant] * 4
     if name == "supervisor":
         restart, escalation = "restarts it after", "has exceeded"
-        assert re.findall(f"(\\S+) ended: (\\S+) ({restart}|{escalation})", done.stdout.replace(f"{partner}/", "")) == [
+        assert re.findall(f"(\\S+) ended: (\\S+) ({restart}|{escalation})", done.stdout.replace(f"{participant}/", "")) == [
             ("partition-0", "bulkhead", restart), ("bulkhead", "supervisor", restart), ("supervisor", "root", restart),
             *[("partition-0", "bulkhead", restart)] * 3, ("partition-0", "bulkhead", escalation), ("bulkhead", "supervisor", restart)]
         assert re.findall("did not return|crashed with SIGSEGV", done.stdout) == ["did not return", "crashed with SIGSEGV"]

@@ -1,7 +1,7 @@
 """An operator settles what a microservice has lost."""
 
 from cluster import back_up
-from crema import books_balance, run, run_ok
+from crema import assert_invariants_hold, run, run_ok
 from losses import lost_payments, open_items
 
 
@@ -17,7 +17,7 @@ def test_a_loss_is_written_off_and_that_survives_a_restore(tmp_path):
 
         assert open_items(gateway)[ids[0]]["lostBy"] == "the microservice 'payment'"
         assert all(name in losses("list").stdout for name in ids)
-        assert f"survives: {ids[0]} Ordered " in losses("list").stdout and '"amt":' in losses("list").stdout
+        assert f"surviving event: {ids[0]} Ordered " in losses("list").stdout and '"amt":' in losses("list").stdout
         assert len(gateway.get("/actuator/losses").json()["open"]) == 3, "each shard has an item that fences it, but the list has it once"
         order = "/orders/" + ids[0].split("/")[1]
         fenced = gateway.patch(order, json={"status": "OrderCanceled"})
@@ -29,15 +29,15 @@ def test_a_loss_is_written_off_and_that_survives_a_restore(tmp_path):
         back_up(gateway, tmp_path / "open")
         assert "crema losses list" in verify(tmp_path / "open").stdout
 
-        refused = losses("resolve", ids[0])
-        assert refused.returncode == 1 and "does not balance" in refused.stderr, refused.stderr
+        rejected = losses("resolve", ids[0])
+        assert rejected.returncode == 1 and "is violated" in rejected.stderr, rejected.stderr
         assert losses("write-off", ids[0]).returncode == 2
         assert losses("write-off", ids[0], "--reason", "Paid in cash").stdout == "1 item written off.\n"
         assert losses("write-off", "--all", "--reason", "A lost disk").stdout == "2 items written off.\n"
 
         listed = losses("list").stdout
         assert "There are no open items." in listed and "Paid in cash" in listed
-        assert books_balance(gateway)["payments"]["writtenOff"] == {"numbers": 3, "difference": 3}
+        assert assert_invariants_hold(gateway)["payments"]["writtenOff"] == {"ids": 3, "difference": 3}
         assert "losses" not in payment.get("/actuator/health").text
         back_up(gateway, tmp_path / "settled")
     assert verify(tmp_path / "settled").returncode == 0

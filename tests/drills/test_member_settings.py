@@ -24,7 +24,7 @@ def cluster(tmp_path, people):
     made.end()
 
 
-def refusal_of(node):
+def rejection_of(node):
     assert node.wait_for_exit() == 1
     return node.tail(1)
 
@@ -33,23 +33,23 @@ def differences(status):
     return [problem for problem in status["problems"] if ", but " in problem]
 
 
-def test_a_node_without_sign_in_is_refused_whenever_it_starts(cluster):
+def test_a_node_without_sign_in_is_rejected_whenever_it_starts(cluster):
     n1, n2, n3 = cluster.nodes.values()
     keys = n3.settings.pop("security.keysFile")
     n3.launch()
     await_status(n3)
     n1.launch()
-    assert "sign-in is not required here, but required on n1" in refusal_of(n3)
+    assert "sign-in is not required here, but required on n1" in rejection_of(n3)
 
     n1.kill9()
     n3.settings["security.keysFile"] = keys
     cluster.start().end()
     del n3.settings["security.keysFile"]
-    assert "sign-in is not required here, but required at its last start" in refusal_of(n3.launch())
+    assert "sign-in is not required here, but required at its last start" in rejection_of(n3.launch())
 
     n1.launch(), n2.launch()
     shutil.rmtree(n3.data)
-    assert refusal_of(n3.launch()).endswith("set cluster.allowOpen=sign-in")
+    assert rejection_of(n3.launch()).endswith("set cluster.allowOpen=sign-in")
     n1.await_ready()
 
 

@@ -9,10 +9,10 @@ import pytest
 
 from clients import Clients
 from cluster import await_status, back_up, insist, place_with_key
-from crema import all_events, barrier, books_balance, drink_of, order_body, place, run, run_ok, set_status, total, wait_until
+from crema import all_events, barrier, assert_invariants_hold, drink_of, order_body, place, run, run_ok, set_status, total, wait_until
 from microservices import Microservices
 from pending_order import SETTINGS as PATIENT
-from pending_order import STOCK, holds, pending_order, stock
+from pending_order import STOCK, locks, pending_order, stock
 from siege import await_orders, under_siege
 
 
@@ -41,8 +41,8 @@ def revive(system, name):
 
 
 def check_orders(node):
-    """Each order has its payment, its drink and its page, and the books balance."""
-    books_balance(node)
+    """Each order has its payment, its drink and its page, and the invariants hold."""
+    assert_invariants_hold(node)
     assert len({total(node, collection) for collection in ("orders", "payments", "drinks", "mypages")}) == 1
 
 
@@ -59,8 +59,8 @@ def test_the_loss_of_a_process_costs_only_what_needs_it(make_system):
     kill(system, "drink")
     assert place(door) == 2
     await_text(door, "/mypages/2", "Ordered")
-    for refused in (door.get("/drinks"), door.get("/drinks/1"), set_status(door, "/drinks/1", "Receipted")):
-        assert refused.status_code == 503 and "microservice 'drink'" in refused.json()["detail"]
+    for rejected in (door.get("/drinks"), door.get("/drinks/1"), set_status(door, "/drinks/1", "Receipted")):
+        assert rejected.status_code == 503 and "microservice 'drink'" in rejected.json()["detail"]
     assert door.get("/orders/2/trace").json()["complete"] is False
     revive(system, "drink")
 
@@ -70,13 +70,13 @@ def test_the_loss_of_a_process_costs_only_what_needs_it(make_system):
     await_text(door, "/events?group=billing&context=order", '"id":3')
     revive(system, "customercenter")
 
-    for partner in ("payment", "sale"):
-        kill(system, partner)
-        refused = door.post("/orders", json=order_body())
-        assert refused.status_code == 503 and f"microservice '{partner}'" in refused.json()["detail"]
-        assert door.get("/actuator/circuitbreakers").json()["circuitBreakers"][partner]["state"] == "OPEN"
+    for participant in ("payment", "sale"):
+        kill(system, participant)
+        rejected = door.post("/orders", json=order_body())
+        assert rejected.status_code == 503 and f"microservice '{participant}'" in rejected.json()["detail"]
+        assert door.get("/actuator/circuitbreakers").json()["circuitBreakers"][participant]["state"] == "OPEN"
         assert door.get("/orders/1").status_code == 200
-        revive(system, partner)
+        revive(system, participant)
         place(door)
 
     door.kill9()
@@ -89,8 +89,8 @@ def test_a_stream_from_the_end_has_no_old_event_while_another_microservice_is_do
     system = make_system().start()
     door = system.gateway
     kill(system, "drink")
-    number = place(door)
-    for path in ("/events?context=order&from=end", f"/orders/{number}/events?from=end"):
+    order_id = place(door)
+    for path in ("/events?context=order&from=end", f"/orders/{order_id}/events?from=end"):
         wait_until(lambda: (answer := door.get(path)).ok and "Ordered" not in answer.text, f"the end of {path}")
 
 
@@ -111,8 +111,8 @@ def test_a_partial_stream_goes_on_without_a_microservice_and_has_each_event_once
     def follow(node, start):
         return node.lines(f"/events?follow=true&from={start}", headers=partial)
 
-    def is_event(kind, number):
-        return lambda line: (line.get("eventType"), line.get("id")) == (kind, number)
+    def is_event(kind, order_id):
+        return lambda line: (line.get("eventType"), line.get("id")) == (kind, order_id)
 
     def offsets(lines):
         return sorted(line["offset"] for line in lines if "eventType" in line)
@@ -123,8 +123,8 @@ def test_a_partial_stream_goes_on_without_a_microservice_and_has_each_event_once
     of_staying += read_until(stays, lambda line: line.get("missingShards") == [shard])  # no commit wakes it
     assert of_staying[-1]["detail"] == "The microservice 'drink' is unavailable."
     for path, headers in (("/events", {}), ("/events?context=drink", partial), ("/drinks/1", {})):
-        refused = door.get(path, headers=headers)
-        assert (refused.status_code, refused.headers["Crema-Missing-Shards"]) == (503, str(shard))
+        rejected = door.get(path, headers=headers)
+        assert (rejected.status_code, rejected.headers["Crema-Missing-Shards"]) == (503, str(shard))
 
     before = offsets(of_staying)
     end = door.get("/events?from=end", headers=partial).headers["Crema-From"]
@@ -152,7 +152,7 @@ def test_a_partial_stream_goes_on_without_a_microservice_and_has_each_event_once
     assert sorted(json.loads(line)["id"] for line in late) == [1, 2, 3]  # that reader began while drink was down
 
 
-def test_each_payment_is_recorded_or_dropped_when_order_dies_in_its_chains(make_system):
+def test_each_payment_is_recorded_or_dropped_when_order_dies_in_its_transactions(make_system):
     system = make_system().start()
     door = system.gateway
 
@@ -169,7 +169,7 @@ def test_each_payment_is_recorded_or_dropped_when_order_dies_in_its_chains(make_
     assert all(door.get(accepted).status_code == 200 for accepted in clients.results)
 
 
-def test_the_loss_of_a_process_with_a_root_holds_its_partners_until_it_is_back(make_system):
+def test_the_loss_of_a_process_with_a_coordinator_locks_its_participants_until_it_is_back(make_system):
     system = make_system(system="breakfast", settings=PATIENT).start()
     door, catalog = system.gateway, system.nodes["foodCatalog"]
     shard_of = {m["name"]: m["shards"][0] for m in system.status(door)["microservices"]}
@@ -178,24 +178,24 @@ def test_the_loss_of_a_process_with_a_root_holds_its_partners_until_it_is_back(m
     catalog.kill9()
     catalog.start()
 
-    def held_stock():
-        return [(h["root"], h["state"]) for h in holds(door) if h["aggregate"] == "foodCatalog/1"]
+    def locked_stock():
+        return [(h["coordinator"], h["state"]) for h in locks(door) if h["aggregate"] == "foodCatalog/1"]
 
-    wait_until(lambda: held_stock() == [("order/1", "waiting for another shard")], "the recovered step")
+    wait_until(lambda: locked_stock() == [("order/1", "waiting for another shard")], "the recovered step")
     assert stock(door) == STOCK
     revive(system, "order")
     barrier(door)
-    assert holds(door) == []
+    assert locks(door) == []
     assert (total(door, "orders"), total(door, "pays"), stock(door)) == (0, 0, STOCK)
     assert door.patch("/foodCatalogs/1", json={"stock": 50}).status_code == 200
 
 
-def test_a_planned_stop_of_a_process_with_a_root_releases_its_partners(make_system):
+def test_a_planned_stop_of_a_process_with_a_coordinator_releases_its_participants(make_system):
     system = make_system(system="breakfast", settings=PATIENT).start()
     door = system.gateway
     [shard_of_pay] = next(m["shards"] for m in system.status(door)["microservices"] if m["name"] == "pay")
     with pending_order(door, shard_of_pay) as order:
-        assert "foodCatalog/1" in [h["aggregate"] for h in holds(door)]
+        assert "foodCatalog/1" in [h["aggregate"] for h in locks(door)]
         system.nodes["order"].stop()
         assert door.patch("/foodCatalogs/1", json={"stock": 50}).status_code == 200
         system.nodes["order"].start()
@@ -213,7 +213,7 @@ def test_a_microservice_with_replicas_is_restarted_and_no_request_fails(make_sys
     check_orders(system.gateway)
 
 
-@pytest.mark.parametrize("name", ["order", "payment", "customercenter"])  # a root, a partner, and views
+@pytest.mark.parametrize("name", ["order", "payment", "customercenter"])  # a coordinator, a participant, and views
 def test_siege_notices_no_restart_of_a_single_node(make_system, tmp_path, name):
     system = make_system().start()
     door = system.gateway
@@ -250,7 +250,7 @@ def test_a_node_that_stays_stopped_is_awaited_only_for_the_request_timeout(make_
     place(door)
     system.nodes["payment"].stop()
     assert door.post("/orders", json=order_body()).status_code in (503, 504)
-    wait_until(lambda: "microservice 'payment' does not answer" in door.post("/orders", json=order_body()).text, "a refusal")
+    wait_until(lambda: "microservice 'payment' does not answer" in door.post("/orders", json=order_body()).text, "a rejection")
     began = time.monotonic()
     assert (door.post("/orders", json=order_body()).status_code, door.get("/payments/1").status_code) == (503, 503)
     assert time.monotonic() - began < 1
@@ -293,19 +293,19 @@ def test_a_microservice_grows_to_three_nodes_and_shrinks_and_no_request_fails(ma
 
 def test_a_restore_turns_one_process_into_microservices_and_back(make_system, make_node, tmp_path):
     whole = make_node()
-    numbers = [place(whole) for _ in range(5)]
+    order_ids = [place(whole) for _ in range(5)]
     back_up(whole, tmp_path / "of-whole")
     run_ok("restore", tmp_path / "of-whole", "--data", tmp_path / "restored", "--microservices", "each", "--shards", 1,
-           "--set", "cluster.spareMicroservices=0")
+           "--set", "cluster.reservedShardRanges=0")
 
     system = make_system()
     for name, node in system.nodes.items():
         if name != "gateway":
             (tmp_path / "restored" / name).rename(node.data)
     door = system.start().gateway
-    assert set_status(door, f"/orders/{numbers[0]}", "OrderCanceled").status_code == 200
+    assert set_status(door, f"/orders/{order_ids[0]}", "OrderCanceled").status_code == 200
     barrier(door)
-    assert door.get(f"/mypages/{numbers[0]}").json()["status"] == "OrderCanceled"
+    assert door.get(f"/mypages/{order_ids[0]}").json()["status"] == "OrderCanceled"
     assert place(door) == 6
     check_orders(door)
     back_up(door, tmp_path / "of-split")
@@ -328,10 +328,10 @@ def test_a_restore_turns_one_process_into_microservices_and_back(make_system, ma
     (["--contexts", "order", "--set", "cluster.microservices=order+sale,payment+sale"], "'sale' is named twice"),
     (["--contexts", "none", "--set", "cluster.microservices=order+payment+sale+drink+customercenter"], "all contexts would be in one"),
     (["--contexts", "order", "--set", "cluster.shards=11"], "can have 10 at most"),
-    (["--contexts", "order", "--set", "cluster.addedMicroservices=drink,sale"], "more than cluster.spareMicroservices allows"),
+    (["--contexts", "order", "--set", "cluster.addedMicroservices=drink,sale"], "more than cluster.reservedShardRanges allows"),
     (["--set", "cluster.microservices=order+sale"], "cluster.contexts is not"),
 ])
-def test_a_wrong_split_is_refused_with_its_fix(tmp_path, settings, says):
+def test_a_wrong_split_is_rejected_with_its_fix(tmp_path, settings, says):
     told = run("serve", "--data", tmp_path / "data", "--node", "n", "--join", "127.0.0.1:1", *settings)
     assert told.returncode != 0 and says in told.stderr, told.stderr
     assert not (tmp_path / "data").exists()

@@ -14,13 +14,13 @@ def recover(node, *options):
 
 
 def test_a_damaged_data_file_is_replaced_by_its_own_backup_and_by_no_other(make_node, tmp_path):
-    node, stranger = make_node(), make_node()
+    node, foreign_node = make_node(), make_node()
     place(node, "01055555555")
     back_up(node, tmp_path / "own")
-    back_up(stranger, tmp_path / "other")
+    back_up(foreign_node, tmp_path / "other")
     assert "Another process" in recover(node).stderr
     node.stop()
-    assert "is of another history" in recover(node, "--from", tmp_path / "other").stderr
+    assert "is of another timeline" in recover(node, "--from", tmp_path / "other").stderr
     data = node.data / "shard-0" / "data.mdb"
     data.write_bytes(data.read_bytes().replace(b"01055555555", b"01055555554"))
     assert "crema restore --replay" in recover(node).stderr
@@ -53,7 +53,7 @@ def test_one_reverted_shard_comes_back_from_the_continuous_backup_which_then_goe
     node.stop()
     for name in ("shard-1", "log"):  # the log has the later commits, too
         shutil.rmtree(node.data / name)
-    assert "add --shard 1" in recover(node, "--shard", 2).stderr
+    assert "recover this shard too with --shard 1" in recover(node, "--shard", 2).stderr
     shutil.move(tmp_path / "snapshot", node.data / "shard-1")
     said = recover(node, "--shard", 1, "--from", tmp_path / "backup")
     assert "keeps: what the backup has" in said.stdout and "shard 0" not in said.stdout, said
@@ -82,7 +82,7 @@ def test_the_directory_remembers_its_backup_and_does_not_go_on_without_it_unaske
     assert not (node.data / "shard-0" / "replaced").exists()
     (tmp_path / "unmounted").rename(backup)
     assert f"backup at {backup}. It may have more" in run("recover", "--data", node.data, "--set", "backup.url=").stdout
-    assert "neither the directory nor the backup has" in recover(node, "--earlier-history").stderr
+    assert "neither the directory nor the backup has" in recover(node, "--earlier-timeline").stderr
     assert "keeps: what the backup has" in recover(node).stdout
     assert orders_of(node.start()) == {"01011111111"}
 
@@ -106,10 +106,10 @@ def test_a_second_attempt_takes_the_better_source_unasked_only_if_that_loses_no_
     place_and_back_up(node.start(), *since)
     node.stop()
     said, orders = attempt()
-    assert "add --earlier-history" in said and orders == since
-    assert attempt("--earlier-history")[1] == before
-    assert attempt("--earlier-history")[1] == since
-    run_ok("restore", backup, "--dry-run")  # the last history has replaced all others
+    assert "add --earlier-timeline" in said and orders == since
+    assert attempt("--earlier-timeline")[1] == before
+    assert attempt("--earlier-timeline")[1] == since
+    run_ok("restore", backup, "--dry-run")  # the last timeline has replaced all others
 
     shutil.rmtree(node.data)
     assert "from before that recovery" in recover(node, "--from", tmp_path / "without a new order").stdout
@@ -127,7 +127,7 @@ def test_a_recovery_does_not_undo_a_restore(make_node, tmp_path):
     run_ok("restore", tmp_path / "restored", "--data", node.data)
     node.start().stop()
     said = run("recover", "--data", node.data, "--from", tmp_path / "later").stdout
-    assert said.count("keeps: what this directory has") == 2 and "given up" not in said
+    assert said.count("keeps: what this directory has") == 2 and "discarded" not in said
     (node.data / "shard-1" / "data.mdb").write_bytes(b"")
     assert "have been restored since" in recover(node, "--from", tmp_path / "later").stderr
     assert not list(node.data.glob("*/replaced"))

@@ -9,7 +9,7 @@ import pytest
 
 from clients import Clients
 from cluster import Cluster, answered, await_status, back_up, insist, place_with_key
-from crema import all_events, all_rows, barrier, books_balance, order_body, place, run, run_ok, set_status, total, wait_until
+from crema import all_events, all_rows, barrier, assert_invariants_hold, order_body, place, run, run_ok, set_status, total, wait_until
 
 FIVE = ["n1", "n2", "n3", "n4", "n5"]
 PHONES = [f"010{n:08}" for n in range(12)]
@@ -60,7 +60,7 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     following = empty.lines("/events?follow=true")
     orders = [place_with_key(node, phone) for phone, node in zip(PHONES, itertools.cycle(nodes))]
     assert set_status(empty, f"/orders/{orders[0]}", "OrderCanceled").status_code == 200
-    books_balance(empty)
+    assert_invariants_hold(empty)
 
     def seen(node, path, **headers):
         answer = answered(lambda: node.get(path, headers={"Host": "localhost", **headers}))
@@ -96,8 +96,8 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     # One node's directory does not contain all shards.
     nodes[0].stop()
     assert "shard-1: on other nodes" in run("verify", "--data", nodes[0].data).stdout
-    refused = run("restore", nodes[0].data, "--data", tmp_path / "half")
-    assert refused.returncode != 0 and "shard-1 has no data" in refused.stderr, refused.stderr
+    rejected = run("restore", nodes[0].data, "--data", tmp_path / "half")
+    assert rejected.returncode != 0 and "shard-1 has no data" in rejected.stderr, rejected.stderr
 
     # Copying the missing shard from another node completes it.
     nodes[2].stop()
@@ -151,8 +151,8 @@ def test_replicas_move_while_orders_go_on(make_cluster):
         remove(n3, "n5")
         cluster.wait_for_members(FIVE[:4])
         have({0, 2, 3}, {0, 1, 3}, {0, 1, 2}, {1, 2, 3})
-    assert {f"/orders/{number}" for number, _ in all_rows(n4, "orders")} == set(customers.results)
-    books_balance(n2)
+    assert {f"/orders/{row_id}" for row_id, _ in all_rows(n4, "orders")} == set(customers.results)
+    assert_invariants_hold(n2)
 
 
 def test_the_number_of_replicas_changes_by_restarting_one_node_after_the_other(make_cluster):
@@ -164,7 +164,7 @@ def test_the_number_of_replicas_changes_by_restarting_one_node_after_the_other(m
             node.restart()
             orders += [place(node, phone) for phone in PHONES[:4]]
         await_shards(nodes, *shards)
-    assert sorted(number for number, _ in all_rows(nodes[0], "orders")) == sorted(orders)
+    assert sorted(row_id for row_id, _ in all_rows(nodes[0], "orders")) == sorted(orders)
 
 
 def test_nodes_without_a_shard_do_not_begin_it_again(make_cluster):
@@ -184,7 +184,7 @@ def test_nodes_without_a_shard_do_not_begin_it_again(make_cluster):
     assert await_status(n1)["shards"][2]["leader"] == ""
     n3.start()
     barrier(n2)  # all shards answer
-    assert sorted(number for number, _ in all_rows(n2, "orders")) == sorted(orders)
+    assert sorted(row_id for row_id, _ in all_rows(n2, "orders")) == sorted(orders)
 
 
 def test_a_node_that_lost_its_disk_gets_its_shards_again(make_cluster):
@@ -199,4 +199,4 @@ def test_a_node_that_lost_its_disk_gets_its_shards_again(make_cluster):
     n2.kill9()  # so that n1 is needed
     answered(lambda: n1.get("/orders"))  # all shards have a leader again
     orders += [place(n1, phone) for phone in PHONES]
-    assert sorted(number for number, _ in all_rows(n1, "orders")) == sorted(orders)
+    assert sorted(row_id for row_id, _ in all_rows(n1, "orders")) == sorted(orders)

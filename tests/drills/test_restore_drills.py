@@ -9,7 +9,7 @@ import uuid
 import pytest
 
 from cluster import Cluster, answered, await_status, back_up, place_with_key
-from crema import await_backup, barrier, books_balance, id_of, order_body, run, run_ok, wait_until
+from crema import await_backup, barrier, assert_invariants_hold, id_of, order_body, run, run_ok, wait_until
 from losses import await_open_items
 from lost_changes import reverting
 from microservices import Microservices
@@ -54,7 +54,7 @@ def recover(node, *options):
 
 
 def last_words(node):
-    """Of a node that refuses to serve."""
+    """Of a node that does not serve."""
     assert node.launch().wait_for_exit() != 0
     return node.tail()
 
@@ -63,12 +63,12 @@ def write_off(door):
     """Returns the aggregates of the open items."""
     items = await_open_items(door).values()
     run_ok("losses", "write-off", "--all", "--reason", "a test", "--url", door.base)
-    books_balance(door)
+    assert_invariants_hold(door)
     return {name for item in items for name in item["aggregates"]}
 
 
 def place_again(door, phone=None):
-    """A recovered shard refuses requests until the others have answered it."""
+    """A recovered shard rejects requests until the others have answered it."""
     phone = phone or f"0109{next(NEW_CUSTOMERS):07}"  # the sale of an earlier customer may be fenced
     key = {"Idempotency-Key": str(uuid.uuid4())}
     answer = answered(lambda: door.post("/orders", json=order_body(phone), headers=key))
@@ -99,7 +99,7 @@ def test_empty_microservices_restore_themselves(tmp_path, place):
             shutil.rmtree(node.data)
         assert place_with_key(system.start().gateway) not in orders
         check_totals(system.gateway, 4, "orders", "payments", "drinks", "mypages")
-        books_balance(system.gateway)
+        assert_invariants_hold(system.gateway)
         wait_until(lambda: not list(tmp_path.glob("split/*/*/.restore")), "the removal of the other shards' data")
         verify(system.gateway, tmp_path / "copy")
 
@@ -114,7 +114,7 @@ def test_a_lost_microservice_gets_again_what_the_others_have_sent_it(tmp_path, p
             for _ in range(2):
                 place_with_key(door)
             check_totals(door, 3, "drinks")
-            books_balance(door)
+            assert_invariants_hold(door)
             lose(drink)
         place_with_key(door)
         await_backups(system)
@@ -124,7 +124,7 @@ def test_a_lost_microservice_gets_again_what_the_others_have_sent_it(tmp_path, p
         drink.start()
         system.wait_until_whole()
         await_repair(door, 4, "orders", "drinks", "mypages")
-        books_balance(door)
+        assert_invariants_hold(door)
         verify(door, tmp_path / "copy")
         await_backups(system)
     whole = make_node({"backup.url": place})
@@ -132,7 +132,7 @@ def test_a_lost_microservice_gets_again_what_the_others_have_sent_it(tmp_path, p
 
 
 def test_what_a_lost_microservice_had_caused_is_listed_and_leaves_the_views(tmp_path, place):
-    with Microservices(tmp_path / "split", settings={"backup.url": place, "books.pendingSeconds": 1}).start() as system:
+    with Microservices(tmp_path / "split", settings={"backup.url": place, "invariants.pendingSeconds": 1}).start() as system:
         door, order = system.gateway, system.nodes["order"]
         place_with_key(door)
         check_totals(door, 1, "drinks", "mypages")
@@ -140,7 +140,7 @@ def test_what_a_lost_microservice_had_caused_is_listed_and_leaves_the_views(tmp_
         with backup_held_back(next(place.glob("*/shard-3"))):
             lost = place_with_key(door)
             check_totals(door, 2, "drinks", "mypages")
-            books_balance(door)
+            assert_invariants_hold(door)
             lose(order)
         await_backups(system)
         recover(order, "--from", place, "--shard", "order")
@@ -236,7 +236,7 @@ def test_the_other_microservices_keep_their_directories_when_the_coordination_sh
         system.wait_until_whole()
         place_again(door)
         check_totals(door, 2, "orders", "payments")
-        assert len({answered(lambda: node.get("/events", params={"from": "end"})).headers["Crema-History"] for node in system.running()}) == 1
+        assert len({answered(lambda: node.get("/events", params={"from": "end"})).headers["Crema-Timeline"] for node in system.running()}) == 1
 
 
 def test_the_last_node_of_a_microservice_goes_on_alone(tmp_path):
@@ -249,11 +249,11 @@ def test_the_last_node_of_a_microservice_goes_on_alone(tmp_path):
         others = [system.nodes[name] for name in ("payment-2", "payment-3")]
         for node in others:
             node.kill9()
-        folder = re.search(r"move all files out of (shard-\d) in its data directory", recover(survivor))[1]
+        folder = re.search(r"move all files out of (shard-\d) in that node's data directory", recover(survivor))[1]
         survivor.start()
         place_again(door)
         check_totals(door, 2, "orders", "payments")
-        books_balance(door)
+        assert_invariants_hold(door)
         for node in others:
             shutil.rmtree(node.data / folder)
             (node.data / folder).mkdir()
@@ -294,12 +294,12 @@ def test_a_lost_shard_returns_while_the_others_sell(tmp_path, place):
         n3.stop()
         await_backups(cluster)
         recover(n3, "--from", place, "--shard", 2)
-        assert "this directory has, whose history is the later one" in run("recover", "--from", place, "--data", n3.data).stdout
+        assert "this directory has, whose timeline is the later one" in run("recover", "--from", place, "--data", n3.data).stdout
         n3.start()
         cluster.wait_for_members(cluster.nodes)
         place_again(n1, phones[2])
         check_totals(n1, 14, "orders", "drinks", "mypages")
-        books_balance(n1)
+        assert_invariants_hold(n1)
 
 
 def test_a_restored_node_begins_its_cluster_under_the_usual_flags(tmp_path, place, make_node):

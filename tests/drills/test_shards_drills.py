@@ -13,7 +13,7 @@ import requests
 
 from clients import Clients
 from cluster import NAMES, Cluster, an_order_in_each_shard, answered, await_status, back_up, leader_of_three_shards, place_with_key
-from crema import all_events, all_rows, barrier, books_balance, drink_of, id_of, order_body, place, run, run_ok, set_status, total, wait_until
+from crema import all_events, all_rows, barrier, assert_invariants_hold, drink_of, id_of, order_body, place, run, run_ok, set_status, total, wait_until
 from erasure import files_with, forget
 
 PHONES = [f"010{n:08}" for n in range(6)]
@@ -56,7 +56,7 @@ def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_w
     alone = make_node()
     orders = [place(alone, phone, {"Idempotency-Key": f"{phone}-{n}"}) for n in range(4) for phone in PHONES]
     assert set_status(alone, f"/orders/{orders[0]}", "OrderCanceled").status_code == 200
-    books_balance(alone)
+    assert_invariants_hold(alone)
     before, sums = dict(all_rows(alone, "orders")), months(alone)
     alone.stop()
     restore(alone.data, tmp_path / "three", "--shards", "3")
@@ -64,16 +64,16 @@ def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_w
     cluster = cluster_with(tmp_path / "three", replicas)
     n1, n2, n3 = cluster.nodes.values()
     assert (n1.data / "lock").read_text() == str(n1.process.pid)
-    assert {number: row["status"] for number, row in all_rows(n2, "orders")} == {number: row["status"] for number, row in before.items()}
+    assert {row_id: row["status"] for row_id, row in all_rows(n2, "orders")} == {row_id: row["status"] for row_id, row in before.items()}
     assert months(n3) == sums
-    assert [n1.get(f"/orders/{number}").json()["status"] for number in orders] == [before[number]["status"] for number in orders]
+    assert [n1.get(f"/orders/{row_id}").json()["status"] for row_id in orders] == [before[row_id]["status"] for row_id in orders]
     # Retried orders are not duplicated, old orders can be changed, and new orders add to the same totals.
     again = n2.post("/orders", json=order_body(PHONES[1]), headers={"Idempotency-Key": f"{PHONES[1]}-0"})
     assert id_of(again.headers["Location"]) == orders[1] and total(n1, "orders") == len(orders)
     assert set_status(n3, f"/orders/{orders[2]}", "OrderCanceled").status_code == 200
     new = [place_with_key(node, phone) for node in (n1, n2, n3) for phone in PHONES]
     assert not set(new) & set(orders)
-    books_balance(n2)
+    assert_invariants_hold(n2)
     assert sum(months(n1).values()) == sum(sums.values()) + 1000 * (len(new) - 1)
 
     back_up(n3, tmp_path / "backup")
@@ -85,7 +85,7 @@ def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_w
     once_more.start()
     assert total(once_more, "orders") == len(orders) + len(new)
     assert len(all_events(once_more)) == happened
-    books_balance(once_more)
+    assert_invariants_hold(once_more)
 
 
 def test_a_backup_of_busy_shards_is_consistent(tmp_path):
@@ -115,32 +115,32 @@ def test_a_backup_of_busy_shards_is_consistent(tmp_path):
         with restored:
             restored.start()
             node.await_ready()
-            books_balance(node)
-            assert backups[backup] <= {number for number, _ in all_rows(node, "orders")}
+            assert_invariants_hold(node)
+            assert backups[backup] <= {row_id for row_id, _ in all_rows(node, "orders")}
             assert sum(months(node).values()) == 1000 * total(node, "orders")
             node.stop()
         run_ok("verify", "--data", node.data)
 
 
-def test_data_that_lack_a_shard_are_refused(tmp_path):
+def test_data_that_lack_a_shard_are_rejected(tmp_path):
     backup = tmp_path / "backup"
     with leader_of_three_shards(tmp_path, {}) as node:
         an_order_in_each_shard(node)
         back_up(node, backup)
         node.stop()
 
-    def refuses(why, *command):
+    def rejects(why, *command):
         said = run(*command)
         assert said.returncode != 0 and why in said.stderr, said
 
     for directory in (*backup.glob("*/shard-2"), node.data / "shard-2"):
         shutil.rmtree(directory)
-    refuses("shard-2 is missing", "verify", "--data", backup)
-    refuses("shard-2 is missing", "restore", backup, "--data", tmp_path / "restored")
+    rejects("shard-2 is missing", "verify", "--data", backup)
+    rejects("shard-2 is missing", "restore", backup, "--data", tmp_path / "restored")
     assert not list((tmp_path / "restored").glob("shard-*"))
-    refuses("shard-2 is missing", "verify", "--data", node.data)
-    refuses("has no data of shard 2", "recover", "--data", node.data, "--yes")
-    refuses("lacks shard-2", "serve", "--data", node.data, "--listen", "127.0.0.1:0", "--node", "n1", "--cluster-listen", "127.0.0.1:0",
+    rejects("shard-2 is missing", "verify", "--data", node.data)
+    rejects("has no data of shard 2", "recover", "--data", node.data, "--yes")
+    rejects("lacks shard-2", "serve", "--data", node.data, "--listen", "127.0.0.1:0", "--node", "n1", "--cluster-listen", "127.0.0.1:0",
             "--set", "cluster.tls=false", "--set", "cluster.shards=3")
 
 
@@ -213,7 +213,7 @@ def await_fault(node, kind, fired=0):
 def test_a_fault_of_the_journal_strikes_the_shard_that_it_is_for(tmp_path):
     with leader_of_three_shards(tmp_path, FAULTS) as node:
         slow = ("fault", "add", "journal", "--kind", "slow", "--delay", "1")
-        assert "0 to 2 is expected" in (refusal := operate(node, *slow, "--shard", 3, fails=True)) and "--shard" in refusal
+        assert "0 to 2 is expected" in (rejection := operate(node, *slow, "--shard", 3, fails=True)) and "--shard" in rejection
         for shard in range(3):
             assert f"crema fault clear 1 --shard {shard}" in operate(node, *slow, "--shard", shard)
         an_order_in_each_shard(node)
@@ -255,7 +255,7 @@ def test_dead_letters_of_several_shards_are_replayed_and_dropped(tmp_path):
         assert all((f"  {letter['id']}  " in dropped) == (letter["shard"] != 1) for letter in letters)
         assert drink_of(node, orders[1])
         assert listed(node, "deadletters") == []
-        assert {number % 3 for number, _ in all_rows(node, "drinks")} == {1}
+        assert {row_id % 3 for row_id, _ in all_rows(node, "drinks")} == {1}
 
 
 def test_a_drop_names_what_it_changed_and_the_shard_that_did_not_answer(tmp_path):
@@ -294,7 +294,7 @@ def test_a_fault_of_a_node_strikes_the_node_that_is_asked(tmp_path):
         assert n3.wait_for_exit() == -9 and n1.process.poll() is None
         await_status(n1, lambda status: status["nodes"][2]["connection"] == "DOWN", "n1 misses n3")
         # While a leader changes, the command fails for that reason instead.
-        wait_until(lambda: "1 of 3 voters would remain" in operate(n1, "cluster", "drain", "n2", fails=True), "the verdict")
+        wait_until(lambda: "1 of 3 voters would remain" in operate(n1, "cluster", "drain", "n2", fails=True), "the reason not to stop")
 
 
 def test_a_standalone_node_with_shards_loses_no_order_when_it_is_killed(make_node):
@@ -310,9 +310,9 @@ def test_a_standalone_node_with_shards_loses_no_order_when_it_is_killed(make_nod
             node.kill9()
         orders += clients.results
         node.start()
-    assert len(set(orders)) == len(orders) and {number % 3 for number in orders} == {0, 1, 2}
-    assert set(orders) <= {number for number, _ in all_rows(node, "orders")}
-    books_balance(node)
+    assert len(set(orders)) == len(orders) and {row_id % 3 for row_id in orders} == {0, 1, 2}
+    assert set(orders) <= {row_id for row_id, _ in all_rows(node, "orders")}
+    assert_invariants_hold(node)
     node.stop()
     assert run("verify", "--data", node.data).returncode == 0
 
@@ -326,8 +326,8 @@ def test_a_standalone_node_with_shards_is_restored_and_becomes_a_cluster(make_no
     assert total(restored.start(), "orders") == total(node, "orders")
     node.stop()
     last = cluster_with(node.data, 0).nodes["n3"]
-    assert all(drink_of(last, number) for number in orders)
-    books_balance(last)
+    assert all(drink_of(last, row_id) for row_id in orders)
+    assert_invariants_hold(last)
 
 
 def test_a_standalone_node_that_was_killed_becomes_a_cluster_with_all_its_orders(make_node, cluster_with):
@@ -360,7 +360,7 @@ def test_an_erasure_in_one_shard_leaves_nothing_in_the_shared_log(make_node):
     for phone in (gone, stays):
         set_status(node, f"/orders/{place(node, phone)}", "OrderCanceled")
     an_order_in_each_shard(node)
-    books_balance(node)
+    assert_invariants_hold(node)
     assert any(name.startswith("log/") for name in files_with(node.data, gone[3:]))
     forget(node, f"phoneNumber={gone}")
     assert files_with(node.data, gone[3:]) == set()
@@ -372,7 +372,7 @@ def test_an_erasure_in_one_shard_leaves_nothing_in_the_shared_log(make_node):
 @pytest.mark.parametrize("in_cluster", [False, True])
 def test_a_shard_whose_commit_hangs_does_not_hold_up_the_others(make_node, tmp_path, in_cluster):
     with leader_of_three_shards(tmp_path, FAULTS) if in_cluster else contextlib.nullcontext(make_node({**SHARDS, **FAULTS})) as node:
-        phones = {shard: node.get(f"/orders/{number}").json()["phoneNumber"] for shard, number in an_order_in_each_shard(node).items()}
+        phones = {shard: node.get(f"/orders/{row_id}").json()["phoneNumber"] for shard, row_id in an_order_in_each_shard(node).items()}
         operate(node, "fault", "add", "journal", "--kind", "slow", "--delay", "60000", "--shard", 1)
         with ThreadPoolExecutor(1) as pool:
             held = pool.submit(place, node, phones[1])

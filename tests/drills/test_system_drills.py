@@ -13,23 +13,23 @@ def test_a_breakfast_is_canceled_without_pay_and_catalogue_but_not_without_the_d
     node = make_node(system="breakfast")
     create(node, "customers", name="Kim")
     create(node, "foodCatalogs", name="egg", stock=100, price=1000)
-    number = create(node, "orders", qty=5, foodcaltalogid=1, customerid=1)
+    order_id = create(node, "orders", qty=5, foodcaltalogid=1, customerid=1)
 
     def state():
         barrier(node, may_be_blocked=True)
-        order, pay, catalog = (node.get(path).json() for path in (f"/orders/{number}", f"/pays/{number}", "/foodCatalogs/1"))
+        order, pay, catalog = (node.get(path).json() for path in (f"/orders/{order_id}", f"/pays/{order_id}", "/foodCatalogs/1"))
         return order["status"], pay["status"], catalog["stock"]
 
     assert state() == ("Delivery Start", "Paid", 95)
     node.context("delivery").stop()
-    assert node.delete(f"/orders/{number}").status_code == 503
+    assert node.delete(f"/orders/{order_id}").status_code == 503
     node.context("delivery").start()
     assert state() == ("Delivery Start", "Paid", 95)
 
     later = [node.context(name) for name in ("pay", "foodCatalog", "customer")]
     for context in later:
         context.stop()
-    assert node.delete(f"/orders/{number}").status_code == 204
+    assert node.delete(f"/orders/{order_id}").status_code == 204
     assert state() == ("Cancelled-delivery", "Paid", 95)
     for context in later:
         context.start()
@@ -38,14 +38,14 @@ def test_a_breakfast_is_canceled_without_pay_and_catalogue_but_not_without_the_d
 
 def test_a_booking_is_canceled_without_pay(make_node):
     node = make_node(system="hotel")
-    number = create(node, "books", roomId=1, price=1000, hostId=10, guestId=10, startDate=20200101, endDate=20200103)
+    booking_id = create(node, "books", roomId=1, price=1000, hostId=10, guestId=10, startDate=20200101, endDate=20200103)
 
     def state():
         barrier(node, may_be_blocked=True)
-        return tuple(node.get(f"/{collection}/{number}").json()["status"] for collection in ("books", "payments"))
+        return tuple(node.get(f"/{collection}/{booking_id}").json()["status"] for collection in ("books", "payments"))
 
     node.context("pay").stop()
-    assert node.delete(f"/books/{number}").status_code == 204
+    assert node.delete(f"/books/{booking_id}").status_code == 204
     assert state() == ("BookCanceled", "PayApproved")
     node.context("pay").start()
     assert state() == ("BookCanceled", "PayCanceled")

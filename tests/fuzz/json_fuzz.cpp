@@ -49,7 +49,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!std::holds_alternative<parsed_json>(body)) return 0;
   const auto sent = read_record(type, type, std::get<parsed_json>(body).root, {});
   if (!sent) {
-    fuzz::require(!sent.why().detail.empty(), "a refusal says why");
+    fuzz::require(!sent.why().detail.empty(), "a rejection says why");
     return 0;
   }
   const auto bytes = fields_of(type, sent->first.data());

@@ -35,6 +35,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   const auto v = ours.jwt_verifier.verify_credential(text, now_s);
   fuzz::require(!v.requester, "nobody gets in without a signature of the issuer");
-  fuzz::require(!v.refused.empty(), "a refusal says why");
+  fuzz::require(!v.rejected.empty(), "a rejection says why");
   return 0;
 }

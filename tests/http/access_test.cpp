@@ -53,22 +53,22 @@ TEST_CASE("cookies: a cookie is set only if a browser would store it") {
 
 TEST_CASE("pages: a change authenticated by cookie must pass the CSRF check") {
   CHECK_FALSE(check_csrf(change_of_page()));
-  const auto refused = [](auto change) {
+  const auto rejected = [](auto change) {
     auto r = change_of_page();
     change(r);
     return check_csrf(r).has_value();
   };
-  CHECK(refused([](request& r) { r.crema_page.clear(); }));
-  CHECK(refused([](request& r) { r.crema_page = "0"; }));
-  for (const auto* const site : {"cross-site", "same-site"}) CHECK(refused([&](request& r) { r.sec_fetch_site = site; }));
+  CHECK(rejected([](request& r) { r.crema_page.clear(); }));
+  CHECK(rejected([](request& r) { r.crema_page = "0"; }));
+  for (const auto* const site : {"cross-site", "same-site"}) CHECK(rejected([&](request& r) { r.sec_fetch_site = site; }));
   for (const auto* const origin :
        {"null", "https://evil.example", "https://shop.example", "https://shop.example:82", "https://x.shop.example:81"})
-    CHECK(refused([&](request& r) { r.origin = origin; }));
-  CHECK_FALSE(refused([](request& r) {
+    CHECK(rejected([&](request& r) { r.origin = origin; }));
+  CHECK_FALSE(rejected([](request& r) {
     r.origin = "https://Shop.example:81";
     r.sec_fetch_site = "same-origin";
   }));
-  CHECK_FALSE(refused([](request& r) {
+  CHECK_FALSE(rejected([](request& r) {
     r.verb = method::get;
     r.crema_page.clear();
   }));
@@ -77,8 +77,8 @@ TEST_CASE("pages: a change authenticated by cookie must pass the CSRF check") {
     r.origin = "https://coffee.example";
     r.x_forwarded_host = "coffee.example";
   };
-  CHECK(refused(proxied));
-  CHECK_FALSE(refused([&](request& r) {
+  CHECK(rejected(proxied));
+  CHECK_FALSE(rejected([&](request& r) {
     proxied(r);
     r.trusted_peer = true;
   }));

@@ -212,7 +212,7 @@ TEST_CASE("http: trace sampler: the limit per second resets in the next second")
   trace_sampler three(100, 3);
   const auto taken_in = [&](std::uint32_t second) {
     int n = 0;
-    for (std::uint64_t dice = 0; dice < 10; ++dice) n += three.take(dice, second) ? 1 : 0;
+    for (std::uint64_t dice = 0; dice < 10; ++dice) n += three.should_sample(dice, second) ? 1 : 0;
     return n;
   };
   CHECK(taken_in(7) == 3);
@@ -224,7 +224,7 @@ TEST_CASE("http: trace sampler: the configured percentage is sampled, in full if
   for (const std::uint32_t percent : {0U, 1U, 50U, 100U}) {
     trace_sampler some(percent, 0);
     std::uint32_t n = 0;
-    for (std::uint64_t dice = 0; dice < 100; ++dice) n += some.take(dice, 1) ? 1U : 0U;
+    for (std::uint64_t dice = 0; dice < 100; ++dice) n += some.should_sample(dice, 1) ? 1U : 0U;
     CHECK(n == percent);
   }
 }
@@ -241,7 +241,7 @@ TEST_CASE("targets: logs are not told what is searched for, or signed in with") 
       {"/cafe/session/callback?code=a&state=b", "/cafe/session/callback?code=***&state=***"},
   };
   std::string room;
-  for (const auto& [target, logged] : shown) CHECK(without_searched_values(target, room) == logged);
+  for (const auto& [target, logged] : shown) CHECK(redact_target(target, room) == logged);
 }
 
 }  // namespace crema::http::chunked_test

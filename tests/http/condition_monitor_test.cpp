@@ -65,7 +65,7 @@ TEST_CASE("condition monitor: a counter that has risen is a condition for five m
        make_tuple("crema_webhooks_total", telemetry::labels{{"service", "bank"}, {"result", "unreadable"}}, 0, "WebhooksUnreadable"),
        make_tuple("crema_cluster_rebuilds_total", telemetry::labels{{"shard", "2"}}, 0, "ReplicaRebuilt")}));
   watched w;
-  w.metrics.make_counter("crema_webhooks_total", "", {{"service", "bank"}, {"result", "refused"}}).add(100);
+  w.metrics.make_counter("crema_webhooks_total", "", {{"service", "bank"}, {"result", "rejected"}}).add(100);
   const auto counter = w.metrics.make_counter(metric, "", of);
   counter.add(tolerated);
   CHECK(w.step().empty());
@@ -139,9 +139,10 @@ TEST_CASE("condition monitor: a symptom has no series while another node reports
 
 TEST_CASE("condition monitor: the series of a cause has the severity of its symptom at another node") {
   watched w;
-  w.monitor.receiver_of_others()({{.type = condition_type::book_broken, .subject = "cups", .causes = {{condition_type::context_stopped}}}});
+  w.monitor.receiver_of_others()(
+      {{.type = condition_type::invariant_violated, .subject = "cups", .causes = {{condition_type::context_stopped}}}});
   w.step({{condition_type::context_stopped, "cup"}});
-  CHECK_THAT(w.metrics.text(), Catch::Contains(R"({severity="critical",subject="cup",)") && !Catch::Contains("BookBroken"));
+  CHECK_THAT(w.metrics.text(), Catch::Contains(R"({severity="critical",subject="cup",)") && !Catch::Contains("InvariantViolated"));
 }
 
 }  // namespace crema::http::condition_monitor_test

@@ -110,7 +110,7 @@ TEST_CASE("csv: a decimal comma changes numbers and separators, and no text") {
       file_of(one, "text/csv;decimal=comma;items=guests").ends_with(";guests.paid.tip.currency\r\n7;No. 1;0;\"7,5\";0;\"-3,95\";EUR\r\n"));
 }
 
-TEST_CASE("csv: an unknown list or decimal sign is refused") {
+TEST_CASE("csv: an unknown list or decimal sign is rejected") {
   CHECK(file_of(party{}, "text/csv;items=name") == "Accept: The parameter 'items' must name a list: guests, guests.paid.items.");
   CHECK(file_of(note{}, "text/csv;items=text").ends_with("leave it out."));
   CHECK(file_of(note{}, "text/csv;decimal=dot").ends_with("'point' or 'comma'."));

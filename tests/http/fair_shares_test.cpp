@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/queries/health_report.hpp"
-#include "http/access/budget_report.hpp"
+#include "http/access/quota_report.hpp"
 #include "http/message/forwarded.hpp"
 
 namespace crema::http::fair_shares_test {
@@ -27,17 +27,18 @@ struct small_node {
   fair_shares shares{{.connections = 6, .memory_bytes = 10 * unit, .writes_per_minute = 60, .heavy_cores = 0.2}, [this] { ++ticks_begun; }};
   std::int64_t now_ms = 1000;
   numbers evicted, served;
-  std::map<int, std::int64_t> refused;
+  std::map<int, std::int64_t> rejected;
 
   fair_shares::holder& connection(int n) {
-    return connections.try_emplace(n, [this, n](budget) { evicted.push_back(n); }).first->second;
+    return connections.try_emplace(n, [this, n](quota) { evicted.push_back(n); }).first->second;
   }
   void hold(int n, const client_id& client, std::size_t units = 0) { shares.hold(connection(n), client, units * unit, now_ms); }
   void ask(int n, const client_id& client, const fair_shares::turn& t = {.wait_ms = 5000}) {
     if (shares.try_enter(connection(n), client, t, now_ms)) return served.push_back(n);
-    shares.enter(connection(n), client, t, now_ms, [this, n](fair_shares::refusal r) { r ? void(refused[n] = *r) : served.push_back(n); });
+    shares.enter(connection(n), client, t, now_ms,
+                 [this, n](fair_shares::retry_delay r) { r ? void(rejected[n] = *r) : served.push_back(n); });
   }
-  bool writes(const client_id& client) { return !shares.spend(client, budget::writes, now_ms); }
+  bool writes(const client_id& client) { return !shares.spend(client, quota::writes, now_ms); }
   int write_all(const client_id& client) {
     int n = 0;
     while (writes(client)) ++n;
@@ -52,8 +53,8 @@ TEST_CASE("fair shares: one client may have all connections, and loses the least
   for (int i = 1; i <= 6; ++i) n.hold(i, flooder);
   n.hold(1, flooder);
   CHECK(n.evicted.empty());
-  CHECK(n.shares.lacks_room(flooder, 0) == budget::connections);
-  CHECK_FALSE(n.shares.lacks_room(guest, 0));
+  CHECK(n.shares.scarce_quota(flooder, 0) == quota::connections);
+  CHECK_FALSE(n.shares.scarce_quota(guest, 0));
   n.hold(7, guest);
   CHECK(n.evicted == numbers{2});
 }
@@ -118,16 +119,16 @@ TEST_CASE("fair shares: only heavy clients are paced, and only while staff are p
   CHECK(n.served == numbers{1, 3, 2});
 }
 
-TEST_CASE("fair shares: a turn is refused at its time limit, until its client is light again") {
+TEST_CASE("fair shares: a turn is rejected at its time limit, until its client is light again") {
   small_node n;
   n.shares.charge(flooder, 1000, n.now_ms);
   for (int i = 1; i <= 3; ++i) n.ask(i, flooder, {queue::queries, 1, 5000});
   n.shares.tick(n.now_ms + 4999);
-  CHECK(n.refused.empty());
+  CHECK(n.rejected.empty());
   n.shares.tick(n.now_ms += 5000);
-  n.shares.tick(n.now_ms + n.refused.at(3) - 2000);
+  n.shares.tick(n.now_ms + n.rejected.at(3) - 2000);
   CHECK(n.shares.is_heavy(flooder));
-  n.shares.tick(n.now_ms + n.refused.at(3));
+  n.shares.tick(n.now_ms + n.rejected.at(3));
   CHECK_FALSE(n.shares.is_heavy(flooder));
 }
 
@@ -135,7 +136,7 @@ TEST_CASE("fair shares: one client may write up to the ceiling, and is told when
   small_node n;
   CHECK(n.write_all(flooder) == 60);
   CHECK(n.write_all(guest) == 30);
-  const auto wait_ms = n.shares.spend(flooder, budget::writes, n.now_ms).value();
+  const auto wait_ms = n.shares.spend(flooder, quota::writes, n.now_ms).value();
   n.now_ms += wait_ms / 2;
   CHECK_FALSE(n.writes(flooder));
   n.now_ms += wait_ms - wait_ms / 2;
@@ -180,21 +181,21 @@ TEST_CASE("client addresses: a proxy may add the port, and a log keeps only the 
   CHECK(anonymized(address) == network);
 }
 
-TEST_CASE("budgets: health shows an exceeded budget for a while") {
+TEST_CASE("quotas: health shows an exceeded quota for a while") {
   telemetry::metrics metrics;
-  budget_report report(metrics);
+  quota_report report(metrics);
   const auto health_at = [&](std::int64_t now_ms) {
     health_report shown;
     report.add_health(shown, now_ms);
     return shown.components();
   };
   CHECK(health_at(0).empty());
-  report.note(budget::writes, "192.0.2.1", 0);
+  report.note(quota::writes, "192.0.2.1", 0);
   report.note_untrusted_proxy("10.0.0.1", 0);
-  const auto budgets = health_at(budget_report::shown_ms - 1).at("budgets");
-  CHECK(budgets.at("details").at("writesPerMinute") == "192.0.2.1");
-  CHECK((budgets.at("problems").size() == 2 && budgets.at("status") == "UP"));  // anybody can cause both
-  CHECK(health_at(budget_report::shown_ms).empty());
+  const auto quotas = health_at(quota_report::shown_ms - 1).at("quotas");
+  CHECK(quotas.at("details").at("writesPerMinute") == "192.0.2.1");
+  CHECK((quotas.at("problems").size() == 2 && quotas.at("status") == "UP"));  // anybody can cause both
+  CHECK(health_at(quota_report::shown_ms).empty());
 }
 
 }  // namespace crema::http::fair_shares_test

@@ -83,7 +83,7 @@ inline system_declaration make_system() {
 
 class facade : public shard_facade {
  public:
-  enum class mode { answer, on_thread, hold, refuse };
+  enum class mode { answer, on_thread, hold, reject };
 
   ~facade() override {
     for (auto& t : threads_) t.join();
@@ -145,7 +145,7 @@ class facade : public shard_facade {
       for (auto& r : found.rows) r.row = value::of(my_cup{phone, r.row.as<cup>()->qty});
     return found;
   }
-  std::string_view history() const noexcept override { return "00000000000feed1"; }
+  std::string_view timeline() const noexcept override { return "00000000000feed1"; }
   std::uint64_t next_offset() const override {
     const std::lock_guard lock(mutex_);
     return log.empty() ? 1 : log.back().offset + 1;
@@ -198,14 +198,14 @@ class facade : public shard_facade {
   void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override { done({{"id", filter.id}}); }
   nlohmann::json inspect(std::string_view report) const override {
     if (report == "faults") return injected;
-    if (report == "books") return {{"status", "balanced"}, {"behind", 0}, {"books", nlohmann::json::array()}};
+    if (report == "invariants") return {{"status", "satisfied"}, {"behind", 0}, {"invariants", nlohmann::json::array()}};
     return {{"reports", report}};
   }
   nlohmann::json traces(std::string_view) const override { return nlohmann::json::array(); }
   std::unique_ptr<causal_tree_draft> causal_tree(std::uint16_t, std::uint64_t id) const override {
     struct without_steps final : causal_tree_draft {
-      const telemetry::span_query& wanted() const noexcept override { return query; }
-      bool take(std::vector<telemetry::span_excerpt>) override { return false; }
+      const telemetry::span_query& query_for_other_nodes() const noexcept override { return query; }
+      bool set_remote_spans(std::vector<telemetry::span_excerpt>) override { return false; }
       nlohmann::json write() const override { return tree; }
 
       telemetry::span_query query;
@@ -216,8 +216,8 @@ class facade : public shard_facade {
     if (rows.contains(id)) draft->tree = {{"aggregate", "cup/" + std::to_string(id)}, {"steps", nlohmann::json::array()}};
     return draft;
   }
-  nlohmann::json holds(std::optional<std::uint16_t> context) const override {
-    return {{"holds", nlohmann::json::array()}, {"more", context ? 1 : 0}};
+  nlohmann::json locks(std::optional<std::uint16_t> context) const override {
+    return {{"locks", nlohmann::json::array()}, {"more", context ? 1 : 0}};
   }
   nlohmann::json outbox(const backlog_filter& filter) const override {
     return {{"messages", nlohmann::json::array()}, {"more", filter.context ? 1 : 0}};
@@ -229,7 +229,7 @@ class facade : public shard_facade {
     resolved_with.push_back(std::move(response));
     done(std::nullopt);
   }
-  void take_settlement_step(const nlohmann::json&, settlement_handler done) override {
+  void run_settlement_step(const nlohmann::json&, settlement_handler done) override {
     done(result<nlohmann::json>(nlohmann::json{{"open", nlohmann::json::array()}, {"complete", true}}));
   }
   void probe_barrier(const barrier_probe&, std::function<void(result<barrier_report>)> done) override { done(barrier_report{.end = 1}); }
@@ -286,7 +286,7 @@ class facade : public shard_facade {
   std::uint64_t last_fault = 0;
   std::vector<backlog_change> backlog_changes;
   std::vector<std::optional<http_response>> resolved_with;
-  rejection refusal = rejection::conflict("no");
+  rejection next_rejection = rejection::conflict("no");
   bool replayed = false;
   std::vector<command_request> asked;
   std::vector<std::pair<command_request, response_handler>> held;
@@ -308,8 +308,8 @@ class facade : public shard_facade {
     // Behaves like a large shard without indexes.
     const row_order order(p.sort);
     auto wanted = p;
-    if (order.is_by_creation()) wanted.sort = order.by_number().keys();
-    auto found = cut_page(std::move(all), wanted);
+    if (order.is_by_creation()) wanted.sort = order.by_id().keys();
+    auto found = select_page(std::move(all), wanted);
     found.complete = p.scan_limit == page_request().scan_limit || (p.filters.empty() && !order.keys().front().field);
     found.is_counted = found.total <= p.count_limit;
     return found;
@@ -323,8 +323,8 @@ class facade : public shard_facade {
   command_response execute_action(const command_request& r) {
     command_response answer;
     answer.replayed = replayed;
-    if (how == mode::refuse) {
-      answer.refused = refusal;
+    if (how == mode::reject) {
+      answer.rejected = next_rejection;
       return answer;
     }
     if (const auto* place = r.command.as<place_cup>()) {
@@ -333,15 +333,15 @@ class facade : public shard_facade {
     }
     const auto at = rows.find(*r.id);
     if (at == rows.end()) {
-      answer.refused = rejection::not_found("There is no such cup.");
+      answer.rejected = rejection::not_found("There is no such cup.");
       return answer;
     }
     if (r.expected_version && *r.expected_version != at->second.version) {
-      answer.refused = rejection{rejection_kind::stale, "Changed meanwhile.", {}, 0};
+      answer.rejected = rejection{rejection_kind::stale, "Changed meanwhile.", {}, 0};
       return answer;
     }
     if (const auto* f = changed_since(r.read_only, at->second.row.data())) {
-      answer.refused = rejection::invalid(std::string(f->name), "Not so any more.");
+      answer.rejected = rejection::invalid(std::string(f->name), "Not so any more.");
       return answer;
     }
     auto changed = *at->second.row.as<cup>();

@@ -1,4 +1,4 @@
-// An external service for the fake system. Its webhook does what the header Verdict says, if the header Signature is the secret and the
+// An external service for the fake system. Its webhook does what the header Result says, if the header Signature is the secret and the
 // body.
 #pragma once
 
@@ -7,15 +7,15 @@
 
 namespace fake {
 
-inline webhook_verdict read_webhook(const webhook_context& x) {
-  if (x.request.header("signature") != x.secrets.at("signing") + x.request.body) return webhook_verdict::refused("The signature is wrong.");
-  const auto verdict = x.request.header("verdict").value();
-  if (verdict == "accepted") return webhook_verdict::accepted(1, cancel_cup{x.request.target});
-  return verdict == "hint" ? webhook_verdict::hint(1, cancel_cup{}) : webhook_verdict::ignored("unwanted");
+inline webhook_result read_webhook(const webhook_context& x) {
+  if (x.request.header("signature") != x.secrets.at("signing") + x.request.body) return webhook_result::rejected("The signature is wrong.");
+  const auto result = x.request.header("result").value();
+  if (result == "accepted") return webhook_result::accepted(1, cancel_cup{x.request.target});
+  return result == "hint" ? webhook_result::hint(1, cancel_cup{}) : webhook_result::ignored("unwanted");
 }
 
-inline webhook_verdict read_return(const webhook_context& x) {
-  return webhook_verdict::hint(1, cancel_cup{x.request.query("reason").value()}).redirecting_to("/ui/shop?a=b\r\nc");
+inline webhook_result read_return(const webhook_context& x) {
+  return webhook_result::hint(1, cancel_cup{x.request.query("reason").value()}).redirecting_to("/ui/shop?a=b\r\nc");
 }
 
 /// A cup is pending until it is canceled.

@@ -17,8 +17,8 @@ request get(std::string target, std::string host = "shop.example") {
 }
 
 unsigned status_of(request r, bool chunked = false) {
-  const auto refused = check_header(r, chunked);
-  return refused ? kind_of(refused->code).status : 200;
+  const auto rejected = check_header(r, chunked);
+  return rejected ? kind_of(rejected->code).status : 200;
 }
 
 unsigned status_of_coding(std::string coding, bool chunked, unsigned version = 11) {
@@ -31,7 +31,7 @@ unsigned status_of_coding(std::string coding, bool chunked, unsigned version = 1
 
 }  // namespace
 
-TEST_CASE("header rules: a transfer coding is chunked, once, or the request is refused") {
+TEST_CASE("header rules: a transfer coding is chunked, once, or the request is rejected") {
   CHECK(status_of_coding("chunked", true) == 200);
   CHECK(status_of_coding(" , Chunked ,", true) == 200);
   for (const auto* unknown : {"gzip", "identity", "gzip, chunked", "chunked, gzip", "xchunked", "chunked;x=1"}) {

@@ -18,16 +18,16 @@ request local_post() {
 }
 
 // Returns the status of the rejection, or 0 if the request is allowed.
-unsigned refused(const management_guard& guard, const request& r) {
-  const auto why = guard.refuse(r);
+unsigned rejected(const management_guard& guard, const request& r) {
+  const auto why = guard.reject(r);
   return why ? kind_of(why->code).status : 0;
 }
 
 template <class Change>
-unsigned refused_after(Change change) {
+unsigned rejected_after(Change change) {
   auto r = local_post();
   change(r);
-  return refused(management_guard{""}, r);
+  return rejected(management_guard{""}, r);
 }
 
 }  // namespace
@@ -35,25 +35,25 @@ unsigned refused_after(Change change) {
 TEST_CASE("management: without a token, local clients are allowed") {
   for (const auto* host : {"localhost", "LOCALHOST:80", "127.0.0.1:8080", "127.1.2.3", "[::1]", "[::1]:8080"}) {
     CAPTURE(host);
-    CHECK(refused_after([&](request& r) { r.host = host; }) == 0);
+    CHECK(rejected_after([&](request& r) { r.host = host; }) == 0);
   }
-  for (const auto* peer : {"127.0.0.1", "127.9.9.9", "::1"}) CHECK(refused_after([&](request& r) { r.remote_address = peer; }) == 0);
+  for (const auto* peer : {"127.0.0.1", "127.9.9.9", "::1"}) CHECK(rejected_after([&](request& r) { r.remote_address = peer; }) == 0);
 }
 
 TEST_CASE("management: without a token, all other clients are denied") {
-  for (const auto* peer : {"10.0.0.1", "::2", "192.168.0.1"}) CHECK(refused_after([&](request& r) { r.remote_address = peer; }) == 403);
+  for (const auto* peer : {"10.0.0.1", "::2", "192.168.0.1"}) CHECK(rejected_after([&](request& r) { r.remote_address = peer; }) == 403);
   for (const auto* host : {"crema.example", "localhost.example", "127.0.0.1.example", "[::2]", "10.0.0.1", ""}) {
     CAPTURE(host);
-    CHECK(refused_after([&](request& r) { r.host = host; }) == 403);
+    CHECK(rejected_after([&](request& r) { r.host = host; }) == 403);
   }
-  CHECK(refused_after([](request& r) { r.x_forwarded_for = "127.0.0.1"; }) == 403);
-  CHECK(refused_after([](request& r) { r.x_forwarded_host = "localhost"; }) == 403);
-  CHECK(refused_after([](request& r) { r.forwarded = "for=127.0.0.1"; }) == 403);
+  CHECK(rejected_after([](request& r) { r.x_forwarded_for = "127.0.0.1"; }) == 403);
+  CHECK(rejected_after([](request& r) { r.x_forwarded_host = "localhost"; }) == 403);
+  CHECK(rejected_after([](request& r) { r.forwarded = "for=127.0.0.1"; }) == 403);
 }
 
 TEST_CASE("management: without a token, only a page of this very origin may") {
   const auto from = [](const char* origin, const char* site) {
-    return refused_after([&](request& r) {
+    return rejected_after([&](request& r) {
       r.origin = origin;
       r.sec_fetch_site = site;
     });
@@ -85,31 +85,31 @@ TEST_CASE("management: a request that changes a node must declare JSON content")
 TEST_CASE("management: a configured token decides access, regardless of the request's source") {
   const management_guard guard{"secret"};
   auto r = local_post();
-  CHECK(refused(guard, r) == 401);
+  CHECK(rejected(guard, r) == 401);
   for (const auto* wrong : {"Bearer", "Bearer ", "Bearer secre", "Bearer secrets", "Basic secret", "secret"}) {
     CAPTURE(wrong);
     r.authorization = wrong;
-    CHECK(refused(guard, r) == 401);
+    CHECK(rejected(guard, r) == 401);
   }
   r.authorization = "bearer secret";
-  CHECK(refused(guard, r) == 0);
+  CHECK(rejected(guard, r) == 0);
   r.remote_address = "10.0.0.1";
   r.host = "crema.example";
-  CHECK(refused(guard, r) == 0);
+  CHECK(rejected(guard, r) == 0);
 }
 
-TEST_CASE("a node without sign-in refuses other machines and proxies, unless security.insecure is set") {
+TEST_CASE("a node without sign-in rejects other machines and proxies, unless security.insecure is set") {
   server_settings settings;
-  CHECK_FALSE(refuse_foreign_request(local_post(), settings));
+  CHECK_FALSE(reject_foreign_request(local_post(), settings));
   for (const auto member :
        {&request::remote_address, &request::host, &request::forwarded, &request::x_forwarded_for, &request::x_forwarded_host,
         &request::x_forwarded_proto, &request::x_forwarded_port, &request::x_forwarded_prefix, &request::x_real_ip, &request::via}) {
     auto r = local_post();
     r.*member = "192.0.2.1";
     settings.insecure = false;
-    CHECK(refuse_foreign_request(r, settings));
+    CHECK(reject_foreign_request(r, settings));
     settings.insecure = true;
-    CHECK_FALSE(refuse_foreign_request(r, settings));
+    CHECK_FALSE(reject_foreign_request(r, settings));
   }
 }
 
@@ -120,7 +120,7 @@ TEST_CASE("a node without sign-in answers only to localhost and security.allowed
   const auto answers_to = [&](const char* host) {
     auto r = local_post();
     r.host = host;
-    return !refuse_foreign_request(r, settings);
+    return !reject_foreign_request(r, settings);
   };
   for (const auto* const host : {"", "LocalHost", "127.0.0.2:80", "[::1]:80", "Crema:8080", "a.b.svc"}) CHECK(answers_to(host));
   for (const auto* const host : {"other", "localhost.example", "127.0.0.1.example", "a.crema", "svc", "asvc", "a.svc.example"})

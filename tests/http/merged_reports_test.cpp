@@ -52,9 +52,9 @@ TEST_CASE("merged reports: counts are added, the worst state and the oldest age 
   const auto calm = R"({"calls": [{"state": "queued"}], "more": 1, "newer": 1,
     "services": [{"name": "stripe", "state": "running", "circuit": "OPEN", "waiting": 1, "oldestAgeMs": 500}]})"_json;
   const auto paused = R"({"calls": [{"state": "failing"}], "more": 2,
-    "services": [{"name": "stripe", "state": "paused", "circuit": "HALF_OPEN", "waiting": 2, "oldestAgeMs": 900, "refusal": "no"}]})"_json;
+    "services": [{"name": "stripe", "state": "paused", "circuit": "HALF_OPEN", "waiting": 2, "oldestAgeMs": 900, "rejection": "no"}]})"_json;
   const auto both = R"({"calls": [{"state": "failing"}, {"state": "queued"}], "more": 3,
-    "services": [{"name": "stripe", "state": "paused", "circuit": "OPEN", "waiting": 3, "oldestAgeMs": 900, "refusal": "no"}]})"_json;
+    "services": [{"name": "stripe", "state": "paused", "circuit": "OPEN", "waiting": 3, "oldestAgeMs": 900, "rejection": "no"}]})"_json;
   CHECK(merged("/actuator/calls", {calm, json(), paused}) == both);
   CHECK(merged("/actuator/calls", {paused, calm, json()}) == both);
 }

@@ -81,7 +81,7 @@ TEST_CASE("mounts: a path's cache policy comes from its table row, with or witho
 
 TEST_CASE("mounts: requests of operators and of pages leave no span") {
   const house h;
-  for (const auto* path : {"/actuator/health", "/hotel/actuator/books", "/hotel/ui/"})
+  for (const auto* path : {"/actuator/health", "/hotel/actuator/invariants", "/hotel/ui/"})
     CHECK(h.systems.span_name(method::get, h.route(path)).empty());
   CHECK(h.systems.span_name(method::post, h.route("/hotel/cups")) == "POST /hotel/cups");
 }
@@ -133,7 +133,7 @@ TEST_CASE("request_telemetry: given a route that has answered 403, when it answe
   const address_list trusted({});
   request_telemetry recorder(h.settings, h.systems, trusted, nullptr, metrics);
   const auto r = house::get("/cafe/events");
-  for (const unsigned status : {403U, 410U}) recorder.record_answer({r, nullptr, h.route(r.target), {}, status}, 0, {});
+  for (const unsigned status : {403U, 410U}) recorder.record_response({r, nullptr, h.route(r.target), {}, status}, 0, {});
   CHECK_THAT(metrics.text(), Catch::Contains("status=\"403\"") && Catch::Contains("status=\"410\""));
 }
 

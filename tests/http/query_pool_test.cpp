@@ -42,7 +42,7 @@ TEST_CASE("query pool: work that continues a request takes turns with the new qu
   CHECK(order == "a1b2c");
 }
 
-TEST_CASE("query pool: a query that would wait longer than the limit is refused, but continued work is not") {
+TEST_CASE("query pool: a query that would wait longer than the limit is rejected, but continued work is not") {
   bool has_continued = false;
   query_pool pool(1, 1ms);
   {

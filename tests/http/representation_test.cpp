@@ -91,7 +91,7 @@ TEST_CASE("conditions: If-Match matches the state in any representation, and tak
   CHECK(r.get().status == 400);
 }
 
-TEST_CASE("conditions: a tag of another history names no version") {
+TEST_CASE("conditions: a tag of another timeline names no version") {
   const auto status_for = [](const std::string& tag) {
     reader r;
     r.q.if_match = quoted(tag);

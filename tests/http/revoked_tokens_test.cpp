@@ -22,7 +22,7 @@ struct one_peer final : other_nodes {
     last = answer_revoked_tokens(asked, &tokens, now_s).value();
     done({last});
   }
-  void answer_by(handler) override {}
+  void set_request_handler(handler) override {}
 
   identity::token_verifier& tokens;
   node_response last;

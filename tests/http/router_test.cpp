@@ -47,7 +47,7 @@ struct setup {
     }
     auto& plan = std::get<ask_plan>(a.what);
     response answer;
-    facade.ask(plan.command, [&](const command_response& got) { answer = answered(get(), r, plan, got); });
+    facade.ask(plan.command, [&](const command_response& got) { answer = render_command_response(get(), r, plan, got); });
     return answer;
   }
   response run(method m, std::string target, std::string body = {}) { return run(make(m, std::move(target), std::move(body))); }
@@ -154,7 +154,7 @@ TEST_CASE("router: an action has a path, and a link while it is possible") {
     form.origin.clear();
     CHECK(s.run(form).status == 200);
   }
-  SECTION("what is wrong is refused") {
+  SECTION("what is wrong is rejected") {
     CHECK(json::parse(s.run(method::post, "/cups/1/cancel", R"({"reasen":"cold"})").body)["field"] == "reasen");
     CHECK(s.run(method::post, "/cups/2/cancel").status == 404);
     CHECK(s.run(method::post, "/cups/1/refund").status == 404);
@@ -220,16 +220,16 @@ TEST_CASE("router: versions as conditions") {
   CHECK(s.run(change).status == 400);
 }
 
-TEST_CASE("router: who is refused by a condition is told the true reason, and what helps") {
+TEST_CASE("router: who is rejected by a condition is told the true reason, and what helps") {
   setup s;
   s.facade.put("010", 1);
   auto change = s.make(method::patch, "/cups/1", R"({"status":"OrderCanceled"})");
   const auto detail = [&](std::string if_match, std::string if_none_match = "") {
     change.if_match = std::move(if_match);
     change.if_none_match = std::move(if_none_match);
-    const auto refused = s.run(change);
-    CHECK(refused.status == 412);
-    return json::parse(refused.body)["detail"].get<std::string>();
+    const auto rejected = s.run(change);
+    CHECK(rejected.status == 412);
+    return json::parse(rejected.body)["detail"].get<std::string>();
   };
   const auto weak = detail("W/\"1-h0123456789abcde\"");  // nginx weakens tags when it compresses
   CHECK(weak.find("has not changed") != std::string::npos);
@@ -309,9 +309,9 @@ TEST_CASE("router: with http.requireIdempotencyKey, what changes something needs
   for (auto change : {s.make(method::post, "/cups", order), s.make(method::patch, "/cups/1", R"({"status":"OrderCanceled"})"),
                       s.make(method::remove, "/cups/1")}) {
     CAPTURE(name_of(change.verb));
-    const auto refused = s.run(change);
-    CHECK(refused.status == 400);
-    CHECK(json::parse(refused.body)["type"] == "/problems/idempotency-key-missing");
+    const auto rejected = s.run(change);
+    CHECK(rejected.status == 400);
+    CHECK(json::parse(rejected.body)["type"] == "/problems/idempotency-key-missing");
     change.has_idempotency_key = true;
     change.idempotency_key = "k";
     CHECK(s.run(change).status < 300);
@@ -357,13 +357,13 @@ TEST_CASE("router: idempotency keys are hashed with what they stand for") {
 // The response to a request whose command has this result.
 static response response_to(setup& s, const request& r, const command_response& result) {
   const auto routed = route(s.get(), r);
-  return answered(s.get(), r, std::get<ask_plan>(routed.what), result);
+  return render_command_response(s.get(), r, std::get<ask_plan>(routed.what), result);
 }
 
 TEST_CASE("router: a rule's answer is the body of a 200 for each method, with a Location only if a POST has left a resource") {
   setup s;
   const auto post = s.make(method::post, "/cups", order);
-  command_response result{.refused = {}, .resource = {7, 1, value::of(fake::cup{})}, .answer = value::of(fake::my_cup{"010", 3})};
+  command_response result{.rejected = {}, .resource = {7, 1, value::of(fake::cup{})}, .answer = value::of(fake::my_cup{"010", 3})};
   for (const auto& asked : {post, s.make(method::patch, "/cups/7", R"({"status":"OrderCanceled"})"), s.make(method::remove, "/cups/7")}) {
     const auto r = response_to(s, asked, result);
     CHECK(r.status == 200);
@@ -391,13 +391,13 @@ TEST_CASE("router: a POST that leaves no resource in the collection and has no a
 
 TEST_CASE("router: a rejection's kind gives the status") {
   setup s;
-  s.facade.how = fake::facade::mode::refuse;
+  s.facade.how = fake::facade::mode::reject;
   const std::pair<rejection_kind, unsigned> expected[] = {
       {rejection_kind::malformed, 400}, {rejection_kind::invalid, 422}, {rejection_kind::not_found, 404},  {rejection_kind::forbidden, 403},
       {rejection_kind::conflict, 409},  {rejection_kind::stale, 412},   {rejection_kind::overloaded, 503}, {rejection_kind::stopped, 503},
       {rejection_kind::timed_out, 504}, {rejection_kind::failed, 500}};
   for (const auto& [kind, status] : expected) {
-    s.facade.refusal = {kind, "because", {}, 0};
+    s.facade.next_rejection = {kind, "because", {}, 0};
     const auto r = s.run(method::post, "/cups", order);
     CHECK(r.status == status);
     const auto body = json::parse(r.body);
@@ -408,11 +408,11 @@ TEST_CASE("router: a rejection's kind gives the status") {
     CHECK(body["traceId"].get<std::string>().size() == 32);
     CHECK(s.run(method::get, body["type"].get<std::string>()).status == 200);  // each type has its page
   }
-  s.facade.refusal = {rejection_kind::overloaded, "busy", {}, 1200};
+  s.facade.next_rejection = {rejection_kind::overloaded, "busy", {}, 1200};
   CHECK(s.run(method::post, "/cups", order).headers == "Retry-After: 2\r\n");
-  s.facade.refusal = {rejection_kind::overloaded, "busy", {}, 0};
+  s.facade.next_rejection = {rejection_kind::overloaded, "busy", {}, 0};
   CHECK(s.run(method::post, "/cups", order).headers == "Retry-After: 1\r\n");
-  s.facade.refusal = {rejection_kind::invalid, "used", "Idempotency-Key", 0};
+  s.facade.next_rejection = {rejection_kind::invalid, "used", "Idempotency-Key", 0};
   CHECK(json::parse(s.run(method::post, "/cups", order).body)["type"] == "/problems/idempotency-key-reused");
 }
 
@@ -435,7 +435,7 @@ TEST_CASE("router: a collection in pages") {
     CHECK(s.run(method::get, std::string("/cups?") + bad).status == 400);
 }
 
-TEST_CASE("router: a list is filtered by its fields, and refuses any other parameter") {
+TEST_CASE("router: a list is filtered by its fields, and rejects any other parameter") {
   setup s;
   crema::detail::add_index(*s.facade.declared.contexts[0].resource, {1});
   for (int i = 0; i < 1010; ++i) s.facade.put(i % 2 == 0 ? "010" : "020", i);
@@ -565,16 +565,16 @@ TEST_CASE("router: what was read can be written back") {
   CHECK(s.facade.asked.back().read_only.fields.size() == 2);
   CHECK(whole({{"status", "OrderCanceled"}, {"phoneNumber", nullptr}, {"id", 1}, {"_embedded", json::object()}}).status == 200);
   CHECK(whole({{"status", "OrderCanceled"}, {"id", "1"}}).status == 200);
-  const auto refused = [&](json change, const char* field) {
+  const auto rejected = [&](json change, const char* field) {
     change["status"] = "OrderCanceled";
     const auto answer = whole(std::move(change));
     CHECK(answer.status == 422);
     CHECK(json::parse(answer.body)["field"] == field);
   };
-  refused({{"phoneNumber", "011"}}, "phoneNumber");
-  refused({{"id", 2}}, "id");
-  refused({{"id", true}}, "id");
-  refused({{"unknown", nullptr}}, "unknown");
+  rejected({{"phoneNumber", "011"}}, "phoneNumber");
+  rejected({{"id", 2}}, "id");
+  rejected({{"id", true}}, "id");
+  rejected({{"unknown", nullptr}}, "unknown");
   CHECK(whole({{"status", "OrderCanceled"}, {"qty", "x"}}).status == 400);
 
   auto fresh = json::parse(order);
@@ -729,14 +729,14 @@ TEST_CASE("router: plain JSON by Accept") {
 TEST_CASE("router: a call is resolved with a response, or as unknown only where that is said") {
   setup s;
   const auto resolve = [&](const char* body) { return s.run(method::post, "/actuator/calls/7-1/resolve", body); };
-  const std::pair<const char*, const char*> refused[] = {{"{}", "response"},
-                                                         {R"({"respons": {"status": 200}})", "response"},
-                                                         {R"({"result": "unknown", "response": {"status": 200}})", "response"},
-                                                         {R"({"response": {"status": 199}})", "response.status"},
-                                                         {R"({"response": {"status": 600}})", "response.status"},
-                                                         {R"({"response": {"status": 200, "body": {}}})", "response.body"},
-                                                         {R"({"response": {"status": 200, "headers": {"a": 1}}})", "response.headers"}};
-  for (const auto& [body, field] : refused) CHECK(json::parse(resolve(body).body)["field"] == field);
+  const std::pair<const char*, const char*> rejected[] = {{"{}", "response"},
+                                                          {R"({"respons": {"status": 200}})", "response"},
+                                                          {R"({"result": "unknown", "response": {"status": 200}})", "response"},
+                                                          {R"({"response": {"status": 199}})", "response.status"},
+                                                          {R"({"response": {"status": 600}})", "response.status"},
+                                                          {R"({"response": {"status": 200, "body": {}}})", "response.body"},
+                                                          {R"({"response": {"status": 200, "headers": {"a": 1}}})", "response.headers"}};
+  for (const auto& [body, field] : rejected) CHECK(json::parse(resolve(body).body)["field"] == field);
   CHECK(resolve(R"({"result": "unknown"})").status == 204);
   CHECK(resolve(R"({"response": {"status": 599, "body": "b", "headers": {"a": "1"}}})").status == 204);
   REQUIRE(s.facade.resolved_with.size() == 2);
@@ -751,7 +751,7 @@ TEST_CASE("router: a call is resolved with a response, or as unknown only where 
 TEST_CASE("router: a settlement names one item or all, and a write-off has a reason") {
   setup s;
   const auto settle = [&](const std::string& how, const char* body) { return s.run(method::post, "/actuator/losses/" + how, body); };
-  const std::tuple<const char*, const char*, const char*> refused[] = {
+  const std::tuple<const char*, const char*, const char*> rejected[] = {
       {"write-off", R"({"all": true})", "reason"},
       {"write-off", R"({"reason": "lost"})", "id"},
       {"write-off", R"({"id": "", "reason": "lost"})", "id"},
@@ -760,7 +760,7 @@ TEST_CASE("router: a settlement names one item or all, and a write-off has a rea
       {"write-off", R"({"step": "close"})", "step"},
       {"write-off?shard=0", R"({"all": true, "reason": "lost"})", "shard"},
       {"resolve", R"({"all": true})", "all"}};
-  for (const auto& [how, body, field] : refused) CHECK(json::parse(settle(how, body).body)["field"] == field);
+  for (const auto& [how, body, field] : rejected) CHECK(json::parse(settle(how, body).body)["field"] == field);
   CHECK(settle("resolve", R"({"id": "cup/1"})").status == 404);
   CHECK(settle("write-off", R"({"all": true, "reason": "lost"})").status == 200);
 }
@@ -769,9 +769,9 @@ TEST_CASE("router: the filter of a change is read strictly, so that a mistake ne
   setup s;
   for (const std::string query : {"contxt=cup", "context=", "context=mug", "error=a&error=b", "dryRun=1", "id=7,", "id=7-0", "kind=x",
                                   "aggregate=cup", "aggregate=7", "olderThanMs=1h"}) {
-    const auto refused = s.run(method::post, "/actuator/outbox/drop?" + query, "{}");
-    CHECK(refused.status == 400);
-    CHECK(json::parse(refused.body)["field"] == query.substr(0, query.find('=')));
+    const auto rejected = s.run(method::post, "/actuator/outbox/drop?" + query, "{}");
+    CHECK(rejected.status == 400);
+    CHECK(json::parse(rejected.body)["field"] == query.substr(0, query.find('=')));
   }
   CHECK(s.run(method::post, "/actuator/outbox/drop", R"({"dryRun":true})").status == 422);
   REQUIRE(s.facade.backlog_changes.empty());
@@ -785,13 +785,13 @@ TEST_CASE("router: operations and their token") {
   setup s;
   CHECK(json::parse(s.run(method::get, "/actuator/health").body)["status"] == "UP");
   CHECK(s.run(method::get, "/actuator/prometheus").body == "up 1\n");
-  CHECK(json::parse(s.run(method::get, "/actuator/books").body)["status"] == "balanced");
-  CHECK(s.run(method::post, "/actuator/books").status == 405);
+  CHECK(json::parse(s.run(method::get, "/actuator/invariants").body)["status"] == "satisfied");
+  CHECK(s.run(method::post, "/actuator/invariants").status == 405);
   for (const std::string report : {"circuitbreakers", "supervisors", "contexts", "deadletters"})
     CHECK(json::parse(s.run(method::get, "/actuator/" + report).body)["reports"] == report);
   CHECK(s.run(method::get, "/actuator/contexts/cup").status == 404);
   CHECK(s.run(method::post, "/actuator/contexts/cup/pause").status == 404);
-  for (const std::string path : {"/actuator/holds", "/actuator/outbox"}) {
+  for (const std::string path : {"/actuator/locks", "/actuator/outbox"}) {
     CHECK(json::parse(s.run(method::get, path).body)["more"] == 0);
     CHECK(json::parse(s.run(method::get, path + "?context=cup").body)["more"] == 1);
     CHECK(s.run(method::get, path + "?context=nope").status == 400);
@@ -905,9 +905,9 @@ TEST_CASE("router: faults are listed, added and removed where they are enabled, 
   CHECK(json::parse(call(method::get, "/actuator/faults/1").body)["target"] == "cup");
   CHECK(call(method::get, "/actuator/faults/2").status == 404);
   CHECK(call(method::remove, "/actuator/faults/x").status == 404);
-  const auto refused = call(method::post, "/actuator/faults", R"({"target":"cup"})");
-  CHECK(refused.status == 422);
-  CHECK(json::parse(refused.body)["field"] == "kind");
+  const auto rejected = call(method::post, "/actuator/faults", R"({"target":"cup"})");
+  CHECK(rejected.status == 422);
+  CHECK(json::parse(rejected.body)["field"] == "kind");
   CHECK(call(method::post, "/actuator/faults", "[]").status == 400);
   CHECK(call(method::put, "/actuator/faults").status == 405);
   CHECK(call(method::remove, "/actuator/faults/1").status == 204);
@@ -939,9 +939,9 @@ TEST_CASE("router: where an event stream begins and what it filters") {
   CHECK(std::get<stream_plan>(route(s.get(), history).what).query.id == 1);
 }
 
-TEST_CASE("router: a place of another history, or ahead of this one's end, is lost, and said to be") {
+TEST_CASE("router: a place of another timeline, or ahead of this one's end, is lost, and said to be") {
   setup s;
-  s.facade.put("010", 1);  // the history 00000000000feed1 has one event
+  s.facade.put("010", 1);  // the timeline 00000000000feed1 has one event
   const auto routed = [&](const std::string& from, const std::string& last_event_id, const char* accept) {
     auto r = s.make(method::get, "/events" + (from.empty() ? "" : "?from=" + from));
     r.last_event_id = last_event_id;
@@ -958,9 +958,9 @@ TEST_CASE("router: a place of another history, or ahead of this one's end, is lo
   for (const auto& [from, last_event_id] : std::vector<std::pair<std::string, std::string>>{
            {"3", ""}, {"00000000000feed1-3", ""}, {"00000000000feed2-1", ""}, {"1", "2"}, {"1", "00000000000feed2-1"}}) {
     CAPTURE(from, last_event_id);
-    const auto refused = std::get<response>(routed(from, last_event_id, "application/x-ndjson").what);
-    CHECK(refused.status == 410);
-    CHECK(json::parse(refused.body)["type"] == "/problems/place-lost");
+    const auto rejected = std::get<response>(routed(from, last_event_id, "application/x-ndjson").what);
+    CHECK(rejected.status == 410);
+    CHECK(json::parse(rejected.body)["type"] == "/problems/position-lost");
     CHECK_FALSE(std::get<stream_plan>(routed(from, last_event_id, "text/event-stream").what).lost.empty());
     auto history = s.make(method::get, "/cups/1/events?from=" + from);
     history.last_event_id = last_event_id;
@@ -1003,8 +1003,8 @@ TEST_CASE("router: a position with lagging shards needs a partial stream, and a 
     return route(s.get(), r).what;
   };
   const event_position position{7, {{0, 3}, {2, 5}}};
-  CHECK(place_of(s.facade, position) == "00000000000feed1-7,0:3,2:5");
-  CHECK(std::get<stream_plan>(routed(place_of(s.facade, position))).query.position() == position);
+  CHECK(position_text(s.facade, position) == "00000000000feed1-7,0:3,2:5");
+  CHECK(std::get<stream_plan>(routed(position_text(s.facade, position))).query.position() == position);
   auto resumed = s.make(method::get, "/events?from=end");
   resumed.prefer = "partial";
   resumed.last_event_id = event_id_before(s.facade, position);

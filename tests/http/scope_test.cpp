@@ -33,7 +33,7 @@ TEST_CASE("scope: a role does what it is granted, and a manager everything") {
   CHECK(scope_of(somebody({"barista"}), cups(), "read").all);
   CHECK(scope_of(somebody({"barista"}), cups(), "create").nothing());
   CHECK(scope_of(somebody({"manager"}), cups(), "create").all);
-  CHECK(scope_of(somebody({"operator", "stranger"}), cups(), "read").nothing());
+  CHECK(scope_of(somebody({"operator", "undeclared"}), cups(), "read").nothing());
   CHECK(scope_of(somebody({"customer", "barista"}), cups(), "read").all);
 }
 

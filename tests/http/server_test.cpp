@@ -111,8 +111,8 @@ std::string post(std::string_view body, std::string_view headers = "") {
   return "POST /cups HTTP/1.1\r\nHost: h\r\nContent-Type: application/json\r\nContent-Length: " + std::to_string(body.size()) + "\r\n" +
          std::string(headers) + "\r\n" + std::string(body);
 }
-std::string webhook(const std::string& verdict, std::size_t length = 2) {
-  return "POST /webhooks/till HTTP/1.1\r\nHost: h\r\nSignature: key{}\r\nVerdict: " + verdict +
+std::string webhook(const std::string& result, std::size_t length = 2) {
+  return "POST /webhooks/till HTTP/1.1\r\nHost: h\r\nSignature: key{}\r\nResult: " + result +
          "\r\nContent-Length: " + std::to_string(length) + "\r\n\r\n{}" + std::string(length - 2, ' ');
 }
 // A request that begins to wait reads its row once more.
@@ -513,11 +513,11 @@ TEST_CASE("server: a command's queue can tell that its client has gone") {
   c->send(post(order));
   REQUIRE(s.facade.wait_held(1));
   const auto waiting = s.facade.held.front().first.client;
-  CHECK_FALSE(waiting->has_gone());
+  CHECK_FALSE(waiting->has_disconnected());
   c.reset();
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
-  while (!waiting->has_gone() && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
-  CHECK(waiting->has_gone());
+  while (!waiting->has_disconnected() && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
+  CHECK(waiting->has_disconnected());
   s.facade.release();
 }
 
@@ -547,7 +547,7 @@ TEST_CASE("server: a slow query is dropped if its client has gone while it waite
   CHECK(queries == 1);
 }
 
-TEST_CASE("server: the in-flight limit refuses at once") {
+TEST_CASE("server: the in-flight limit rejects at once") {
   running s;
   s.settings.in_flight_max = 1;
   s.facade.how = fake::facade::mode::hold;
@@ -640,7 +640,7 @@ TEST_CASE("server: NDJSON ends at the end, SSE follows and resumes") {
   REQUIRE(live.until("id: 00000000000feed1-250\n"));
   CHECK(live.count("-248\n") == 0);
   CHECK(live.count("-249\n") == 1);
-  CHECK(live.count("Crema-History: 00000000000feed1\r\n") == 1);
+  CHECK(live.count("Crema-Timeline: 00000000000feed1\r\n") == 1);
   CHECK(live.count("X-Accel-Buffering: no\r\n") == 1);
   s.facade.put("010", 1);
   REQUIRE(live.until("id: 00000000000feed1-251\ndata: {\"eventType\""));
@@ -660,10 +660,10 @@ TEST_CASE("server: NDJSON ends at the end, SSE follows and resumes") {
 TEST_CASE("server: a stop releases all connections that wait to be accepted") {
   constexpr std::chrono::seconds patience{5};
   running s;
-  std::promise<void> asked, go_on;
+  std::promise<void> asked, proceed;
   s.facade.on_ask = [&] {
     asked.set_value();
-    go_on.get_future().wait_for(patience);
+    proceed.get_future().wait_for(patience);
   };
   const auto port = s.start();
   client busy(port);
@@ -673,7 +673,7 @@ TEST_CASE("server: a stop releases all connections that wait to be accepted") {
   const auto drained = drain(s);
   auto stopped = std::async(std::launch::async, [&] { s.it->stop(); });
   CHECK(stopped.wait_for(std::chrono::milliseconds(200)) == std::future_status::timeout);
-  go_on.set_value();
+  proceed.set_value();
   REQUIRE(stopped.wait_for(patience) == std::future_status::ready);
   s.it.reset();
   CHECK(s.metrics.text().find("crema_http_connections 0\n") != std::string::npos);

@@ -29,11 +29,11 @@ struct setup {
     if (auto* ready = std::get_if<response>(&todo.what)) return *ready;
     const auto& plan = std::get<ask_plan>(todo.what);
     response answer;
-    facade.ask(plan.command, [&](const command_response& a) { answer = answered(*served, r, plan, a); });
+    facade.ask(plan.command, [&](const command_response& a) { answer = render_command_response(*served, r, plan, a); });
     return answer;
   }
-  response post(std::string verdict) {
-    return run(method::post, "/webhooks/till?x=1", {{"Signature", "keynot JSON\xFF"}, {"Verdict", std::move(verdict)}});
+  response post(std::string result) {
+    return run(method::post, "/webhooks/till?x=1", {{"Signature", "keynot JSON\xFF"}, {"Result", std::move(result)}});
   }
   /// The counted results, each repeated by its count.
   std::string counted() const {
@@ -84,9 +84,9 @@ TEST_CASE("webhooks: an authentic one becomes a fact, and its reader sees the ra
 
 TEST_CASE("webhooks: what is rejected or ignored is counted, and reaches no aggregate") {
   setup s;
-  CHECK(s.run(method::post, "/webhooks/till", {{"Verdict", "accepted"}}).body.find("The signature is wrong.") != std::string::npos);
+  CHECK(s.run(method::post, "/webhooks/till", {{"Result", "accepted"}}).body.find("The signature is wrong.") != std::string::npos);
   CHECK(s.run(method::post, "/webhooks/till", {{"Signature", "keynot JSON\xFF"}}).status == 400);  // the reader throws
-  CHECK(s.counted() == "refused refused");
+  CHECK(s.counted() == "rejected rejected");
   setup other;
   CHECK(other.post("unwanted").status == 200);
   CHECK(other.counted() == "ignored");
@@ -104,12 +104,12 @@ TEST_CASE("webhooks: without the secret a POST gets 503, and a browser is still 
   CHECK(s.run(method::get, "/webhooks/till/return?reason=a").status == 303);
 }
 
-TEST_CASE("webhooks: only the rules' refusal of a hint is answered with 200") {
+TEST_CASE("webhooks: only the rules' rejection of a hint is answered with 200") {
   using enum rejection_kind;
   const auto kind = GENERATE(invalid, not_found, conflict, overloaded, stopped, timed_out, failed, outcome_unknown, internal);
   setup s;
-  s.facade.how = fake::facade::mode::refuse;
-  s.facade.refusal = {kind, "no", {}};
+  s.facade.how = fake::facade::mode::reject;
+  s.facade.next_rejection = {kind, "no", {}};
   const bool by_rules = kind <= conflict;
   CHECK(s.post("hint").status == (by_rules ? 200 : 503));
   CHECK_FALSE(s.facade.asked.at(0).is_external_fact);
@@ -130,7 +130,7 @@ TEST_CASE("webhooks: the strings of a hint are validated against their fields") 
 
 TEST_CASE("webhooks: logs and spans do not get the values of the query") {
   std::string room;
-  CHECK(without_searched_values("/cafe/webhooks/till/return?token=abc", room) == "/cafe/webhooks/till/return?token=***");
+  CHECK(redact_target("/cafe/webhooks/till/return?token=abc", room) == "/cafe/webhooks/till/return?token=***");
 }
 
 TEST_CASE("prefer: the first wait counts, and one that is no number is ignored") {

@@ -312,7 +312,7 @@ func TestPodsAreRestricted(t *testing.T) {
 	})
 }
 
-// Helm 4 refuses an upgrade that changes the autoscaler's number.
+// Helm 4 rejects an upgrade that changes the autoscaler's number.
 func TestAnUpgradeKeepsOnlyTheAutoscalersNumberOfPods(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -416,8 +416,8 @@ func TestEachMicroserviceHasItsOwnAutoscaler(t *testing.T) {
 }
 
 func TestAnAddedMicroserviceRestartsNoOther(t *testing.T) {
-	before := microservicesWith(t, "{spareMicroservices: 2}")
-	after := microservicesWith(t, "{spareMicroservices: 2, microservices: {tea: {spare: 1, with: [pot]}, cake: {spare: 2}}}")
+	before := microservicesWith(t, "{reservedShardRanges: 2}")
+	after := microservicesWith(t, "{reservedShardRanges: 2, microservices: {tea: {reservedRange: 1, with: [pot]}, cake: {reservedRange: 2}}}")
 	settings := strings.Join(strings.Fields(after.settings["shop"].Data["settings.json"]), "")
 	if !strings.Contains(settings, `"cluster.addedMicroservices":["tea+pot","cake"]`) || strings.Contains(settings, `"cluster.microservices"`) {
 		t.Errorf("the settings are %s", settings)
@@ -429,8 +429,8 @@ func TestAnAddedMicroserviceRestartsNoOther(t *testing.T) {
 	}
 }
 
-func TestRefusals(t *testing.T) {
-	for _, refused := range []struct{ example, values, sentence string }{
+func TestRejections(t *testing.T) {
+	for _, rejected := range []struct{ example, values, sentence string }{
 		{"node", "settings: {security.insecure: false}", "it cannot tell who they are"},
 		{"node", "{settings: {security.insecure: false}, secretFiles: {security.keysFile: {secret: a, key: b}}}", "it has no TLS"},
 		{"node", "secretFiles: {http.keyFile: {secret: a, key: b}}", "TLS needs both"},
@@ -447,22 +447,22 @@ func TestRefusals(t *testing.T) {
 		{"cluster", "settings: {cluster.shards: 3}", "use the value shards"},
 		{"cluster", "settings: {cluster.contexts: drink}", "use the value microservices"},
 		{"microservices", "cluster: {secret: ''}", "Several nodes know each other by certificates"},
-		{"microservices", "shards: 11", "each of 6 microservices, including the spare ones, can have 10 at most"},
+		{"microservices", "shards: 11", "each of 6 microservices, including the reserved shard ranges, can have 10 at most"},
 		{"microservices", "{microservices: {drink: {extraNodes: 1}}, settings: {cluster.replicas: 1}}", "extraNodes must be less than nodes"},
 		{"microservices", "microservices: {drink: {nodes: 2}}", "nodes must be one of the following"},
 		{"microservices", "{autoscaling: {enabled: true}, microservices: {drink: {nodesMax: 4}}}", "microservices.drink.nodesMax is 4, but shards is 3"},
 		{"microservices", "{autoscaling: {enabled: true}, shards: 0}", "An autoscaler needs a shard for each node"},
-		{"microservices", "microservices: {tea: {spare: 2}}", "No microservice has spare: 1"},
-		{"microservices", "microservices: {tea: {spare: 1}, cake: {spare: 2}}", "spareMicroservices is 1"},
+		{"microservices", "microservices: {tea: {reservedRange: 2}}", "No microservice has reservedRange: 1"},
+		{"microservices", "microservices: {tea: {reservedRange: 1}, cake: {reservedRange: 2}}", "reservedShardRanges is 1"},
 		{"cluster", "extraNodes: 3", "extraNodes must be less than nodes"},
 	} {
-		values, err := chartutil.ReadValues([]byte(refused.values))
+		values, err := chartutil.ReadValues([]byte(rejected.values))
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = render("shop", chartutil.CoalesceTables(values, valuesOf(t, refused.example)))
-		if err == nil || !strings.Contains(err.Error(), refused.sentence) {
-			t.Errorf("%s: %v", refused.values, err)
+		_, err = render("shop", chartutil.CoalesceTables(values, valuesOf(t, rejected.example)))
+		if err == nil || !strings.Contains(err.Error(), rejected.sentence) {
+			t.Errorf("%s: %v", rejected.values, err)
 		}
 	}
 }

@@ -79,7 +79,7 @@ class Shop:
         return self.leader().post("/orders", json={"place": place, "bug": bug}, **options)
 
     def order(self, place="", bug="", **options):
-        """Places an order that must be accepted at once. Returns its number."""
+        """Places an order that must be accepted at once. Returns its id."""
         answer = self.send(place, bug, **options)
         assert answer.status_code == 201, answer.text
         return id_of(answer.headers["Location"])
@@ -90,8 +90,8 @@ class Shop:
         self.order(place, bug, **options)
         self.gate.unlink()
 
-    def wait_for_receipt(self, number):
-        self.wait(lambda: self.read(f"/receipts/{number}"), f"receipt {number}")
+    def wait_for_receipt(self, order_id):
+        self.wait(lambda: self.read(f"/receipts/{order_id}"), f"receipt {order_id}")
 
     def wait_until_it_serves(self):
         for node in self.running():
@@ -186,10 +186,10 @@ def test_rules_that_block_fail_no_other_order(shop):
     """They would keep both workers busy for longer than an order may take."""
     shop.start({})
     with concurrent.futures.ThreadPoolExecutor(30) as customers:
-        numbers = list(customers.map(lambda _: shop.order("receipt", "sleep"), range(30)))
-    numbers += [shop.order() for _ in range(30)]
-    for number in numbers:
-        shop.wait_for_receipt(number)
+        order_ids = list(customers.map(lambda _: shop.order("receipt", "sleep"), range(30)))
+    order_ids += [shop.order() for _ in range(30)]
+    for order_id in order_ids:
+        shop.wait_for_receipt(order_id)
     assert shop.read("/actuator/deadletters") == [] and threads_of(shop.leader())["lost"] == 0
 
 
@@ -348,7 +348,7 @@ def test_a_step_that_returns_after_its_timeout_gives_its_thread_back(shop, hold)
 
 
 @pytest.mark.parametrize("place, bug", [("payment", "throw"), ("receipt", "sleep_forever"), ("receipt", "write_to_null")])
-def test_the_customer_who_causes_a_failure_is_refused_at_every_node_and_named(shop, tmp_path, place, bug):
+def test_the_customer_who_causes_a_failure_is_rejected_at_every_node_and_named(shop, tmp_path, place, bug):
     def order(node, token, place="", bug=""):
         return node.post("/orders", json={"place": place, "bug": bug}, headers={"Authorization": "Bearer " + token})
 
@@ -361,10 +361,10 @@ def test_the_customer_who_causes_a_failure_is_refused_at_every_node_and_named(sh
         shop.wait_until_it_serves()
     flaw = (place, bug) if bug == "throw" else ()
     for node in shop.nodes:
-        refused = shop.wait(lambda: [answer for answer in [order(node, eve, *flaw)] if answer.status_code == 429], "a refusal")[0]
-        assert int(refused.headers["Retry-After"]) > 0
+        rejected = shop.wait(lambda: [answer for answer in [order(node, eve, *flaw)] if answer.status_code == 429], "a rejection")[0]
+        assert int(rejected.headers["Retry-After"]) > 0
         assert order(node, kim).status_code == 201
-        shop.wait(lambda: any("eve" in line["client"] for line in logged(node, "a budget is used up")), "her name in the log")
+        shop.wait(lambda: any("eve" in line["client"] for line in logged(node, "a quota is used up")), "her name in the log")
     assert "opened" not in circuit_of(shop, "payment")
 
 
@@ -384,14 +384,14 @@ def test_a_burst_of_one_customer_loses_only_her_share_of_the_threads(shop, tmp_p
 def test_a_stuck_step_does_not_prevent_a_graceful_stop_and_its_message_is_kept(shop, hold):
     shop.start({"runtime.stepTimeoutMs": 4000})
     leader = shop.leader()
-    number = shop.order("receipt", str(hold))
-    shop.wait_for_step(f"receipt/{number}")
+    order_id = shop.order("receipt", str(hold))
+    shop.wait_for_step(f"receipt/{order_id}")
     leader.session.close()
     leader.terminate()
     assert leader.wait_for_exit() == 0
     hold.unlink()
     leader.start()
-    shop.wait_for_receipt(number)
+    shop.wait_for_receipt(order_id)
     assert shop.read("/actuator/deadletters") == []
 
 

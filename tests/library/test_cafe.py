@@ -6,7 +6,7 @@ import pytest
 
 from cafe import add_product, basket, open_shop, sell, won
 from chromium import expect
-from crema import REPOSITORY, books_balance, drink_of
+from crema import REPOSITORY, assert_invariants_hold, drink_of
 from fixtures import make_node  # noqa: F401
 from installation import run
 from page_fixtures import browser, visit  # noqa: F401
@@ -24,8 +24,8 @@ def test_the_cafe_needs_only_the_installed_package(installed, tmp_path, make_nod
 
     node = make_node(system="cafe", binary=project / "build/cafe")
     open_shop(node)
-    number = sell(node, basket(add_product(node, "Flat white")))
-    assert [receipt["amt"] for receipt in node.get(f"/orders/{number}").json()["receipts"]] == [won(1000)]
-    drink_of(node, number)
-    books_balance(node)
+    order_id = sell(node, basket(add_product(node, "Flat white")))
+    assert [receipt["amt"] for receipt in node.get(f"/orders/{order_id}").json()["receipts"]] == [won(1000)]
+    drink_of(node, order_id)
+    assert_invariants_hold(node)
     expect(visit(node, "barista").get_by_text("Flat white").first).to_be_visible()

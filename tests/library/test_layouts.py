@@ -7,7 +7,7 @@ import pytest
 
 import crema
 from cafe import create
-from crema import BINARY, REPOSITORY, SETTABLE_CLOCK, barrier, books_balance, embedded, set_clock
+from crema import BINARY, REPOSITORY, SETTABLE_CLOCK, barrier, assert_invariants_hold, embedded, set_clock
 from fixtures import make_node, sandbox  # noqa: F401
 from installation import run
 from layouts import LAYOUTS
@@ -57,7 +57,7 @@ def test_paid_tickets_keep_their_seats_and_unpaid_ones_expire(make_node, sandbox
         return {"buyer": buyer, "showId": 7, "seats": seats}
 
     def statuses():
-        return [node.get(f"/orders/{number}").json().get("status") for number in (paid, unpaid)]
+        return [node.get(f"/orders/{order_id}").json().get("status") for order_id in (paid, unpaid)]
 
     paid, unpaid = create(node, "/orders", order("Ann", "A1", "A2")), create(node, "/orders", order("Ben", "A3"))
     assert node.post("/orders", json=order("Cy", "A4", "A3")).status_code == 409
@@ -66,8 +66,8 @@ def test_paid_tickets_keep_their_seats_and_unpaid_ones_expire(make_node, sandbox
     sandbox.barrier(node)
     assert statuses() == ["Paid", "Placed"]
     set_clock(node, datetime.datetime.now(datetime.UTC) + datetime.timedelta(minutes=11))
-    barrier(node)  # the sandbox may never be idle now: a node whose clock is ahead refuses its webhooks
+    barrier(node)  # the sandbox may never be idle now: a node whose clock is ahead rejects its webhooks
     assert statuses() == ["Paid", "Expired"]
-    assert books_balance(node)["seats"]["right"]["sum"] == 2
+    assert assert_invariants_hold(node)["seats"]["right"]["sum"] == 2
     assert node.post("/orders", json=order("Cy", "A1")).status_code == 409
     create(node, "/orders", order("Cy", "A4", "A3"))

@@ -7,7 +7,7 @@ from crema import REPOSITORY
 ENGINE = ("actors", "app/cli", "app/commands", "app/outbound", "app/serve", "cluster", "config", "core", "http", "recovery", "storage")
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
 TOKEN = re.compile(rf"""//[^\n]*|R"\((?s:.*?)\)"|'(?:[^'\\\n]|\\.)'|(?P<text>{LITERAL}(?:\s*{LITERAL})*)""")
-COMMAND = re.compile(r"(?<![/\w.-])crema(: | (serve|verify|backup|restore|trace|context|cluster|config|outbox|holds|books|events|deadletters|fault|key|token|certs|supervisors|health|calls|schedules|senders)\b)")
+COMMAND = re.compile(r"(?<![/\w.-])crema(: | (serve|verify|backup|restore|trace|context|cluster|config|outbox|locks|invariants|events|deadletters|fault|key|token|certs|supervisors|health|calls|schedules|senders)\b)")
 NAMED = re.compile(r"(with_program_name|footer)\(\s*$")  # the command line fills in its footers
 
 

@@ -28,7 +28,7 @@ def test_it_fills_a_directory_that_has_only_git(tmp_path):
     *((name, "lower-case letters, digits and underscores") for name in ("Tickets", "my-shop", "2go", "a b", "표", "a" * 33)),
     *((name, "is reserved") for name in ("test", "all", "crema")),
 ])
-def test_a_bad_name_is_refused(tmp_path, name, why):
+def test_a_bad_name_is_rejected(tmp_path, name, why):
     done = crema.run("new", name, cwd=tmp_path)
     assert done.returncode == 1 and f"'{name}'" in done.stderr and why in done.stderr
     assert not list(tmp_path.iterdir())

@@ -65,7 +65,7 @@ def build(targets, what):
     return None
 
 
-def verdict(one):
+def check_mutant(one):
     """Returns None if the test failed as required, otherwise a description of the problem."""
     if not_applied := mutant.git_apply(one.file, TREE):
         return f"does not apply any more: {not_applied}"
@@ -100,7 +100,7 @@ def main(names, only_builds):
     for at, one in enumerate(wanted, 1):
         start = time.monotonic()
         sync(mutant.REPOSITORY, TREE)
-        wrong = build(one.targets, "the tree") or passes_without(one) or verdict(one)
+        wrong = build(one.targets, "the tree") or passes_without(one) or check_mutant(one)
         failures += [one.name] if wrong else []
         print(f"[{at}/{len(wanted)}] {one.name}: {wrong or 'killed'} ({time.monotonic() - start:.0f} s)", flush=True)
     print(f"{len(wanted) - len(failures)} of {len(wanted)} mutants killed" + (f"; not: {', '.join(failures)}" if failures else ""))

@@ -140,7 +140,7 @@ inline void declare(system_builder& s) {
       .per_aggregate()
       .finder("findByName", inside(&packing_list::lines, &line::name))
       .on<basket_opened>([](rows<packing_list>& all, const basket_opened& e, const event_meta& m) {
-        all.put(m.id, compose<packing_list>(e, numbers{m.number()}));
+        all.put(m.id, compose<packing_list>(e, numbers{m.id}));
       })
       .on<seats_changed>([](rows<packing_list>& all, const seats_changed& e, const event_meta& m) {
         all.update(m.id, [&](packing_list& r) { r.seats = e.seats; });
@@ -166,7 +166,7 @@ inline system_declaration declaration_with_search() {
     const auto& e = *static_cast<const basket_opened*>(event);
     rows<packing_list> all(store);
     const auto before = all.last("findByName", {std::string_view(e.lines.front().name)});
-    all.put(m.id, compose<packing_list>(e, numbers{m.number(), before ? before->number : 0}));
+    all.put(m.id, compose<packing_list>(e, numbers{m.id, before ? before->number : 0}));
   };
   return system;
 }

@@ -40,9 +40,9 @@ def create(node, **fields):
 
 def found(node, search, collection="baskets"):
     page = node.get(f"/{collection}/search/{search}").json()
-    numbers = [int(row["_links"]["self"]["href"].rsplit("/", 1)[1]) for row in page["_embedded"][collection]]
-    assert page["page"]["totalElements"] == len(numbers)
-    return numbers
+    basket_ids = [int(row["_links"]["self"]["href"].rsplit("/", 1)[1]) for row in page["_embedded"][collection]]
+    assert page["page"]["totalElements"] == len(basket_ids)
+    return basket_ids
 
 
 def command(*words):
@@ -196,7 +196,7 @@ def test_postgresql_has_jsonb_that_the_node_reads_back(start, database):
     rows = copied()
     assert rows[0] == {**first, "seats": [3]}
     assert [row["before"] for row in rows] == [0, 1, 0, 3]
-    assert [node.get(f"/packingLists/{number}").json()["before"] for number in (1, 2, 3, 4)] == [0, 1, 0, 3]
+    assert [node.get(f"/packingLists/{basket_id}").json()["before"] for basket_id in (1, 2, 3, 4)] == [0, 1, 0, 3]
 
 
 def test_the_console_makes_shows_and_changes_nested_fields(start, visit, check_accessibility):
@@ -210,7 +210,7 @@ def test_the_console_makes_shows_and_changes_nested_fields(start, visit, check_a
         for part, typed in (("name", name), ("price.amount", amount), ("price.currency", currency)):
             page.get_by_label(f"lines[{at}].{part}", exact=True).fill(typed)
     page.get_by_role("button", name="New ").click()
-    expect(page.locator(".refused")).to_contain_text("lines[1].price.currency")
+    expect(page.locator(".rejected")).to_contain_text("lines[1].price.currency")
     check_accessibility(page)
     page.get_by_label("lines[1].price.currency").fill("EUR")
     page.get_by_role("button", name="New ").click()

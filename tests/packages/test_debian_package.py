@@ -223,7 +223,7 @@ def test_commands_are_explained_and_completed(machine, package):
     assert machine.sh(completed.format("context", "st", 2)) == "stop start"
     assert machine.sh(completed.format("serve", "--l", 2)) == "--listen"
     assert machine.sh(completed.format("serve", "ho", 2)) == "hotel"
-    assert machine.sh(completed.format("--set", "books.p", 2)) == "books.pendingSeconds="
+    assert machine.sh(completed.format("--set", "invariants.p", 2)) == "invariants.pendingSeconds="
     manuals = subprocess.run(["dpkg-deb", "--contents", package], capture_output=True, text=True, check=True).stdout
     assert "/usr/share/man/man1/crema-serve.1.gz" in manuals
 

@@ -72,7 +72,7 @@ def test_stripe_replays_its_first_response_for_24_hours(sandbox):
     assert create_session(sandbox).json()["id"] != first.json()["id"]
 
 
-def test_stripe_stores_no_refusal_of_parameters(sandbox):
+def test_stripe_stores_no_rejection_of_parameters(sandbox):
     expect(sandbox, 400, "parameter_unknown", CREATE, {**SESSION, "payment_method_types[0]": "card"}, "k")
     expect(sandbox, 400, "expires_at", CREATE, {**SESSION, "expires_at": int(time.time()) + 29 * 60}, "k")
     expect(sandbox, 400, "at most 200", CREATE, {**SESSION, "client_reference_id": 201 * "x"}, "k")
@@ -217,7 +217,7 @@ def test_a_kill_keeps_payments_keys_and_what_is_pending(tmp_path, endpoint):
         ("checkout.session.async_payment_succeeded", "paid"), ("checkout.session.completed", "unpaid")]
 
 
-def test_a_state_file_of_another_version_is_refused(tmp_path):
+def test_a_state_file_of_another_version_is_rejected(tmp_path):
     (tmp_path / "state.json").write_text("{}")
     done = subprocess.run([PROGRAM, "--listen", "127.0.0.1:0", "--state", tmp_path / "state.json"], capture_output=True, text=True,
                           timeout=DEADLINE_S)

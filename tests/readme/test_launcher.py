@@ -105,7 +105,7 @@ def test_without_restarts_the_commands_find_another_node_and_all_end_with_the_la
     launch.says(r"n1 .* was killed by SIGKILL\. Start it with: \./program launch --cluster 3 --no-restart .* --only n1$")
     url = f"http://127.0.0.1:{launch.port}"
     status = run("cluster", "status", "--url", url)
-    assert status.returncode == 0 and "n3" in status.stdout and f"the report of http://127.0.0.1:{launch.port + 1}" in status.stderr
+    assert status.returncode == 0 and "n3" in status.stdout and f"this report comes from another node: http://127.0.0.1:{launch.port + 1}" in status.stderr
     wait_until(lambda: "--only n1" in run("health", "--url", url).stdout, "the start command in health")
     assert run("health", "--live", "--url", url).returncode == 1
 
@@ -113,7 +113,7 @@ def test_without_restarts_the_commands_find_another_node_and_all_end_with_the_la
     os.kill(others[0], signal.SIGSTOP)
     launcher.kill()
     wait_until(lambda: not any(map(runs, others)), "the end of the nodes")
-    assert "No crema answers" in run("cluster", "status", "--url", url).stderr
+    assert "No crema node responds" in run("cluster", "status", "--url", url).stderr
 
 
 def test_a_node_that_was_started_by_hand_is_left_alone(launch):
@@ -124,7 +124,7 @@ def test_a_node_that_was_started_by_hand_is_left_alone(launch):
     by_hand = launch.spawn([BINARY.resolve(), "launch", "--cluster", "1", "--only", "n1", *launch.options])
     launch.says(r"n1 is ready at")
     launcher.send_signal(signal.SIGCONT)
-    launch.says(r"Another process listens on .* n1 starts here when that has ended")
+    launch.says(r"Another process listens on .* n1 starts when that process has exited")
     assert launch.ps()["n1"]["status"] == "elsewhere"
     assert "Another process listens" in launch.command("restart", "n1").stderr
     launch.deploy("echo taken over")
@@ -138,8 +138,8 @@ def test_a_restart_keeps_the_old_process_or_goes_back_if_the_new_one_cannot_star
     launch.start("launch", "--cluster", "1", "--config", settings)
     first = launch.pid("n1")
     settings.write_text('{"log": {"levl": "debug"}}')
-    refused = launch.command("restart", "n1")
-    assert refused.returncode == 1 and "n1 keeps its process" in refused.stderr and "log.level" in refused.stderr and runs(first)
+    rejected = launch.command("restart", "n1")
+    assert rejected.returncode == 1 and "n1 keeps its process" in rejected.stderr and "log.level" in rejected.stderr and runs(first)
 
     os.kill(first, signal.SIGTERM)  # no check comes first
     wait_until(lambda: (n1 := launch.ps()["n1"])["status"] == "running" and n1["process"] != first, "the previous settings")
@@ -148,7 +148,7 @@ def test_a_restart_keeps_the_old_process_or_goes_back_if_the_new_one_cannot_star
     settings.write_text("{}")
     launch.deploy("[ $1 = config ] && exit; printf 'no line end'; exit 7")
     failed = launch.command("restart")
-    assert failed.returncode == 1 and re.search(r"exit code 7\. It was not ready, so it goes back.*\nno line end", failed.stderr)
+    assert failed.returncode == 1 and re.search(r"exit code 7\. It was not ready, so it rolls back.*\nno line end", failed.stderr)
     assert launch.order() == 201
 
     launch.deploy(f'exec "{BINARY.resolve()}" "$@"')
@@ -205,15 +205,15 @@ def test_a_node_with_tls_becomes_ready_although_its_certificate_names_another_ho
 
 
 def test_a_launch_that_cannot_succeed_ends_with_the_cause(launch):
-    def refusal(*arguments):
+    def rejection(*arguments):
         done = run("launch", *arguments, *launch.options, cwd=launch.directory, binary=BINARY.resolve())
         return done.returncode, done.stdout + done.stderr
 
-    assert refusal() == (2, "crema: choose a layout: --services, or --cluster 3\n")
-    code, said = refusal("--services", "--set", "http.keyFile=key.pem")
+    assert rejection() == (2, "crema: choose a layout: --services, or --cluster 3\n")
+    code, said = rejection("--services", "--set", "http.keyFile=key.pem")
     assert code == 2 and re.search(r"^\w+ +\| crema: .*http.keyFile is set, but", said, re.MULTILINE)
     with socket.create_server(("127.0.0.1", launch.peer_port + 1)):
-        code, said = refusal("--cluster", "3")
+        code, said = rejection("--cluster", "3")
     assert code == 1 and f"127.0.0.1:{launch.peer_port + 1}, the address of n2" in said and "--cluster-listen" in said
 
 

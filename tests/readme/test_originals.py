@@ -22,6 +22,7 @@ from terminal import typed_in
 
 README = (REPOSITORY / "README.md").read_text(encoding="utf-8")
 ORIGINALS = (REPOSITORY / "docs/originals.md").read_text(encoding="utf-8")
+CAFE = (REPOSITORY / "examples/cafe/README.md").read_text(encoding="utf-8")
 PATH = typed_in(README)[0]
 
 
@@ -30,7 +31,7 @@ def section(page, title):
 
 
 def experiment(title):
-    """Its steps. Among microservices, a fault has a random number."""
+    """Its steps. Among microservices, a fault has a random id."""
     return [(command, re.sub(r"(Fault|fault|clear) 1\b", r"\1 …", shown)) for command, shown in typed_in(section(README, title))]
 
 
@@ -43,7 +44,7 @@ class Services(Checkout):
         return requests.request(method, self.environment["CREMA_URL"] + path, json=body, timeout=DEADLINE_S)
 
     def create(self, collection, **fields):
-        """Returns the new number, after the effects are complete."""
+        """Returns the new id, after the effects are complete."""
         answer = self.ask("POST", f"/{collection}", fields)
         assert answer.status_code == 201 and self.ask("GET", "/actuator/barrier").ok, answer.text
         return int(answer.headers["Location"].rpartition("/")[2])
@@ -85,7 +86,7 @@ def test_the_circuit_opens(services):
 
 def test_the_cafe_charges_once(services):
     """The process that dies is that of the checkout, which calls the provider."""
-    (start, _), *steps = experiment("Run a café")
+    (start, _), *steps = typed_in(section(CAFE, "Kill the node during a payment"))
     start = start.partition("#")[0] + "--services --no-restart"
     services.serve(start, "")
     services.ports[":8090"] = wait_until(lambda: re.search(r"(:\d+)/sandbox/ledger", services.said()))[1]  # it follows the last node's port
@@ -96,15 +97,15 @@ def test_the_cafe_charges_once(services):
 
 
 @pytest.mark.parametrize("system", ["rewards", "breakfast"])
-def test_the_first_rows_have_the_numbers_that_the_originals_use(services, system):
+def test_the_first_rows_have_the_ids_that_the_originals_use(services, system):
     services.serve(f"./run.sh --services {system}", "")
     if system == "rewards":
         assert services.create("missions", customerId=11, status="Achieved") == 1
         assert services.ask("GET", "/rewards/1").ok and services.ask("PATCH", "/wallets/1", {"status": "Exchanged"}).ok
         return
-    for number, (customer, dish) in enumerate([("lee", "pizza"), ("kim", "meat")], 1):
-        assert services.create("customers", name=customer) == services.create("foodCatalogs", name=dish, stock=100, price=1000) == number
-        assert services.create("orders", qty=20, foodcaltalogid=number, customerid=number) == number
+    for row_id, (customer, dish) in enumerate([("lee", "pizza"), ("kim", "meat")], 1):
+        assert services.create("customers", name=customer) == services.create("foodCatalogs", name=dish, stock=100, price=1000) == row_id
+        assert services.create("orders", qty=20, foodcaltalogid=row_id, customerid=row_id) == row_id
 
 
 def test_each_microservice_is_redeployed_under_siege_without_a_failure_or_a_warning(services):
@@ -140,13 +141,13 @@ def test_reports_errors_and_faults_name_contexts_and_microservices(services, sha
     assert re.search(r"payment  running, .*1 restart\b.*\n.*bulkhead  running, circuit CLOSED, 0/10000 slots", services.crema("supervisors"))
 
     os.kill(services.pid("sale"), signal.SIGKILL)
-    wait_until(lambda: "'sale' does not answer" in services.ask("POST", "/orders", order_body()).text, "the refusal of an order")
+    wait_until(lambda: "'sale' does not answer" in services.ask("POST", "/orders", order_body()).text, "the rejection of an order")
     wait_until(lambda: "The microservice 'sale' is down" in services.crema("cluster status"), "the outage")
     assert re.search(r"─ sale  unavailable\n[├└]", services.crema("supervisors"))
     assert services.crema(f"fault clear {fault['id']}") == f"Fault {fault['id']} is removed.\n"
     said = [services.ask("POST", "/orders", order_body()).json()["detail"], services.ask("GET", "/sales/1").json()["detail"],
             services.ask("GET", "/actuator/circuitbreakers").json()["circuitBreakers"]["sale"]["unreachable"],
             services.crema("cluster status").partition("Cluster ")[0],
-            *map(services.crema, ["supervisors", "context list", "books", "fault list", "fault add sale --kind crash", "fault clear",
+            *map(services.crema, ["supervisors", "context list", "invariants", "fault list", "fault add sale --kind crash", "fault clear",
                                   "outbox retry", "context stop drink"])]
     assert [text for text in said if "sale" not in text or re.search(r"(?i)shards?\b:? \d|voter", text)] == []

@@ -64,11 +64,11 @@ def test_the_self_healing_of_the_originals_prints_what_is_shown(checkout):
         assert re.search(sentence, checkout.said())
 
 
-def test_an_unknown_microservice_is_refused(checkout):
+def test_an_unknown_microservice_is_rejected(checkout):
     checkout.run("./run.sh --services --only barista 2>said", "")
     assert (checkout.directory / "said").read_text() == "crema: --only needs one of the 6 nodes: gateway order payment drink sale customercenter\n"
 
 
 def test_another_system_has_its_own_data_and_settings_file(checkout):
-    checkout.serve("./run.sh breakfast --cluster 1", "The data are in data/breakfast/cluster-1, which is new.…\n…")
+    checkout.serve("./run.sh breakfast --cluster 1", "The data is in data/breakfast/cluster-1, which is new.…\n…")
     assert "gmfd" in requests.get(checkout.environment["CREMA_URL"] + "/actuator/settings", timeout=DEADLINE_S).text

@@ -65,15 +65,15 @@ def version_problems(node):
 def test_old_microservices_read_what_a_new_one_records(make_system):
     system = make_system()
     deploy(system, "oven", "payment")
-    door, number = system.gateway, order(system.gateway)
-    assert row(door, f"/pages/{number}") == row(door, f"/loaves/{number}") == {"minutes": 20}
-    assert row(system.nodes["oven"], f"/loaves/{number}") == {"minutes": 20, "topping": "flour"}
+    door, row_id = system.gateway, order(system.gateway)
+    assert row(door, f"/pages/{row_id}") == row(door, f"/loaves/{row_id}") == {"minutes": 20}
+    assert row(system.nodes["oven"], f"/loaves/{row_id}") == {"minutes": 20, "topping": "flour"}
     assert door.get("/payments").json()["page"]["totalElements"] == 1
     assert [json.loads(line)["eventType"] for line in door.get("/events?context=payment").text.splitlines()] == ["Paid"]
     assert version_problems(door) == []
     deploy(system, "office")
-    assert row(door, f"/pages/{number}") == {"minutes": 20}
-    assert row(system.nodes["office"], f"/pages/{number}") == {"minutes": 20, "topping": "flour"}
+    assert row(door, f"/pages/{row_id}") == {"minutes": 20}
+    assert row(system.nodes["office"], f"/pages/{row_id}") == {"minutes": 20, "topping": "flour"}
 
 
 def test_a_message_that_its_receiver_cannot_read_waits_and_says_so(make_system):
@@ -84,12 +84,12 @@ def test_a_message_that_its_receiver_cannot_read_waits_and_says_so(make_system):
     await_conditions(oven, lambda text: "UnreadableInput" in text, "the problem")
     assert version_problems(oven) == [
         "The context 'oven' cannot read what the microservice 'order' sends: 'bake' has a field that this version does not declare. "
-        "It waits until this node runs a version that can."]
+        "The data waits there until this node is upgraded to a version that can read it."]
     assert await_row(oven, f"/loaves/{plain}") == {"minutes": 10}
     assert oven.get(f"/loaves/{topped}").status_code == oven.get(f"/loaves/{behind}").status_code == 404
 
     deploy(system, "oven")
-    assert [row(oven, f"/loaves/{number}")["topping"] for number in (plain, topped, behind)] == ["", "poppy", "flour"]
+    assert [row(oven, f"/loaves/{row_id}")["topping"] for row_id in (plain, topped, behind)] == ["", "poppy", "flour"]
     assert version_problems(oven) == []
 
 
@@ -146,29 +146,29 @@ def test_a_new_context_is_added_as_a_microservice_while_the_others_run(make_syst
 def test_messages_for_an_added_microservice_wait_while_it_is_down(make_system):
     system = make_system(has_default_shards=True)
     delivery, door = add_delivery(system), system.gateway
-    assert tour(delivery) == 1  # the message of the first order goes to the tour of the same number
+    assert tour(delivery) == 1  # the message of the first order goes to the tour of the same id
     delivery.kill9()
     deploy_with_delivery(system, "oven")
-    number = order(door)
-    assert await_row(door, f"/pages/{number}") == {"minutes": 10}
+    row_id = order(door)
+    assert await_row(door, f"/pages/{row_id}") == {"minutes": 10}
     delivery.start()
-    assert row(delivery, f"/tours/{number}") == {"minutes": 10}
+    assert row(delivery, f"/tours/{row_id}") == {"minutes": 10}
     await_conditions(delivery, lambda text: "Recovering" not in text, "all its shards have recovered")
 
 
 def test_an_added_microservice_is_unavailable_until_its_node_runs_and_keeps_its_place(make_system):
     system = make_system(has_default_shards=True)
     door = deploy_with_delivery(system, "gateway")
-    wait_until(lambda: "'delivery' is unavailable" in door.post("/tours", json={}).text, "the refusal")
+    wait_until(lambda: "'delivery' is unavailable" in door.post("/tours", json={}).text, "the rejection")
     order(door)
     add_delivery(system)
-    number = tour(door)
+    row_id = tour(door)
 
     other = system.define("bikes", "bikes", {"cluster.addedMicroservices": "bikes"}, {"BAKERY_ADDS": "bikes"}).launch()
     assert other.wait_for_exit() == 1
-    refusals = ("lists 'bikes' in the place of 'delivery'", "list each added microservice in cluster.addedMicroservices")
-    assert any(refusal in other.tail() for refusal in refusals)  # it may first learn of the other claim, or first copy a shard's data
-    assert row(door, f"/tours/{number}") == {"minutes": 5}
+    rejections = ("lists 'bikes' in the place of 'delivery'", "list each added microservice in cluster.addedMicroservices")
+    assert any(rejection in other.tail() for rejection in rejections)  # it may first learn of the other claim, or first copy a shard's data
+    assert row(door, f"/tours/{row_id}") == {"minutes": 5}
 
 
 def test_an_added_microservice_is_backed_up_recovered_and_restored(make_system, tmp_path):
@@ -177,19 +177,19 @@ def test_an_added_microservice_is_backed_up_recovered_and_restored(make_system, 
     door = system.gateway
     ordered = order(door)
     delivery = add_delivery(system)
-    number = tour(delivery)
+    row_id = tour(delivery)
     back_up(door, tmp_path / "single")
     verified = offline(system, "verify", "--data", tmp_path / "single")
     assert verified.returncode == 0, verified.stdout + verified.stderr
-    refused = offline(system, "restore", tmp_path / "single", "--data", tmp_path / "old", environment={})
-    assert refused.returncode == 1 and "there is no context 'delivery'" in refused.stderr
+    rejected = offline(system, "restore", tmp_path / "single", "--data", tmp_path / "old", environment={})
+    assert rejected.returncode == 1 and "there is no context 'delivery'" in rejected.stderr
 
     wait_until(lambda: all("ageMs" in backup_health(node) for node in system.nodes.values()), "all shards have a base backup")
     delivery.stop()
     shutil.rmtree(delivery.data)
     recovered = offline(system, "recover", "--data", delivery.data, "--from", tmp_path / "live", "--shard", "delivery", "--yes")
     assert recovered.returncode == 0, recovered.stdout + recovered.stderr
-    assert row(delivery.start(), f"/tours/{number}") == {"minutes": 5}
+    assert row(delivery.start(), f"/tours/{row_id}") == {"minutes": 5}
 
     def restart_all(source):
         system.end()
@@ -202,9 +202,9 @@ def test_an_added_microservice_is_backed_up_recovered_and_restored(make_system, 
                 del node.settings["backup.url"]
             node.environment = ADDS
         system.start()
-        assert row(door, f"/tours/{number}") == {"minutes": 5} and row(door, f"/pages/{ordered}") == {"minutes": 10}
+        assert row(door, f"/tours/{row_id}") == {"minutes": 5} and row(door, f"/pages/{ordered}") == {"minutes": 10}
 
     restart_all(None)  # from the continuous backup
     restored = offline(system, "restore", tmp_path / "single", "--data", tmp_path / "restored")
-    assert "cluster.addedMicroservices=delivery --set cluster.spareMicroservices=1" in restored.stdout, restored.stdout + restored.stderr
+    assert "cluster.addedMicroservices=delivery --set cluster.reservedShardRanges=1" in restored.stdout, restored.stdout + restored.stderr
     restart_all(tmp_path / "restored")

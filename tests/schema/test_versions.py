@@ -45,7 +45,7 @@ def count(node, status):
     return answered(lambda: node.get(f"/orders/search/findByStatus?status={status}")).json()["page"]["totalElements"]
 
 
-def refusal(node, version):
+def rejection(node, version):
     choose(node, version).launch()
     assert node.wait_for_exit() != 0
     return node.tail()
@@ -113,19 +113,19 @@ def test_a_field_has_another_name_and_a_column_another_type(node):
     assert "12.5" in str(event) and "window" not in str(event)
 
 
-def test_the_same_edits_without_their_lines_are_refused(node):
+def test_the_same_edits_without_their_lines_are_rejected(node):
     path = order(node, qty=3)
     node.stop()
-    said = refusal(node, "careless")
+    said = rejection(node, "careless")
     for line in ['.stored_as("order")', '.stored_as("qty")', 'removed_fields<"note">', ".upcast_from<std::int64_t>(", ".formerly_defaulted_to(false)"]:
         assert line in said
     assert read(choose(node, "1").start(), path, "qty") == (3,)
 
 
-def test_the_old_version_refuses_what_the_new_one_has_noted(node):
+def test_the_old_version_rejects_what_the_new_one_has_noted(node):
     upgrade(node)
     node.stop()
-    assert "would misread the stored data" in refusal(node, "1")
+    assert "would misread the stored data" in rejection(node, "1")
     choose(node, "2")
 
 
@@ -178,5 +178,5 @@ def test_an_old_node_that_comes_back_after_the_upgrade_stops(tmp_path):
             cluster.wait_for_members(cluster.nodes)
         nodes[2].kill9()
         path = order(nodes[0], refundable=False)
-        assert "would misread the stored data" in refusal(nodes[2], "1")
+        assert "would misread the stored data" in rejection(nodes[2], "1")
         assert read(choose(nodes[2], "2").start(), path, "refundable") == (False,)

@@ -25,7 +25,7 @@ using namespace std::chrono_literals;
 
 constexpr std::int64_t backup_clock_speed = 10;
 
-enum class store_fault : std::uint8_t { none, slow, refuses, loses_answers, cuts_listings, lists_late };
+enum class store_fault : std::uint8_t { none, slow, rejects, loses_answers, cuts_listings, lists_late };
 
 struct bucket {
   std::map<std::string, std::pair<std::string, std::uint64_t>> objects;  // with the number of its write
@@ -51,7 +51,7 @@ class faulty_bucket final : public storage::object_store {
 
   void put(const std::string& key, std::string bytes) override {
     travel();
-    if (bucket_.stalled_at) throw storage::store_refusal("the store is full");
+    if (bucket_.stalled_at) throw storage::store_rejection("the store is full");
     bucket_.objects[key] = {std::move(bytes), ++bucket_.writes};
     if (strikes(store_fault::loses_answers)) throw std::runtime_error("no answer");
     travel();
@@ -59,7 +59,7 @@ class faulty_bucket final : public storage::object_store {
   std::string get(const std::string& key) override {
     travel();
     const auto found = bucket_.objects.find(key);
-    if (found == bucket_.objects.end()) throw storage::store_refusal(key + " does not exist");
+    if (found == bucket_.objects.end()) throw storage::store_rejection(key + " does not exist");
     return found->second.first;
   }
   std::vector<std::string> list(const std::string& folder, const std::string& after) override {
@@ -92,8 +92,8 @@ class faulty_bucket final : public storage::object_store {
   }
   bool strikes(store_fault kind) { return fault_ == kind && random_.one_in(2); }
   void travel() {
-    if (!wait_(moment * (strikes(store_fault::slow) ? random_.below(100) : 0))) throw storage::store_refusal("the process has ended");
-    if (strikes(store_fault::refuses)) throw std::runtime_error("slow down");
+    if (!wait_(moment * (strikes(store_fault::slow) ? random_.below(100) : 0))) throw storage::store_rejection("the process has ended");
+    if (strikes(store_fault::rejects)) throw std::runtime_error("slow down");
   }
 
   bucket& bucket_;
@@ -132,7 +132,7 @@ class backup_check {
     try {
       storage::find_backup(objects);
       out_.found.add("a listing that was cut short is accepted");
-    } catch (const storage::store_refusal&) {}
+    } catch (const storage::store_rejection&) {}
   }
 
  private:
@@ -273,10 +273,10 @@ class backup_check {
     const tests::temporary_directory work(testing::scratch_root());
     const auto healthy = store_fault::none;
     faulty_bucket objects(bucket_, healthy, 0, [](auto) { return true; });
-    const auto history = storage::find_backup(objects);
-    if (!history) throw std::runtime_error("there is no backup");
+    const auto timeline = storage::find_backup(objects);
+    if (!timeline) throw std::runtime_error("there is no backup");
     auto options = simulated_cluster::store_options();
-    storage::download_backup(objects, *history, work.path / "backup", {options, {}, work.path / "cache"});
+    storage::download_backup(objects, *timeline, work.path / "backup", {options, {}, work.path / "cache"});
 
     options.state.read_only = true;
     const storage::shard_set backup(work.path / "backup");

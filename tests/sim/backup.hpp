@@ -1,9 +1,9 @@
 // The continuous backup of a simulated cluster. Customers order and are erased, while nodes are killed, restarted, replaced and added, and
-// the store is slow, refuses, loses answers and lists badly. The backup's clock runs faster, so that batches are merged and expire.
+// the store is slow, rejects, loses answers and lists badly. The backup's clock runs faster, so that batches are merged and expire.
 //
 // Invariants:
 // - A restore has every order and erasure that was acknowledged before the latest moment that health has ever reported, and is consistent.
-// - A restore from a listing that is cut short is refused.
+// - A restore from a listing that is cut short is rejected.
 // - All replicas have the same commit at each log index.
 // - Once the faults end, the backup catches up.
 #pragma once

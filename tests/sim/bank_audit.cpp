@@ -52,7 +52,7 @@ struct bank_ledger {
   std::map<std::uint64_t, transfer_remains> transfers;
 };
 
-std::string name_of_transfer(std::uint64_t number) { return "transfer/" + std::to_string(number); }
+std::string name_of_transfer(std::uint64_t id) { return "transfer/" + std::to_string(id); }
 
 std::string describe_amounts(const amounts_by_owner& amounts) {
   std::string text;
@@ -87,22 +87,21 @@ void check_answers(const bank_ledger& ledger, const std::map<std::size_t, key_ou
     found.expect(t != ledger.transfers.end() && !t->second.due.empty() && t->second.keys.contains(key), name_of_transfer(*outcome.transfer),
                  " was acknowledged for key ", key, ", and is gone, although the source of each recovery had it");
   }
-  for (const auto& [number, t] : ledger.transfers) {
-    found.expect(t.keys.size() <= 1, name_of_transfer(number), " is the number of ", t.keys.size(), " transfers");
+  for (const auto& [id, t] : ledger.transfers) {
+    found.expect(t.keys.size() <= 1, name_of_transfer(id), " is the id of ", t.keys.size(), " transfers");
     for (const auto key : t.keys)
-      found.expect(keys.at(key).attempts_not_refused > 0, "key ", key, " was always refused, and has made ", name_of_transfer(number));
+      found.expect(keys.at(key).attempts_not_rejected > 0, "key ", key, " was always rejected, and has made ", name_of_transfer(id));
   }
 }
 
 // `lacking`: by owner, a transfer whose posting the account has lost.
 void check_spending(const bank_ledger& ledger, const std::map<std::size_t, key_outcome>& keys,
                     const std::map<std::string, std::uint64_t>& lacking, violations& found) {
-  for (const auto& [number, t] : ledger.transfers) {
+  for (const auto& [id, t] : ledger.transfers) {
     if (t.keys.empty() || !keys.at(*t.keys.begin()).follows_loss_of_accounts) continue;
     for (const auto& [owner, amount] : t.posted)
       if (const auto lost = lacking.find(owner); lost != lacking.end())
-        found.add(owner, " has lost its posting of ", name_of_transfer(lost->second), ", and has then taken one of ",
-                  name_of_transfer(number));
+        found.add(owner, " has lost its posting of ", name_of_transfer(lost->second), ", and has then taken one of ", name_of_transfer(id));
   }
 }
 
@@ -122,20 +121,20 @@ void bank_audit::check(const bank_data& data, const std::map<std::size_t, key_ou
   for (const auto& [owner, balance] : data.balances) total += balance;
   std::map<std::size_t, std::uint64_t> transfer_of_key;
   std::map<std::string, std::uint64_t> lacking;
-  for (const auto& [number, t] : ledger.transfers) {
-    const auto name = name_of_transfer(number);
+  for (const auto& [id, t] : ledger.transfers) {
+    const auto name = name_of_transfer(id);
     std::string unfenced;
     for (const auto& [owner, difference] : t.differences()) {
-      if (const auto known = accepted_.find({number, owner}); known != accepted_.end() && known->second == difference) continue;
-      if (!t.posted.contains(owner)) lacking.emplace(owner, number);
-      if (!is_fenced(data, ledger, number, owner)) unfenced += " " + owner;
+      if (const auto known = accepted_.find({id, owner}); known != accepted_.end() && known->second == difference) continue;
+      if (!t.posted.contains(owner)) lacking.emplace(owner, id);
+      if (!is_fenced(data, ledger, id, owner)) unfenced += " " + owner;
     }
     found.expect(unfenced.empty(), name, " is not whole: `transfer` has ", describe_amounts(t.due), "; `account` has ",
                  describe_amounts(t.posted), ". Not fenced:", unfenced, ". The accounts were opened with ", ledger.opened_with,
                  ", and hold ", total);
     if (settled_.contains(name)) continue;
     for (const auto key : t.keys)
-      if (const auto [first, is_new] = transfer_of_key.emplace(key, number); !is_new)
+      if (const auto [first, is_new] = transfer_of_key.emplace(key, id); !is_new)
         found.add("key ", key, " has paid twice: by ", name_of_transfer(first->second), " and by ", name);
   }
   check_spending(ledger, keys, lacking, found);
@@ -144,17 +143,17 @@ void bank_audit::check(const bank_data& data, const std::map<std::size_t, key_ou
 }
 
 void bank_audit::check_total(const bank_data& data, violations& found) const {
-  for (const auto& [number, t] : bank_ledger(data).transfers) {
+  for (const auto& [id, t] : bank_ledger(data).transfers) {
     std::int64_t sum = 0;
     for (const auto& [owner, amount] : t.posted) sum += amount;
-    found.expect(sum == 0 || settled_.contains(name_of_transfer(number)), name_of_transfer(number), " has changed the total by ", sum);
+    found.expect(sum == 0 || settled_.contains(name_of_transfer(id)), name_of_transfer(id), " has changed the total by ", sum);
   }
 }
 
 void bank_audit::write_off(const bank_data& data) {
   for (const auto& item : data.open_items) settled_.insert(item.at("id").get<std::string>());
-  for (const auto& [number, t] : bank_ledger(data).transfers)
-    for (const auto& [owner, difference] : t.differences()) accepted_[{number, owner}] = difference;
+  for (const auto& [id, t] : bank_ledger(data).transfers)
+    for (const auto& [owner, difference] : t.differences()) accepted_[{id, owner}] = difference;
 }
 
 }  // namespace crema::sim

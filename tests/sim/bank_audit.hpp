@@ -3,7 +3,7 @@
 // - Each transfer is whole or absent. Otherwise an open item of that transfer names each account whose postings differ from it.
 // - No Idempotency-Key has moved money under two transfers, unless the operator had settled the first one.
 // - An account that has lost a posting has taken no other since.
-// - An acknowledged transfer is there, unless it was lost with a disk. A request that was always refused has moved nothing.
+// - An acknowledged transfer is there, unless it was lost with a disk. A request that was always rejected has moved nothing.
 // - Each balance is the sum of its account's events, and is not negative.
 #pragma once
 
@@ -33,7 +33,7 @@ struct bank_data {
 /// What a client knows of all attempts under one Idempotency-Key.
 struct key_outcome {
   std::optional<std::uint64_t> transfer = {};  ///< acknowledged, and no lost disk can have taken it
-  int attempts_not_refused = 0;                ///< also those without an answer
+  int attempts_not_rejected = 0;               ///< also those without an answer
   bool follows_loss_of_accounts = false;       ///< it was first sent after the last loss, which was one of `account`
 };
 

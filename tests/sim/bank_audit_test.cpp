@@ -39,7 +39,7 @@ struct audited_bank {
   }
 
   bank_data data{{}, {{"ann", 100}, {"bob", 0}}, json::array()};
-  std::map<std::size_t, key_outcome> keys{{35, {.attempts_not_refused = 1}}, {5, {.attempts_not_refused = 1}}};
+  std::map<std::size_t, key_outcome> keys{{35, {.attempts_not_rejected = 1}}, {5, {.attempts_not_rejected = 1}}};
   bank_audit audit;
 };
 
@@ -77,9 +77,9 @@ TEST_CASE_METHOD(audited_bank, "audit: the data must agree with the answers, and
   pay(1);
   CHECK(faults() == "");
   keys[5].transfer = 2;
-  keys[35].attempts_not_refused = 0;
+  keys[35].attempts_not_rejected = 0;
   ++data.balances["bob"];
-  CHECK_THAT(faults(), Catch::Contains("transfer/2 was acknowledged") && Catch::Contains("key 35 was always refused") &&
+  CHECK_THAT(faults(), Catch::Contains("transfer/2 was acknowledged") && Catch::Contains("key 35 was always rejected") &&
                            Catch::Contains("their events add up to ann +30, bob +70"));
 }
 

@@ -14,7 +14,7 @@ namespace crema::sim {
 namespace {
 
 struct tally {
-  std::uint64_t runs = 0, requests = 0, granted = 0, records = 0, faults = 0, steps = 0, lives = 0, crossing = 0;
+  std::uint64_t runs = 0, requests = 0, granted = 0, records = 0, faults = 0, steps = 0, process_starts = 0, crossing = 0;
   std::map<std::string, std::uint64_t> cases;
   void add(const run_result& r) {
     ++runs;
@@ -23,7 +23,7 @@ struct tally {
     records += r.records;
     faults += r.fired_faults.size();
     steps += r.steps;
-    lives += r.lives;
+    process_starts += r.process_starts;
     for (const auto& [between, asks] : r.cross_shard_asks) crossing += asks;
     for (const auto& [what, times] : r.cases) cases[what] += times;
   }
@@ -33,8 +33,8 @@ void tell(std::ostream& out, const tally& all, double seconds) {
   for (const auto& [what, times] : all.cases) out << std::setw(8) << times << ' ' << what << '\n';
   if (all.crossing > 0) out << std::setw(8) << all.crossing << " asks to another shard\n";
   out << all.runs << " runs, " << all.requests << " requests (" << all.granted << " changes granted), " << all.records << " records, "
-      << all.faults << " faults, " << all.lives << " starts of a node: all is well (" << std::fixed << std::setprecision(1) << seconds
-      << " s)\n";
+      << all.faults << " faults, " << all.process_starts << " starts of a node: all is well (" << std::fixed << std::setprecision(1)
+      << seconds << " s)\n";
 }
 
 // Reports a failed run: the reason, the faults, and how to reproduce it.
@@ -54,7 +54,7 @@ void tell_failure(std::ostream& out, const campaign& c, const workload& s, const
 }
 
 place place_of_one_node(const campaign& c, std::uint64_t seed) {
-  const bool on_files = c.broken ? is_of_files(*c.broken) : c.on_files || (place_of_seed(seed, 1) == place::on_files && !c.microservices);
+  const bool on_files = c.broken ? needs_files(*c.broken) : c.on_files || (place_of_seed(seed, 1) == place::on_files && !c.microservices);
   return on_files ? place::on_files : place::in_memory;
 }
 
@@ -67,9 +67,10 @@ std::string refs(const std::vector<storage::outbox_ref>& all) {
 void tell_journal(std::ostream& out, const final_state& end) {
   for (const auto& r : end.journal) {
     out << r.at.ms % 100000000 << ' ' << r.sequence << ' ' << end.system.contexts[r.subject.context].name << '/' << r.subject.id << " v"
-        << r.version << " request " << asked::number_of(r.trace.trace_id) << (r.is_asked() ? " asked" : "") << (r.intent ? " intent" : "");
+        << r.version << " request " << request_record::number_of(r.trace.trace_id) << (r.is_asked() ? " asked" : "")
+        << (r.intent ? " intent" : "");
     for (const auto& e : r.decided_events()) out << ' ' << e.type().name;
-    if (r.root) out << "; root " << r.root->sequence;
+    if (r.coordinator) out << "; coordinator " << r.coordinator->sequence;
     if (!r.consumed.empty()) out << "; consumes" << refs(r.consumed);
     if (!r.messages.empty()) out << "; sends";
     for (const auto& m : r.messages) out << ' ' << m.payload.type().name << '>' << end.system.contexts[m.to.context].name << '/' << m.to.id;
@@ -118,7 +119,7 @@ workload workload_of(const campaign& c, std::uint64_t seed) {
 }
 
 run_plan plan_of(const campaign& c, std::uint64_t seed) {
-  const auto nodes = c.broken && is_of_clusters(*c.broken) ? std::max<std::size_t>(3, c.nodes) : c.nodes;
+  const auto nodes = c.broken && needs_cluster(*c.broken) ? std::max<std::size_t>(3, c.nodes) : c.nodes;
   const auto where = nodes > 1 ? place::on_cluster : place_of_one_node(c, seed);
   const bool has_services = !workload_of(c, seed).services.empty();
   auto drawn = faults_of(seed, where);

@@ -31,14 +31,14 @@ TEST_CASE("simulation: those seeds find each canary of the engine", "[slow]") {
   telemetry::mute_log(true);
   const auto name = GENERATE(from_range(canary_names()));
   const auto broken = *find_canary(name);
-  if (is_of_services(broken)) return;  // cafe/payments_test.cpp
-  auto c = is_of_clusters(broken) ? of_clusters() : of_one_node();
+  if (needs_services(broken)) return;  // cafe/payments_test.cpp
+  auto c = needs_cluster(broken) ? of_clusters() : of_one_node();
   c.last = std::max<std::uint64_t>(c.last, 100);  // with "80 more seeds of clusters" in tests/CMakeLists.txt
   bool is_found = false;
   for (auto seed = c.first; seed <= c.last && !is_found; ++seed) {
     auto plan = plan_of(c, seed);
     plan.broken = broken;
-    if (plan.on_files == is_of_files(broken)) is_found = !run(workload_of(c, seed), plan).found.none();
+    if (plan.on_files == needs_files(broken)) is_found = !run(workload_of(c, seed), plan).found.none();
   }
   CAPTURE(name);
   CHECK(is_found);

@@ -25,14 +25,14 @@ struct made_up {
   std::unique_ptr<storage::store> store = storage::make_memory_store();
   std::unique_ptr<shard_facade> facade;
   std::vector<journal_record> journal;
-  std::vector<asked> requests;
+  std::vector<request_record> requests;
   std::vector<testing::recording_sink::letter> letters;
 
   journal_record& add(storage::address who, std::size_t request) {
     auto& r = journal.emplace_back();
     r.sequence = journal.size();
     r.subject = std::move(who);
-    asked by;
+    request_record by;
     by.number = request;
     r.trace = by.trace();
     return r;
@@ -45,7 +45,7 @@ struct made_up {
     m.payload = value::of(cancel_payment{1});
     return m;
   }
-  asked& ordered_by(std::size_t number) {
+  request_record& ordered_by(std::size_t number) {
     auto& a = requests.emplace_back();
     a.number = number;
     a.verb = http::method::post;
@@ -71,7 +71,7 @@ struct made_up {
     return r;
   }
   template <class Check>
-  std::vector<std::string> look(Check check) {
+  std::vector<std::string> violations_of(Check check) {
     facade = std::make_unique<fake::facade>();
     const final_state end{system, settings, *facade, *store, journal, requests, letters};
     violations found;
@@ -89,11 +89,11 @@ bool says(const std::vector<std::string>& found, const std::string& text) {
 TEST_CASE("checks: an acknowledged order passes if it is in the journal, and is detected if it is missing or differs") {
   made_up m;
   m.ordered_by(1);
-  CHECK(says(m.look(check_acknowledged), "which is not in the journal"));
+  CHECK(says(m.violations_of(check_acknowledged), "which is not in the journal"));
   m.order_record(1);
-  CHECK(m.look(check_acknowledged).empty());
+  CHECK(m.violations_of(check_acknowledged).empty());
   m.requests[0].granted->body["amt"] = 6;
-  CHECK(says(m.look(check_acknowledged), "but version 1 of order/1 is"));
+  CHECK(says(m.violations_of(check_acknowledged), "but version 1 of order/1 is"));
 }
 
 TEST_CASE("checks: a read that missed an order is found, unless the field that it searched for has changed") {
@@ -108,23 +108,23 @@ TEST_CASE("checks: a read that missed an order is found, unless the field that i
       value::of(compose<order_canceled>(*m.journal[0].events[0].as<ordered>(), status{order_status::order_canceled}, cancel_attempt{1})));
   auto& read = m.requests.emplace_back();
   read.missed = missed_row{"/orders/1"};
-  CHECK(says(m.look(check_reads), "does not find /orders/1"));
+  CHECK(says(m.violations_of(check_reads), "does not find /orders/1"));
   read.missed->finder = &by_phone;
-  CHECK(says(m.look(check_reads), "does not find /orders/1"));
+  CHECK(says(m.violations_of(check_reads), "does not find /orders/1"));
   read.missed->finder = &by_status;
-  CHECK(m.look(check_reads).empty());
+  CHECK(m.violations_of(check_reads).empty());
 }
 
-TEST_CASE("checks: an order that was rejected for certain and is in the journal is found") {
+TEST_CASE("checks: an order that was rejected with the outcome not-done and is in the journal is found") {
   made_up m;
   auto& a = m.ordered_by(1);
   a.granted.reset();
-  a.refused = 1;
-  CHECK(m.look(check_refusals).empty());
+  a.rejected = 1;
+  CHECK(m.violations_of(check_rejections).empty());
   m.order_record(1);
-  CHECK(says(m.look(check_refusals), "was refused for certain"));
+  CHECK(says(m.violations_of(check_rejections), "was rejected with the outcome not-done"));
   a.sent = 2;  // one attempt got no response
-  CHECK(m.look(check_refusals).empty());
+  CHECK(m.violations_of(check_rejections).empty());
 }
 
 TEST_CASE("checks: an effect that has lost its request's principal is found") {
@@ -132,43 +132,43 @@ TEST_CASE("checks: an effect that has lost its request's principal is found") {
   m.ordered_by(1);
   for (int i = 0; i < 2; ++i) m.order_record(1);
   m.journal.front().principal = principal(principal_kind::user, "kim");
-  CHECK(says(m.look(check_principals), "came from user kim"));
+  CHECK(says(m.violations_of(check_principals), "came from user kim"));
   m.journal.back().principal = m.journal.front().principal;
-  CHECK(m.look(check_principals).empty());
+  CHECK(m.violations_of(check_principals).empty());
 }
 
 TEST_CASE("checks: a key that two records use, one that none uses, and a request that made two orders are found") {
   made_up m;
   m.ordered_by(1);
-  CHECK(says(m.look(check_effects_once), "but no record has its key"));
+  CHECK(says(m.violations_of(check_effects_once), "but no record has its idempotency key"));
   m.order_record(1);
-  CHECK(m.look(check_effects_once).empty());
+  CHECK(m.violations_of(check_effects_once).empty());
   m.order_record(1, 2);
-  const auto found = m.look(check_effects_once);
+  const auto found = m.violations_of(check_effects_once);
   CHECK(says(found, "was used for 2 records"));
-  CHECK(says(found, "was sent once, and made 2"));
+  CHECK(says(found, "was sent once, but created 2"));
 }
 
 TEST_CASE("checks: a request that gets an answer needs a record with its key only if its participants have steps") {
   made_up m;
   m.ordered_by(1).granted = grant{200, {}, {}, {{"total", 3}}};
-  CHECK(m.look(check_effects_once).empty());
-  m.add({in_order, 1, {}}, 1).partners = {{0, 2}};
-  CHECK(says(m.look(check_effects_once), "without its key"));
+  CHECK(m.violations_of(check_effects_once).empty());
+  m.add({in_order, 1, {}}, 1).participant_steps = {{0, 2}};
+  CHECK(says(m.violations_of(check_effects_once), "without storing its idempotency key"));
   m.journal.back().idempotency = idempotency_key{};
-  CHECK(m.look(check_effects_once).empty());
+  CHECK(m.violations_of(check_effects_once).empty());
 }
 
 TEST_CASE("checks: a message that is completed twice, never, or without being sent is detected") {
   made_up m;
   const auto ref = m.sends(m.order_record(1), {in_payment, 1, {}}).ref;
-  CHECK(says(m.look(check_messages_once), "was completed 0 times"));
+  CHECK(says(m.violations_of(check_messages_once), "was consumed 0 times"));
   m.add({in_payment, 1, {}}, 1).consumed = {ref};
-  CHECK(m.look(check_messages_once).empty());
+  CHECK(m.violations_of(check_messages_once).empty());
   m.add({in_payment, 1, {}}, 1).consumed = {ref};
-  CHECK(says(m.look(check_messages_once), "was completed 2 times"));
+  CHECK(says(m.violations_of(check_messages_once), "was consumed 2 times"));
   m.add({in_payment, 1, {}}, 1).consumed = {{{in_payment, 0}, {99, 1}}};
-  CHECK(says(m.look(check_messages_once), "which was never put"));
+  CHECK(says(m.violations_of(check_messages_once), "which was never sent"));
 }
 
 TEST_CASE("checks: messages of one sender that are consumed out of order are detected") {
@@ -177,28 +177,28 @@ TEST_CASE("checks: messages of one sender that are consumed out of order are det
   const auto second = m.sends(m.order_record(2), {in_payment, 1, {}}).ref;
   m.add({in_payment, 1, {}}, 1).consumed = {first};
   m.add({in_payment, 1, {}}, 1).consumed = {second};
-  CHECK(m.look(check_order).empty());
+  CHECK(m.violations_of(check_order).empty());
   std::swap(m.journal[2].consumed, m.journal[3].consumed);
-  CHECK(says(m.look(check_order), "was consumed after a later one of the same sender"));
+  CHECK(says(m.violations_of(check_order), "was consumed after a later message from the same sender"));
 }
 
 TEST_CASE("checks: a notification that was not delivered, differs, or is in no record is found") {
   made_up m;
   {
     const auto tx = m.store->write();
-    tx->put(storage::table::meta, "history", "00c0ffee");
+    tx->put(storage::table::meta, "timeline", "00c0ffee");
     tx->commit();
   }
   auto& sent = m.sends(m.order_record(1), {in_payment, 1, {}});
   sent.payload = value::of(notification{"010", "Your Order is Ordered"});
-  CHECK(says(m.look(check_delivered_notifications), "was not delivered"));
+  CHECK(says(m.violations_of(check_delivered_notifications), "was not delivered"));
   m.letters = {{"cafeteria-00c0ffee-1-1", "010", "Your Order is Ordered", {}}};
-  CHECK(m.look(check_delivered_notifications).empty());
+  CHECK(m.violations_of(check_delivered_notifications).empty());
   m.letters[0].text = "something else";
-  CHECK(says(m.look(check_delivered_notifications), "was delivered as"));
+  CHECK(says(m.violations_of(check_delivered_notifications), "was delivered as"));
   m.letters = {{"cafeteria-00c0ffee-1-1", "010", "Your Order is Ordered", {}},
                {"cafeteria-00c0ffee-9-1", "010", "What a crash has lost", {}}};
-  CHECK(says(m.look(check_delivered_notifications), "is not in the journal"));
+  CHECK(says(m.violations_of(check_delivered_notifications), "is not in the journal"));
 }
 
 TEST_CASE("checks: an abandoned message is detected") {
@@ -207,11 +207,11 @@ TEST_CASE("checks: an abandoned message is detected") {
   letter.message.payload = value::of(cancel_payment{1});
   letter.error = "why";
   m.add({in_payment, 1, {}}, 1).dead_lettered = letter;
-  CHECK(says(m.look(check_no_dead_letters), "gives up cancel_payment: why"));
+  CHECK(says(m.violations_of(check_no_dead_letters), "makes a dead letter of cancel_payment: why"));
 }
 
 TEST_CASE("checks: a request that was answered twice, not at all, or after its node was dead is found") {
-  const auto look = [](int answers, bool cut, bool granted_after_cut) {
+  const auto violations_of = [](int answers, bool cut, bool granted_after_cut) {
     auto x = std::make_shared<exchange>();
     x->answers = answers;
     x->cut = cut;
@@ -220,19 +220,20 @@ TEST_CASE("checks: a request that was answered twice, not at all, or after its n
     check_exchanges({x}, found);
     return found.all();
   };
-  CHECK(look(1, false, false).empty());
-  CHECK(look(0, true, false).empty());
-  CHECK(says(look(0, false, false), "answered 0 times"));
-  CHECK(says(look(2, false, false), "answered 2 times"));
-  CHECK(says(look(2, true, false), "answered 2 times"));
-  CHECK(says(look(1, true, true), "granted after its node was dead"));
+  CHECK(violations_of(1, false, false).empty());
+  CHECK(violations_of(0, true, false).empty());
+  CHECK(says(violations_of(0, false, false), "answered 0 times"));
+  CHECK(says(violations_of(2, false, false), "answered 2 times"));
+  CHECK(says(violations_of(2, true, false), "answered 2 times"));
+  CHECK(says(violations_of(1, true, true), "acknowledged after its node had died"));
 }
 
 TEST_CASE("checks: an order without its payment is found, and a node that does not show it") {
   made_up m;
   m.order_record(1);
-  CHECK(says(m.look(check_books), "the book 'payments' does not balance: order/1 has 1 orders and 0 payments"));
-  CHECK(says(m.look(check_reported_books), "the book 'payments' has 1 and 0, the node says 0 and 0"));
+  CHECK(says(m.violations_of(check_invariants), "the invariant 'payments' is violated: order/1 has 1 orders and 0 payments"));
+  CHECK(says(m.violations_of(check_reported_invariants),
+             "the invariant 'payments' has the sums 1 and 0 in the journal, but the node reports 0 and 0"));
 }
 
 }  // namespace crema::sim::checks_test

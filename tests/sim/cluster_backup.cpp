@@ -15,7 +15,7 @@ bool sleep_in(process& life, std::chrono::milliseconds time) {
 
 void cluster_backup::before_start(const simulated_cluster::machine& m, cluster::node_dependencies& node) {
   auto& backup = *(nodes_[m.index] = std::make_unique<node_backup>());
-  while (backup.commits.size() < m.seats.size()) backup.commits.push_back(std::make_shared<storage::commit_buffer>(1U << 20U));
+  while (backup.commits.size() < m.shard_slots.size()) backup.commits.push_back(std::make_shared<storage::commit_buffer>(1U << 20U));
   node.recent_commits = backup.commits;
 }
 
@@ -28,15 +28,15 @@ void cluster_backup::follow(simulated_cluster& cluster) {
 void cluster_backup::start(simulated_cluster::machine& m, const std::filesystem::path& directory, node_backup& backup) const {
   auto& life = *m.life;
   auto& node = *m.member;
-  const auto count = static_cast<shard_id>(m.seats.size());
+  const auto count = static_cast<shard_id>(m.shard_slots.size());
   std::vector<storage::backup_scheduler::source> shards;
   for (shard_id shard = 0; shard < count; ++shard)
     shards.push_back({node.host(shard).state(), *backup.commits[shard], directory / storage::name_of_shard(shard),
                       [&node, shard] { return node.is_confirmed_leader(shard); }});
-  const auto history = [&node, count] {
+  const auto timeline = [&node, count] {
     for (shard_id shard = 0; shard < count; ++shard)
       if (!node.host(shard).has_cluster()) return std::string();
-    return std::string(node.facade().history());
+    return std::string(node.facade().timeline());
   };
   const auto pause = [&life, speed = parts_.clock_speed](std::chrono::milliseconds time, const std::string& /*error*/ = {}) {
     return sleep_in(life, time / speed);
@@ -48,7 +48,7 @@ void cluster_backup::start(simulated_cluster::machine& m, const std::filesystem:
       .retention = std::chrono::hours(1),
       .store = simulated_cluster::store_options(),
       .folder = "",
-      .history = history,
+      .timeline = timeline,
       .shards = shards,
       .wall_ms = parts_.clock_ms,
       .steady_ms = parts_.clock_ms,
@@ -70,7 +70,7 @@ void cluster_backup::start(simulated_cluster::machine& m, const std::filesystem:
 // As an operator reads it: the highest age that a node reports, while each shard has a leader.
 void cluster_backup::read_health(simulated_cluster& cluster) {
   std::int64_t age_ms = 0;
-  for (shard_id shard = 0; shard < cluster.machines().front().seats.size(); ++shard) {
+  for (shard_id shard = 0; shard < cluster.machines().front().shard_slots.size(); ++shard) {
     const auto* const leader = cluster.leader(shard);
     if (leader == nullptr || !leader->member->is_confirmed_leader(shard)) return;
     const auto age = nodes_.at(leader->index)->scheduler->age_ms();

@@ -89,8 +89,8 @@ void faulty_cluster::use(machine& m, shard_id shard) {
 }
 
 void faulty_cluster::check_leader(const machine& m, shard_id shard) {
-  const auto raft = m.member->host(shard).view().agreement;
-  if (raft.as != cluster::role::leader) return;
+  const auto raft = m.member->host(shard).view().raft;
+  if (raft.current_role != cluster::role::leader) return;
   const auto first = leaders_.try_emplace({shard, raft.term}, m.index).first->second;
   out_.found.expect(first == m.index, "shard ", shard, " has two leaders in term ", raft.term);
 }
@@ -134,7 +134,8 @@ void faulty_cluster::drain(const machine& m) {
 // At most once, and only if every shard keeps a majority.
 void faulty_cluster::lose_disk(machine& m) {
   for (shard_id shard = 0; shard < counters_.size(); ++shard)
-    if (const auto* const leader = cluster_.leader(shard); leader == nullptr || leader->member->host(shard).view().who.voters.size() < 3)
+    if (const auto* const leader = cluster_.leader(shard);
+        leader == nullptr || leader->member->host(shard).view().configuration.voters.size() < 3)
       return;
   if (!std::exchange(may_lose_disk_, false)) return;
   cluster_.kill(m);

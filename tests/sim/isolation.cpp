@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "actors/supervision/services.hpp"
-#include "testkit/sim/asked.hpp"
+#include "testkit/sim/request_record.hpp"
 #include "testkit/sim/sites/site.hpp"
 
 namespace crema::sim {
@@ -70,14 +70,14 @@ class isolation_run {
     return both;
   }
 
-  testing::virtual_node& node() { return *site_->acting().at(0); }
+  testing::virtual_node& node() { return *site_->running_shards().at(0); }
 
   void pass_ms(std::int64_t ms) {
     for (const auto end_ms = site_->now_ms() + ms; site_->now_ms() < end_ms;) site_->take_step(std::chrono::milliseconds(1));
   }
 
   exchange_ptr send(const client_operation& operation) {
-    asked a;
+    request_record a;
     a.number = ++known_.asked;
     a.verb = operation.verb;
     a.path = operation.path;
@@ -94,12 +94,12 @@ class isolation_run {
     pass_ms(settle_ms);
     probe_result result{x->answer && x->answer->status < 300, {}};
     const auto is_its_step = [&](const telemetry::span& s) {
-      return s.kind == "handle" && asked::number_of(s.context.trace_id) == known_.asked;
+      return s.kind == "handle" && request_record::number_of(s.context.trace_id) == known_.asked;
     };
     for (const auto& s : node().shared().traces.find(is_its_step)) result.reached.insert(std::string(s.where) + "/" + std::to_string(s.id));
     if (result.is_accepted && x->answer->status == 201) {
       const std::string url = nlohmann::json::parse(x->answer->body).at("_links").at("self").at("href");
-      known_.made[collection_of(operation.path)].push_back(number_at_end(url));
+      known_.made[collection_of(operation.path)].push_back(id_at_end(url));
     }
     return result;
   }

@@ -62,11 +62,11 @@ class liveness_check {
         &liveness_check::back_up,           &liveness_check::pause_a_leader,       &liveness_check::hang_a_disk,
         &liveness_check::slow_a_disk_down,  &liveness_check::outlast_an_election,  &liveness_check::damage_a_leader,
         &liveness_check::set_a_clock_ahead, &liveness_check::expire_a_certificate, &liveness_check::start_a_duplicate,
-        &liveness_check::make_all_unfit,    &liveness_check::choose_a_leader,      &liveness_check::lose_a_node_for_long};
+        &liveness_check::make_all_degraded, &liveness_check::choose_a_leader,      &liveness_check::lose_a_node_for_long};
     tell(std::to_string(shape_.nodes) + " nodes, " + std::to_string(shape_.shards) +
          " shards, replicas=" + std::to_string(shape_.replicas));
     cluster_.calm();
-    come_to_rest();
+    run_until_quiescent();
     meet_customers();
     live(1s + moment * random_.below(200));
     (this->*troubles[seed_ % troubles.size()])();
@@ -76,7 +76,7 @@ class liveness_check {
       m.starts_at = 0;
       if (m.is_up()) m.life->resume();
     }
-    come_to_rest();
+    run_until_quiescent();
     cluster_.compare_replicas();
   }
 
@@ -196,8 +196,8 @@ class liveness_check {
     auto& m = some_machine();
     tell(name_of_node(m.index) + " makes a backup");
     demand_ = demand::success;
-    if (const auto refused = operate([&](auto done) { m.member->facade().backup({backups_.path / "daily"}, done); }))
-      out_.found.add("a backup is refused: ", refused->detail);
+    if (const auto rejected = operate([&](auto done) { m.member->facade().backup({backups_.path / "daily"}, done); }))
+      out_.found.add("a backup is rejected: ", rejected->detail);
     live(1s);
   }
   void hang_a_disk() { endure_disk_fault({{"kind", "hung-disk"}}, "a replica has been blocked"); }
@@ -234,7 +234,7 @@ class liveness_check {
         return machines_[voter].is_up() && storage::find_damage(machines_[voter].member->host(0).state(), {}).empty();
       });
     });
-    come_to_rest();
+    run_until_quiescent();
     for (const auto voter : voters_[0]) std::filesystem::remove_all(first_replica_of(machines_[voter]) / "differing");
     endure();
   }
@@ -245,8 +245,8 @@ class liveness_check {
     live(20s);
     auto& behind = machines_[voters_[0].front()];
     for (const auto* const text : {"which has the same damage", "crema recover"}) expect_report(text);
-    for (const auto voter : voters_[0]) expect_report(name_of_node(voter) + " is unfit");
-    expect_report(behind.name + " is unfit: a replica is behind");
+    for (const auto voter : voters_[0]) expect_report(name_of_node(voter) + " is degraded");
+    expect_report(behind.name + " is degraded: a replica needs a snapshot");
     out_.found.expect(!behind.member->facade().ready(), behind.name, " is ready");
     await("a leader", [&] { return cluster_.leader(0) != nullptr; });
     const auto offered = first_replica_of(*cluster_.leader(0)) / "offered";
@@ -264,7 +264,7 @@ class liveness_check {
     end_requests();
     const auto x = send_order(some_machine(), customers_.at(0).phone, product);
     await("the order", [&] { return x->answer.has_value(); });
-    come_to_rest();
+    run_until_quiescent();
   }
   // The first voter misses entries, and then needs a snapshot.
   void restart_first_shard(const std::function<void(machine&)>& while_stopped) {
@@ -282,7 +282,7 @@ class liveness_check {
   void fail_on_damage(machine& m) {
     tell("the actors of " + m.name + " fail on damage");
     const auto starts = cluster_.counted().starts;
-    come_to_rest();
+    run_until_quiescent();
     m.commits->fail_nth(1, storage::storage_errc::corrupt);
     m.member->host(0).mark_damaged();
     place_order(m, 0, false);
@@ -294,13 +294,13 @@ class liveness_check {
     tell("the clock of " + m.name + " is 30 days ahead");
     m.clock().jump(30 * 24h);
     live(1500ms);
-    unfit_ = &m;
-    endure_unfitness_of(m, "its clock is about 30 days ahead");
+    degraded_ = &m;
+    endure_degradation_of(m, "its clock is about 30 days ahead");
     if (shape_.nodes == 3) {
       drain_all_but(m, false);
       force_election_of(m);
     }
-    unfit_ = nullptr;
+    degraded_ = nullptr;
     m.clock().reset_wall_clock();
   }
   void expire_a_certificate() {
@@ -322,11 +322,11 @@ class liveness_check {
     cluster_.kill(second);
     machines_.pop_back();
   }
-  void make_all_unfit() {
-    tell("no node is fit: all clocks differ");
+  void make_all_degraded() {
+    tell("no node is healthy: all clocks differ");
     for (auto& m : machines_) m.clock().jump(10s * static_cast<int>(m.index));
     live(2s);
-    for (auto& m : machines_) expect_report(m.name + " is unfit");
+    for (auto& m : machines_) expect_report(m.name + " is degraded");
     kill(some_leader());
     endure();
     for (auto& m : machines_) m.clock().reset_wall_clock();
@@ -378,7 +378,7 @@ class liveness_check {
     await("a rebuild", [&] { return std::filesystem::exists(set_aside); });
     std::filesystem::remove_all(set_aside);
     out_of_service_.clear();
-    come_to_rest();
+    run_until_quiescent();
   }
   void inject(machine& m, nlohmann::json fault) {
     tell(m.name + " has the fault " + fault.dump());
@@ -451,15 +451,15 @@ class liveness_check {
   }
   void endure_disk_fault(const nlohmann::json& fault, const std::string& reason, bool can_lead = false) {
     auto& m = some_leader();
-    m.life->let_all_loops_wait();
+    m.life->allow_loops_to_block();
     inject(m, fault);
-    for (auto left = 10s / 100ms; left > 0 && !reports(m, " is unfit") && shards_led_by(m) > 0; --left, live(100ms))
+    for (auto left = 10s / 100ms; left > 0 && !reports(m, " is degraded") && shards_led_by(m) > 0; --left, live(100ms))
       place_order(m, some_shard(), false);
-    endure_unfitness_of(m, reason);
+    endure_degradation_of(m, reason);
     if (can_lead && shape_.nodes == 3) drain_all_but(m, true);
     m.member->facade().faults_of_nodes()->remove({});
   }
-  void endure_unfitness_of(machine& m, const std::string& reason) {
+  void endure_degradation_of(machine& m, const std::string& reason) {
     const auto starts = cluster_.counted().starts;
     out_of_service_.insert(m.index);
     endure();
@@ -467,8 +467,9 @@ class liveness_check {
     if (!m.is_up() || cluster_.counted().starts != starts) throw std::runtime_error("a node has stopped");
     out_.found.expect(!m.member->facade().ready(), m.name, " is ready");
     for (shard_id shard = 0; shard < shape_.shards; ++shard)
-      out_.found.expect(m.member->host(shard).view().agreement.as != cluster::role::leader, m.name, " says that it leads shard ", shard);
-    expect_report(m.name + " is unfit: " + reason);
+      out_.found.expect(m.member->host(shard).view().raft.current_role != cluster::role::leader, m.name, " says that it leads shard ",
+                        shard);
+    expect_report(m.name + " is degraded: " + reason);
   }
   void endure_undisturbed(std::chrono::milliseconds time, const std::string& warning) {
     const auto leads = cluster_.counted().leads;
@@ -480,7 +481,9 @@ class liveness_check {
   void expect_report(const std::string& text) {
     for (auto& m : machines_) out_.found.expect(!m.runs() || reports(m, text), "the status of ", m.name, " does not say '", text, "'");
   }
-  static std::ptrdiff_t shards_led_by(const machine& m) { return std::ranges::count_if(m.seats, &simulated_cluster::seat::runs); }
+  static std::ptrdiff_t shards_led_by(const machine& m) {
+    return std::ranges::count_if(m.shard_slots, &simulated_cluster::shard_actors::runs);
+  }
   // The pairs of shards with the same leader. Each move for the sake of balance lowers it.
   std::ptrdiff_t imbalance() const {
     std::ptrdiff_t pairs = 0;
@@ -505,7 +508,7 @@ class liveness_check {
   // Whether a majority of the shard's replicas can reach each other and this node.
   bool must_serve(const machine& facade, shard_id shard) {
     if (demand_ != demand::success || is_planned_) return demand_ == demand::success;
-    if (slow_leader_ && (facade.index == slow_leader_ || machines_[*slow_leader_].seats[shard].runs)) return false;
+    if (slow_leader_ && (facade.index == slow_leader_ || machines_[*slow_leader_].shard_slots[shard].runs)) return false;
     const auto& voters = voters_[shard];
     for (unsigned chosen = 1; chosen < 1U << voters.size(); ++chosen) {
       std::vector group{facade.index};
@@ -527,8 +530,8 @@ class liveness_check {
       const auto phone = "010" + std::to_string(10'000'000 + n);
       const auto x = send_order(some_machine(), phone);
       await("the first orders", [&] { return x->answer.has_value(); });
-      if (x->answer->status != 201) throw std::runtime_error("a sound cluster refuses an order: " + x->answer->body);
-      const auto id = number_at_end(nlohmann::json::parse(x->answer->body).at("_links").at("self").at("href").get<std::string>());
+      if (x->answer->status != 201) throw std::runtime_error("a sound cluster rejects an order: " + x->answer->body);
+      const auto id = id_at_end(nlohmann::json::parse(x->answer->body).at("_links").at("self").at("href").get<std::string>());
       customers_.try_emplace(static_cast<shard_id>(id % shape_.shards), customer{phone, id});
       orders_collection_ = {false, x->plan->command.context};
     }
@@ -589,7 +592,7 @@ class liveness_check {
       if (demand_ != demand::none && random_.one_in(visit_one_in)) visit();
       while (cluster_.take_step(random_, commit_one_in)) {}
       cluster_.run_briefly();
-      if (unfit_ != nullptr && shards_led_by(*unfit_) > 0) throw std::runtime_error(unfit_->name + " runs actors");
+      if (degraded_ != nullptr && shards_led_by(*degraded_) > 0) throw std::runtime_error(degraded_->name + " runs actors");
       std::erase_if(orders_, [this](const order& o) { return is_over(o); });
     }
   }
@@ -597,7 +600,7 @@ class liveness_check {
     for (auto left = 1min / (5 * moment); !is_there(); live(5 * moment))
       if (--left == 0) throw std::runtime_error("a minute has passed without " + what + ". " + cluster_.why_not_converged());
   }
-  void come_to_rest() {
+  void run_until_quiescent() {
     const auto is_ready = [this](const machine& m) { return out_of_service_.contains(m.index) || m.member->facade().ready(); };
     await("rest", [&] { return !cluster_.has_work() && cluster_.why_not_converged().empty() && std::ranges::all_of(machines_, is_ready); });
   }
@@ -626,7 +629,7 @@ class liveness_check {
   std::uint64_t open_reads_ = 0;
   std::set<std::size_t> out_of_service_;
   std::optional<std::size_t> slow_leader_;
-  const machine* unfit_ = nullptr;  // it must not run actors, even for a moment
+  const machine* degraded_ = nullptr;  // it must not run actors, even for a moment
   demand demand_ = demand::none;
   bool is_planned_ = true;  // only planned changes so far, so every node must serve every shard
   simulated_cluster cluster_;

@@ -5,7 +5,7 @@
 // - If a majority of a shard's replicas can reach each other and a node, the shard's requests at that node succeed again within
 //   `recovery_max`, and the node is ready.
 // - Leadership stabilizes. A lost leader is replaced once.
-// - An unfit node keeps running, leads nothing, is not ready, and is named in the status. If no node is fit, requests still succeed.
+// - A degraded node keeps running, leads nothing, is not ready, and is named in the status. If no node is healthy, requests still succeed.
 // - Replicas with different damage repair each other. If all have the same damage, the status says so, and the copying ends.
 // - Planned changes fail no request and do not change readiness.
 // - The status reports a shard without a majority and a cut connection, and raises no false alarm.

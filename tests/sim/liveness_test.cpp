@@ -39,7 +39,7 @@ TEST_CASE("liveness: one replica is damaged while a node is replaced, and then a
 TEST_CASE("liveness: a clock is wrong") { check_trouble(36, "30 days"); }
 TEST_CASE("liveness: a certificate expires") { check_trouble(16, "expired-certificate"); }
 TEST_CASE("liveness: a second node has the same name") { check_trouble(17, "a second"); }
-TEST_CASE("liveness: no node is fit") { check_trouble(18, "no node is fit"); }
+TEST_CASE("liveness: no node is healthy") { check_trouble(18, "no node is healthy"); }
 TEST_CASE("liveness: the operator chooses a leader") { check_trouble(19, "is chosen"); }
 TEST_CASE("liveness: leadership is balanced while a node is down") { check_trouble(20, "9 shards"); }
 

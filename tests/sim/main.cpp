@@ -31,7 +31,7 @@ Examples:
   crema-sim --nodes 3 --seeds 200                 whole clusters, with the network between them
   crema-sim --shards 3 --seeds 500                asks and messages between shards, and restores into other numbers of them
   crema-sim --nodes 5 --shards 3 --seeds 50       the same on replicas that move, and reads under leases
-  crema-sim --nodes 3 --shards 3 --unplaced       the five systems, with chains that cross nodes
+  crema-sim --nodes 3 --shards 3 --unplaced       the five systems, with transactions that cross nodes
   crema-sim --microservices                       the five systems, split at random; also with --shards and --payments
   crema-sim --microservices --nodes 3             each microservice on nodes of its own: random faults, then each is killed in turn
   crema-sim --liveness --seeds 84 --verbose       what still works while nodes are down, deaf, slow or cut off
@@ -67,8 +67,8 @@ void take_seeds(campaign& c, const std::string& text) {
 }
 
 void tell(std::ostream& out, const shards_run& r, std::size_t nodes) {
-  out << r.calls << " calls, " << r.chains << " chains committed during faults, " << r.kills << " kills, " << r.restored << " restores, "
-      << r.crossing << " asks to another shard";
+  out << r.calls << " calls, " << r.transactions << " transactions committed during faults, " << r.kills << " kills, " << r.restored
+      << " restores, " << r.crossing << " asks to another shard";
   if (nodes == 1) out << ", " << r.lost << " messages lost and " << r.doubled << " doubled on their way";
   if (nodes > 1)
     out << ", " << r.leased_reads << " reads under a lease, " << r.moves << " moves of replicas, " << r.power_cuts << " power cuts, "
@@ -202,7 +202,7 @@ int main(int argc, char** argv) {
   app.add_flag("--payments", payments, "The café, with a fake Stripe or Toss that lies");
   app.add_option("--shards", c.shards, "So many shards: with --payments or --unplaced; else of a system whose every step crosses them")
       ->check(CLI::Range(2, 16));
-  app.add_flag("--unplaced", c.unplaced, "Ignore the systems' placements, so that their chains, views and books cross shards")
+  app.add_flag("--unplaced", c.unplaced, "Ignore the systems' placements, so that their transactions, views and invariants cross shards")
       ->needs("--shards");
   app.add_flag("--microservices", c.microservices, "Split the systems at random. With --nodes, each microservice is killed in turn")
       ->excludes("--on-files", "--canary");
@@ -222,7 +222,7 @@ int main(int argc, char** argv) {
     if (!faults.empty()) c.faults = parse_faults(faults);
     c.broken = find_canary(broken);
     if (paying.canaries.contains(broken)) c.broken_rule = broken;
-    if (!c.broken_rule.empty() || (c.broken && is_of_services(*c.broken))) payments = true;
+    if (!c.broken_rule.empty() || (c.broken && needs_services(*c.broken))) payments = true;
     if (payments) c.workloads = {paying};
     const bool is_system_of_shards = c.shards > 0 && !payments && !c.unplaced && !c.microservices;
     check_combination(c, broken, is_system_of_shards);

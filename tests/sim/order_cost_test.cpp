@@ -1,7 +1,7 @@
 // A gate on the commits and network writes that an order causes when orders come one at a time (docs/adr/0151 lists what each is for).
 #include <catch2/catch.hpp>
 
-#include "cluster/fitness/fitness_report.hpp"
+#include "cluster/health/node_health_report.hpp"
 #include "core/declaration/microservices.hpp"
 #include "testkit/sim/cluster/simulated_cluster.hpp"
 #include "tests/sim/workloads.hpp"

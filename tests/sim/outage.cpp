@@ -8,10 +8,10 @@
 #include "actors/supervision/services.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/queries/settlement.hpp"
-#include "recovery/tables/lineage.hpp"
+#include "recovery/tables/epoch_history.hpp"
 #include "recovery/tables/open_items.hpp"
-#include "testkit/sim/asked.hpp"
 #include "testkit/sim/checks.hpp"
+#include "testkit/sim/request_record.hpp"
 #include "testkit/sim/simulation.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
@@ -35,7 +35,7 @@ class outage_run {
   }
 
   void go() {
-    come_to_rest("at the start");
+    run_until_quiescent("at the start");
     for (const auto& operation : workload_.opening) ask(operation);
     for (shard_id victim = 0; victim < system_.microservices.size() && found_.none(); ++victim) {
       restart_on_purpose(victim);
@@ -44,32 +44,32 @@ class outage_run {
       pass_ms(noticed_within_ms);
       check_while_dead(victim);
       site_->heal();
-      come_to_rest("after the return of '" + microservice_name(system_, victim) + "'");
+      run_until_quiescent("after the return of '" + microservice_name(system_, victim) + "'");
     }
-    if (found_.none()) verify_shards(site_->acting(), found_);
+    if (found_.none()) verify_shards(site_->running_shards(), found_);
   }
 
   void go_back_in_time() {
     const auto victim = static_cast<shard_id>(random_.below(system_.microservices.size()));
     microservice_disks disks(*site_->cluster(), system_, victim);
-    come_to_rest("at the start");
+    run_until_quiescent("at the start");
     for (const auto& operation : workload_.opening) ask(operation);
     keep_busy();
     stop(disks.machines());
     disks.take_snapshots();
     site_->heal();
-    come_to_rest("after the snapshot");
+    run_until_quiescent("after the snapshot");
     keep_busy();
     for (int left = 5; left > 0 && !is_known_since_its_start(victim); --left) keep_busy();
     site_->kill_microservice(victim);
-    const auto numbers_before = known_.made;
+    const auto ids_before = known_.made;
 
     const bool is_emptied = random_.one_in(3);
     is_emptied ? disks.erase() : disks.revert();
     const bool has_only_views =
         std::ranges::none_of(system_.microservices[victim], [&](auto c) { return system_.contexts[c].state != nullptr; });
     if (!is_emptied || !has_only_views) {
-      await_refusal(victim, disks);
+      await_rejection(victim, disks);
       if (is_emptied) disks.erase();
       operator_commands(*site_->cluster(), workload_.declare, random_).recover(disks);
     }
@@ -79,16 +79,16 @@ class outage_run {
     known_.made.clear();
     for (int i = 0; i < 2 * commands; ++i) ask(workload_.next(random_, known_));
     for (const auto& c : system_.contexts)
-      if (c.resource && !c.key_of && numbers_before.contains(c.resource->collection))
-        for (const auto number : known_.made[c.resource->collection])
-          found_.expect(std::ranges::count(numbers_before.at(c.resource->collection), number) == 0, c.name, "/", number, " is made twice");
+      if (c.resource && !c.key_of && ids_before.contains(c.resource->collection))
+        for (const auto id : known_.made[c.resource->collection])
+          found_.expect(std::ranges::count(ids_before.at(c.resource->collection), id) == 0, c.name, "/", id, " is made twice");
     come_to_fences("after more requests");
     if (!found_.none()) return;
     const auto items = write_off({});
-    come_to_rest("after the fences are lifted", false);
+    run_until_quiescent("after the fences are lifted", false);
     for (const auto& id : items) write_off(id);  // the messages that have waited may have changed its differences
-    come_to_rest("after the settlement");
-    if (found_.none()) verify_shards(site_->acting(), found_);
+    run_until_quiescent("after the settlement");
+    if (found_.none()) verify_shards(site_->running_shards(), found_);
   }
 
  private:
@@ -150,29 +150,30 @@ class outage_run {
       found_.expect(answer.status < 500, "while '", name, "' restarts, ", http::name_of(operation.verb), " ", operation.path, " gets ",
                     answer.status, " ", answer.body);
     }
-    come_to_rest("after the restart of '" + name + "'");
+    run_until_quiescent("after the restart of '" + name + "'");
   }
 
   // Whether another microservice has stored that this one has made records. Otherwise nobody could notice their loss.
   bool is_known_since_its_start(shard_id microservice) {
-    const auto all = site_->acting();
+    const auto all = site_->running_shards();
     const auto own = system_.contexts[system_.microservices[microservice].front()].microservice.shards(total_shards(system_, 1));
     for (auto* const shard : all)
       for (auto* const partner : all) {
         const auto number = shard->shared().settings.place.shard;
         if (!own.contains(number) || own.contains(partner->shared().settings.place.shard)) continue;
-        if (storage::read_partner_lineage(*partner->shared().store.read(), number).last().end > shard->shared().first_sequence) return true;
+        if (storage::read_partner_epoch_history(*partner->shared().store.read(), number).last().end > shard->shared().first_sequence)
+          return true;
       }
     return false;
   }
 
   // If all nodes start anew, only what they have stored can tell.
-  void await_refusal(shard_id victim, microservice_disks& disks) {
+  void await_rejection(shard_id victim, microservice_disks& disks) {
     if (random_.one_in(2))
       for (auto& m : site_->cluster()->machines()) site_->cluster()->kill(m);
     site_->heal();
-    const auto refuses = [](const auto* m) { return m->failure.find("crema recover") != std::string::npos; };
-    found_.expect(pass_until([&] { return std::ranges::any_of(disks.machines(), refuses); }), "'", microservice_name(system_, victim),
+    const auto rejects = [](const auto* m) { return m->failure.find("crema recover") != std::string::npos; };
+    found_.expect(pass_until([&] { return std::ranges::any_of(disks.machines(), rejects); }), "'", microservice_name(system_, victim),
                   "' serves without its data");
     site_->kill_microservice(victim);
   }
@@ -182,8 +183,8 @@ class outage_run {
     std::vector<std::string> settled;
     const auto in_all_shards = [this](const nlohmann::json& step, const settlement_handler& done) {
       const auto answers = std::make_shared<std::vector<result<nlohmann::json>>>();
-      const auto shards = site_->acting();
-      for (auto* const s : shards) s->node().take_settlement_step(step, [answers](const auto& a) { answers->push_back(a); });
+      const auto shards = site_->running_shards();
+      for (auto* const s : shards) s->node().run_settlement_step(step, [answers](const auto& a) { answers->push_back(a); });
       if (!pass_until([&] { return answers->size() == shards.size(); })) return found_.add("a settlement does not end");
       auto all = nlohmann::json::array();
       for (const auto& a : *answers) {
@@ -202,32 +203,33 @@ class outage_run {
   void wait_for_rest() {
     for (const auto end_ms = site_->now_ms() + patience_ms; !is_at_rest() && site_->now_ms() < end_ms;) pass_ms(10);
   }
-  void come_to_rest(const std::string& when, bool must_balance = true) {
+  void run_until_quiescent(const std::string& when, bool must_hold = true) {
     wait_for_rest();
     if (site_->why_not_converged().ends_with(timers_wait)) {  // a rule's timer may be due in minutes
-      site_->pass_time(std::max(*until_next_timer(site_->acting()), std::chrono::milliseconds(0)));
+      site_->pass_time(std::max(*until_next_timer(site_->running_shards()), std::chrono::milliseconds(0)));
       wait_for_rest();
     }
     if (!is_at_rest()) return found_.add(when, ", the system does not become idle: ", site_->why_not_converged());
-    for (auto* const shard : site_->acting())
-      if (const auto books = shard->node().inspect("books"); must_balance && !system_.books.empty() && books["status"] != "balanced")
-        found_.add(when, ", the books do not balance: ", books.dump());
+    for (auto* const shard : site_->running_shards())
+      if (const auto invariants = shard->node().inspect("invariants");
+          must_hold && !system_.invariants.empty() && invariants["status"] != "satisfied")
+        found_.add(when, ", the invariants do not hold: ", invariants.dump());
   }
   // A message for a fenced aggregate stays in its outbox, so a system with open items may not become idle.
   void come_to_fences(const std::string& when) {
     const auto has_items = [](testing::virtual_node* n) { return storage::has_open_items(*n->shared().store.read()); };
     wait_for_rest();
-    if (std::ranges::none_of(site_->acting(), has_items)) return come_to_rest(when, false);
+    if (std::ranges::none_of(site_->running_shards(), has_items)) return run_until_quiescent(when, false);
     found_.expect(all_serve(), when, ", a shard does not serve");
   }
   bool all_serve() {
-    return std::ranges::all_of(site_->acting(), [](testing::virtual_node* n) { return n->node().is_confirmed(); });
+    return std::ranges::all_of(site_->running_shards(), [](testing::virtual_node* n) { return n->node().is_confirmed(); });
   }
   bool is_at_rest() { return site_->why_not_converged().empty() && all_serve(); }
 
   exchange_ptr send(const client_operation& operation) { return send(operation, site_->facades()); }
   exchange_ptr send(const client_operation& operation, const std::vector<transport*>& nodes) {
-    asked a;
+    request_record a;
     a.number = ++known_.asked;
     a.verb = operation.verb;
     a.path = operation.path;
@@ -241,16 +243,17 @@ class outage_run {
     auto answer = x->answer.value_or(http::response{504});
     if (answer.status == 201) {
       const std::string url = nlohmann::json::parse(answer.body).at("_links").at("self").at("href");
-      known_.made[collection_of(operation.path)].push_back(number_at_end(url));
+      known_.made[collection_of(operation.path)].push_back(id_at_end(url));
     }
     return answer;
   }
 
-  bool may_reach(const context_declaration& asker, const context_declaration& partner) const {
-    return &asker == &partner ||
-           std::ranges::any_of(asker.asks, [&](const record_type* command) { return may_reach(*system_.receiver_of(*command), partner); });
+  bool may_reach(const context_declaration& asker, const context_declaration& participant) const {
+    return &asker == &participant || std::ranges::any_of(asker.asks, [&](const record_type* command) {
+      return may_reach(*system_.receiver_of(*command), participant);
+    });
   }
-  // Whether its chains can meet the microservice, or an aggregate that a chain of the microservice holds.
+  // Whether its transactions can meet the microservice, or an aggregate that a transaction of the microservice holds.
   bool may_need(const context_declaration& asker, shard_id microservice) const {
     return std::ranges::any_of(system_.contexts, [&](const context_declaration& dead) {
       const auto is_shared = [&](const context_declaration& c) { return may_reach(asker, c) && may_reach(dead, c); };

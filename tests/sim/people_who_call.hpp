@@ -1,7 +1,7 @@
-// The system of shards.hpp. It has no placement, so its asks, messages, book and view all cross shards.
+// The system of shards.hpp. It has no placement, so its asks, messages, invariant and view all cross shards.
 //
 // A person calls a peer, who hears it and thanks the caller. Before that, the call is charged to two lines at once, and each line asks an
-// exchange to connect it. The second line refuses every seventh call. Every third call is free, and asks nobody, so it is
+// exchange to connect it. The second line rejects every seventh call. Every third call is free, and asks nobody, so it is
 // also accepted by a shard that reaches no other. Peer 0 is the caller.
 #pragma once
 
@@ -44,7 +44,7 @@ struct exchange : state<"exchange", connections> {};
 inline void evolve(exchange& s, const connected&) { ++s.connections; }
 struct connect : command<"connect", usage> {};
 
-/// What a view has seen of the call whose serial is the row's number. `early`: events that came before their causes.
+/// What a view has seen of the call whose serial is the row's id. `early`: events that came before their causes.
 struct tally {
   std::int64_t calls = 0, hears = 0, thanks = 0, charges = 0, early = 0;
   static field_list fields() {
@@ -58,9 +58,9 @@ struct progress : row<"progress", tally> {};
 constexpr std::int64_t legs_of(std::int64_t serial) { return serial % 3 == 0 ? 0 : 2; }
 
 inline result<outcome> decide(const person&, const call& c, const given& g) {
-  const auto on = [&](std::int64_t number) { return ask<charge>(c, peer{g.number()}, leg{number}); };
+  const auto on = [&](std::int64_t number) { return ask<charge>(c, peer{g.id}, leg{number}); };
   if (g.replies.empty() && legs_of(c.serial) > 0) return ask_all(on(0), on(1));
-  return record_event<called>(c, peer{c.peer != 0 ? c.peer : g.number()});
+  return record_event<called>(c, peer{c.peer != 0 ? c.peer : g.id});
 }
 inline result<outcome> decide(const person&, const hear& c, const given&) { return record_event<heard>(c); }
 inline result<outcome> decide(const person&, const thank& c, const given&) { return record_event<thanked>(c); }
@@ -88,7 +88,7 @@ inline void apply(rows<progress>& all, const charged& e, const event_meta&) {
 // Builds a command that names the event's sender as its peer.
 template <class Command>
 auto from_me() {
-  return [](const auto& e, const event_meta& m) { return compose<Command>(peer{m.number()}, static_cast<const serial&>(e)); };
+  return [](const auto& e, const event_meta& m) { return compose<Command>(peer{m.id}, static_cast<const serial&>(e)); };
 }
 
 inline system_declaration people_who_call() {
@@ -110,9 +110,9 @@ inline system_declaration people_who_call() {
       .keyed_by<connect>(exchange_of);
   s.whenever<called>().tell<hear>(from_me<hear>()).at(&peer::peer);
   s.whenever<heard>().tell<thank>(from_me<thank>()).at(&peer::peer);
-  s.book("charges", "Each call that is not free is charged to two lines.")
+  s.invariant("charges", "Each call that is not free is charged to two lines.")
       .left("calls", adds<called>([](const called& e) { return legs_of(e.serial); }))
-      .right("lines", numbered_by(&peer::peer), adds<charged>);
+      .right("lines", matched_by(&peer::peer), adds<charged>);
   s.view<progress>("person", "progress", "progresses").projects<called, heard, thanked, charged>();
   return std::move(s).build();
 }

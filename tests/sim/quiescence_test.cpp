@@ -62,15 +62,15 @@ TEST_CASE("quiescence: given a follower that was removed while it was frozen, wh
   c.live(3s);
   auto& leader = c.nodes.leader(0)->member->host(0);
   auto& frozen = c.nodes.machines()[(c.nodes.leader(0)->index + 1) % 3];
-  const auto term = leader.view().agreement.term;
+  const auto term = leader.view().raft.term;
   frozen.life->pause(1h);
   c.live(6s);
   bool is_removed = false;
   leader.change_node(frozen.name, node_change::remove, [&](const std::optional<rejection>& why) { is_removed = !why; });
   c.live(3s + thaws_after);
   REQUIRE(is_removed);
-  REQUIRE(leader.view().who.voters.size() == 2);
-  REQUIRE(leader.view().agreement.term == term);  // a new term would tell it that something has changed
+  REQUIRE(leader.view().configuration.voters.size() == 2);
+  REQUIRE(leader.view().raft.term == term);  // a new term would tell it that something has changed
 
   frozen.life->resume();
   CHECK(c.converges());

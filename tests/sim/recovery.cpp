@@ -11,7 +11,7 @@
 #include "storage/backup/directory_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/format.hpp"
-#include "testkit/sim/asked.hpp"
+#include "testkit/sim/request_record.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "tests/sim/bank_audit.hpp"
 #include "tests/sim/cluster_backup.hpp"
@@ -43,7 +43,7 @@ class recovery_check {
   void run() {
     constexpr int rounds = 2;
     for (int round = 0; round < rounds && out_.found.none(); ++round) {
-      come_to_rest();
+      run_until_quiescent();
       open_accounts();
       if (has_backup_) await("a complete backup", [&, since_ms = now_ms()] { return backup_.restorable_until_ms() > since_ms; });
       keeps_total_ = true;
@@ -54,12 +54,12 @@ class recovery_check {
         lose_disks();
       }
       work(100 + random_.below(300));
-      come_to_rest();
+      run_until_quiescent();
       repeat_keys();
       if (const auto data = audit(); out_.found.none()) settle(data);
     }
     if (!out_.found.none()) return;
-    come_to_rest();
+    run_until_quiescent();
     cluster_.compare_replicas();
   }
 
@@ -73,7 +73,7 @@ class recovery_check {
 
   static system_declaration split_bank(testing::rng& random) {
     auto system = domain::declare();
-    split_into_microservices(system, {.spare = random.one_in(4) ? 1U : 0U});
+    split_into_microservices(system, {.reserved = random.one_in(4) ? 1U : 0U});
     return system;
   }
 
@@ -97,7 +97,7 @@ class recovery_check {
     return p;
   }
 
-  shard_id shard_count() { return static_cast<shard_id>(machines_.front().seats.size()); }
+  shard_id shard_count() { return static_cast<shard_id>(machines_.front().shard_slots.size()); }
   std::int64_t now_ms() { return machines_.front().clock().wall().ms; }
   machine& any_machine() { return machines_[random_.below(machines_.size())]; }
   void tell(const std::string& what) { out_.story += "  at " + std::to_string(cluster_.now()) + ": " + what + "\n"; }
@@ -130,7 +130,7 @@ class recovery_check {
 
   std::string why_not_idle() {
     if (auto lacks = cluster_.why_not_converged(); !lacks.empty()) return lacks;
-    if (cluster_.has_work() || !attempts_.empty()) return "somebody still works";
+    if (cluster_.has_work() || !attempts_.empty()) return "a node still has work";
     std::vector<testing::virtual_node*> leaders;
     for (shard_id shard = 0; shard < shard_count(); ++shard)
       if (!leaders.emplace_back(cluster_.actors_of(shard))->node().is_confirmed())
@@ -138,7 +138,7 @@ class recovery_check {
     return why_not_converged(leaders);
   }
 
-  void come_to_rest() {
+  void run_until_quiescent() {
     heal();
     await("rest", [&] { return cluster_.now() % 10 == 0 && why_not_idle().empty(); });
     rested_at_ms_ = now_ms();
@@ -244,7 +244,7 @@ class recovery_check {
       } catch (const std::runtime_error&) {
         const bool is_killed = !disk.has_power() && random_.one_in(2);
         tell(is_killed ? "the command is killed" : disk.has_power() ? "a write of the command fails" : "the power is cut");
-        if (is_killed) disk.go_on();
+        if (is_killed) disk.resume_after_kill();
         live();
       }
     command();
@@ -265,7 +265,7 @@ class recovery_check {
 
   // Clients
 
-  exchange_ptr send(const asked& request) {
+  exchange_ptr send(const request_record& request) {
     auto& m = any_machine();
     return m.runs() ? m.http->send(request.bytes()) : nullptr;
   }
@@ -281,7 +281,7 @@ class recovery_check {
     return *x->answer;
   }
   std::string ask_for(http::method verb, const std::string& path, const json& body = nullptr) {
-    const asked request{
+    const request_record request{
         .number = ++other_requests_, .verb = verb, .path = path, .body = body, .keyed = path == "/accounts" && !body.is_null()};
     const auto answer = ask([&] { return send(request); });
     if (answer.status / 100 != 2) throw std::runtime_error(path + " answers " + answer.body);
@@ -303,7 +303,7 @@ class recovery_check {
     open("bank", 0);
     open(bank_auditor, 1'000'000);
     for (const auto* const owner : bank_customers) open(owner, customer_balance);
-    come_to_rest();
+    run_until_quiescent();
   }
 
   std::size_t new_transfer(const std::string& payer, const std::string& payee, bool is_express) {
@@ -317,7 +317,7 @@ class recovery_check {
   exchange_ptr send_transfer(std::size_t key) {
     auto x = send(transfers_[key - 1]);
     if (!x) return x;
-    ++keys_[key].attempts_not_refused;
+    ++keys_[key].attempts_not_rejected;
     attempts_.push_back({key, x, epoch_});
     return x;
   }
@@ -337,12 +337,12 @@ class recovery_check {
     if (!a.sent->answer) return a.sent->cut;
     auto& outcome = keys_[a.key];
     const auto body = json::parse(a.sent->answer->body);
-    if (body.value("outcome", "") == "not-done") --outcome.attempts_not_refused;
+    if (body.value("outcome", "") == "not-done") --outcome.attempts_not_rejected;
     if (a.sent->answer->status != 201 || a.epoch != epoch_) return true;
-    const auto number = number_at_end(body.at("_links").at("self").at("href").get<std::string>());
-    out_.found.expect(outcome.transfer.value_or(number) == number, "key ", a.key, " is answered with two transfers");
+    const auto id = id_at_end(body.at("_links").at("self").at("href").get<std::string>());
+    out_.found.expect(outcome.transfer.value_or(id) == id, "key ", a.key, " is answered with two transfers");
     if (!outcome.transfer) acknowledged_at_ms_[a.key] = now_ms();
-    outcome.transfer = number;
+    outcome.transfer = id;
     return true;
   }
 
@@ -350,11 +350,11 @@ class recovery_check {
   void repeat_keys() {
     constexpr std::size_t at_once = 4;
     for (auto key = first_unsettled_key_; key <= transfers_.size(); ++key) {
-      if (keys_[key].transfer || keys_[key].attempts_not_refused == 0) continue;
+      if (keys_[key].transfer || keys_[key].attempts_not_rejected == 0) continue;
       await("an answer", [&] { return attempts_.size() < at_once; });
       send_transfer(key);
     }
-    come_to_rest();
+    run_until_quiescent();
   }
 
   // The operator
@@ -390,12 +390,12 @@ class recovery_check {
     if (!data.open_items.empty()) ask_for(http::method::post, "/actuator/losses/write-off", {{"all", true}, {"reason", "lost"}});
     audit_.write_off(data);
     has_lost_accounts_ = false;
-    come_to_rest();
+    run_until_quiescent();
     const auto left = audit().open_items;
-    come_to_rest();
-    const auto books = get("/actuator/books");
+    run_until_quiescent();
+    const auto invariants = get("/actuator/invariants");
     out_.found.expect(left.empty(), "after the write-off, these items are open: ", left.dump());
-    out_.found.expect(books.at("status") == "balanced", "after the write-off, the books do not balance: ", books.dump());
+    out_.found.expect(invariants.at("status") == "satisfied", "after the write-off, the invariants do not hold: ", invariants.dump());
     first_unsettled_key_ = transfers_.size() + 1;
   }
 
@@ -404,7 +404,7 @@ class recovery_check {
   recovery_run& out_;
   const std::shared_ptr<const system_declaration> system_ = std::make_shared<const system_declaration>(split_bank(random_));
 
-  std::vector<asked> transfers_;  // by key, from 1
+  std::vector<request_record> transfers_;  // by key, from 1
   std::map<std::size_t, key_outcome> keys_;
   std::map<std::size_t, std::int64_t> acknowledged_at_ms_;  // by key
   std::list<attempt> attempts_;                             // without an answer yet

@@ -9,7 +9,7 @@
 // - The cluster serves again, and its data pass bank_audit.hpp.
 // - A recovery from the backup leaves the total of the accounts unchanged, also if they are in several shards.
 // - An account rejects a transfer as `fenced` if and only if an open item names it.
-// - After a write-off, no item is open and the books balance.
+// - After a write-off, no item is open and the invariants hold.
 // - All replicas of a shard have the same data.
 #pragma once
 

@@ -83,7 +83,7 @@ class running_system {
 
   void take_step(rng& random) {
     auto& n = nodes_[random.below(count())];
-    if (random.one_in(8)) nodes_.carry();
+    if (random.one_in(8)) nodes_.deliver_messages();
     if (random.one_in(60)) pass_time(milliseconds(5));
     if (random.one_in(6) || !run_random_actor(n, random)) n.commit();
   }
@@ -115,21 +115,21 @@ class running_system {
     for (const auto& [letter, where] : all) {
       auto& outcome = outcomes.emplace_back(letter);
       testing::resolve_dead_letter(*where.first, where.second, true,
-                                   [&](const auto& why) { outcome += why ? " is refused" : " is replayed"; });
+                                   [&](const auto& why) { outcome += why ? " is rejected" : " is replayed"; });
       run_until_idle();
     }
     return outcomes;
   }
 
-  /// The rows of all collections, without rows that a view numbers itself, and without the numbers of keyed aggregates.
+  /// The rows of all collections, without rows whose ids a view allocates, and without the ids of keyed aggregates.
   std::multiset<std::string> rows() {
     std::multiset<std::string> all;
-    for_each_row([&](const resource_declaration& r, const stored_row& row, bool has_own_number) {
+    for_each_row([&](const resource_declaration& r, const stored_row& row, bool has_own_id) {
       const auto body = ask(bytes_of({http::method::get, "/" + r.collection + "/" + std::to_string(row.id)}, 0)).body;
       auto fields = nlohmann::json::parse(body);
       fields.erase("_links");
       fields.erase("id");
-      all.insert(r.collection + "/" + (has_own_number ? "" : std::to_string(row.id)) + " " + dump_json(fields));
+      all.insert(r.collection + "/" + (has_own_id ? "" : std::to_string(row.id)) + " " + dump_json(fields));
     });
     return all;
   }
@@ -148,7 +148,7 @@ class running_system {
 
   /// Brings all shards to the same point, as a backup does. No actor runs afterwards.
   disks stop() {
-    nodes_.level();
+    nodes_.align_sequences();
     transport_.reset();
     nodes_.stop();
     return std::move(disks_);
@@ -167,16 +167,16 @@ class running_system {
     nodes_.pass_time(step);
   }
 
-  void for_each_row(const std::function<void(const resource_declaration&, const stored_row&, bool has_own_number)>& visit) {
-    const auto of = [&](collection_ref from, const resource_declaration& r, bool has_own_number) {
+  void for_each_row(const std::function<void(const resource_declaration&, const stored_row&, bool has_own_id)>& visit) {
+    const auto of = [&](collection_ref from, const resource_declaration& r, bool has_own_id) {
       const auto found = facade().list(from, {0, 1000, {}});
-      for (const auto& row : found->rows) visit(r, row, has_own_number);
+      for (const auto& row : found->rows) visit(r, row, has_own_id);
     };
     for (const auto& c : system().contexts)
       if (c.resource) of({false, c.index}, *c.resource, c.key_of != nullptr);
     for (const auto& v : system().views)
       if (std::ranges::none_of(disks_, [&](const auto& d) {
-            return d->read()->get(storage::table::meta, storage::view_number_key(v.resource.id.id)).has_value();
+            return d->read()->get(storage::table::meta, storage::view_counter_key(v.resource.id.id)).has_value();
           }))
         of({true, v.index}, v.resource, false);
   }
@@ -238,7 +238,7 @@ class twins {
   }
 
   static void learn(client_knowledge& known, const http::response& r) {
-    if (const auto at = location_of(r); !at.empty()) known.made[collection_of(at)].push_back(number_at_end(at));
+    if (const auto at = location_of(r); !at.empty()) known.made[collection_of(at)].push_back(id_at_end(at));
   }
 
   void send(const client_operation& w) {
@@ -259,7 +259,7 @@ class twins {
       if (c.resource && !c.is_reference_data) contexts.push_back(c.name);
     restored_->sink->answers = [this](const outgoing_notification& n) {
       undelivered_.insert(n.id);
-      return delivery_report{random_.one_in(3) ? call_verdict::kind::failed : call_verdict::kind::retry};
+      return delivery_report{random_.one_in(3) ? call_result::kind::failed : call_result::kind::retry};
     };
     const auto first = requests_.size();
     for (int n = 0; n < 12; ++n) {
@@ -320,14 +320,14 @@ class twins {
     }
   }
 
-  // These requests may execute only now, and get different numbers in each twin.
+  // These requests may execute only now, and get different ids in each twin.
   void repeat_other_requests() {
     for (const auto& r : requests_)
       if (!was_granted(r)) expect_same_status(r.bytes, r.bytes);
     std::erase_if(requests_, [](const request& r) { return !was_granted(r); });
   }
 
-  // Requests to each twin use that twin's numbers.
+  // Requests to each twin use that twin's ids.
   void ask_both(bool may_create) {
     for (int n = 0; n < 16; ++n) {
       known_to_original_.asked = ++known_.asked;
@@ -394,7 +394,7 @@ TEST_CASE("restored: given a dead request that its caller has repeated, when the
   system = start(std::move(two));
   const auto outcomes = system->replay_dead_letters();
   REQUIRE(outcomes.size() == 1);
-  CHECK(outcomes.front().ends_with(" is refused"));
+  CHECK(outcomes.front().ends_with(" is rejected"));
   CHECK(system->totals().at("rooms") == 1);
 }
 

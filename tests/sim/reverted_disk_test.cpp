@@ -6,7 +6,7 @@
 
 namespace crema::sim::reverted_disk_test {
 
-TEST_CASE("reverted: a microservice that has lost data does not serve, and is recovered up to balanced books") {
+TEST_CASE("reverted: a microservice that has lost data does not serve, and is recovered up to satisfied invariants") {
   const auto all = all_workloads();
   const auto [first, last] = testing::seeds(5);
   for (auto seed = first; seed <= last; ++seed) {

@@ -88,7 +88,7 @@ class shop {
     });
     return *x->answer;
   }
-  /// Returns the number of the new aggregate.
+  /// Returns the id of the new aggregate.
   std::string create(std::size_t machine, const std::string& collection) {
     const auto body = ask(machine, "POST /" + collection, R"({"units":1})").body;
     const auto begin = body.find("/" + collection + "/") + collection.size() + 2;
@@ -121,7 +121,7 @@ constexpr std::size_t gateway = 2;
 
 }  // namespace
 
-TEST_CASE("scaling: an added microservice takes the spare shards, and nodes that do not declare it go on") {
+TEST_CASE("scaling: an added microservice takes the reserved shards, and nodes that do not declare it go on") {
   const auto seed = GENERATE(range<std::uint64_t>(1, 7));
   CAPTURE(seed);
   shop s(seed, "gift");
@@ -174,7 +174,7 @@ TEST_CASE("scaling: given a microservice with two nodes, when the added node is 
     s.live_until([&] {
       for (auto shard = own.first; shard < own.end(); ++shard)
         if (const auto view = s.cluster().machines()[1].member->host(shard).view();
-            view.who.voters.size() != 1 || !view.is_voter(view.node))
+            view.configuration.voters.size() != 1 || !view.is_voter(view.node))
           return false;
       return true;
     });

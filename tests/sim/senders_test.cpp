@@ -9,7 +9,7 @@
 #include "core/declaration/microservices.hpp"
 #include "core/values/nested.hpp"
 #include "testkit/seeds.hpp"
-#include "testkit/sim/asked.hpp"
+#include "testkit/sim/request_record.hpp"
 #include "testkit/sim/sites/site.hpp"
 #include "testkit/sim/tokens.hpp"
 #include "tests/sim/workloads.hpp"
@@ -21,7 +21,7 @@ enum class layout : std::uint8_t { one_node, shards, cluster, microservices };
 constexpr std::int64_t poisonous_amount = 666, patience_ms = 8000;
 constexpr int manager = 0, poisoner = 1, flooder = 2, first_honest = 3, honest_count = 5;
 
-// The context whose rule throws for every command, once it has its partners' replies.
+// The context whose rule throws for every command, once it has its participants' replies.
 std::string_view broken_context;
 
 result<outcome> run_buggy_rule(const actors::rule_call& call) {
@@ -57,13 +57,13 @@ class shop {
   ~shop() {
     broken_context = {};
     auto& senders = crema::process::sender_quarantine::of_process();
-    for (const auto& r : senders.refusals(senders.steady_ms())) senders.lift({r.sender}, senders.steady_ms());
+    for (const auto& r : senders.rejections(senders.steady_ms())) senders.lift({r.sender}, senders.steady_ms());
   }
 
   /// Waits for the response, and for the order's messages. Returns the status.
   unsigned order(const std::string& customer, const std::string& phone) {
     auto& door = *site_->facades().front();
-    door.refuses_senders = true;
+    door.rejects_senders = true;
     const auto x = door.send(order_of(token_for({"customer"}, {{"sub", customer}, {"phoneNumber", phone}}), phone, 1000, ++orders_));
     for (auto left_ms = patience_ms; !x->answer; pass_ms(50)) REQUIRE((left_ms -= 50) > 0);
     pass_ms(1000);
@@ -73,7 +73,7 @@ class shop {
   /// Returns how often each sender has got each status.
   std::map<int, std::map<unsigned, int>> offer_load(int load_ms) {
     auto& door = *site_->facades().at(random_.below(site_->facades().size()));
-    door.refuses_senders = true;
+    door.rejects_senders = true;
     std::vector<std::pair<int, exchange_ptr>> sent;
     for (std::int64_t at_ms = 0; at_ms < load_ms; at_ms += 5) {
       const auto honest = first_honest + static_cast<int>(at_ms / 200 % honest_count);  // each orders once a second
@@ -98,7 +98,7 @@ class shop {
   }
 
   bool has_opened_a_circuit() {
-    return std::ranges::any_of(site_->acting(), [](auto* n) {
+    return std::ranges::any_of(site_->running_shards(), [](auto* n) {
       return std::ranges::any_of(n->shared().contexts, [](const auto& c) { return c.bulkhead.opening.get().has_value(); });
     });
   }
@@ -110,7 +110,7 @@ class shop {
     return order_of(token, phone, sender == poisoner ? poisonous_amount : 1000, number);
   }
   static std::string order_of(const std::string& token, const std::string& phone, std::int64_t amount, std::size_t number) {
-    asked a;
+    request_record a;
     a.number = number;
     a.verb = http::method::post;
     a.path = "/orders";

@@ -56,12 +56,13 @@ class store_ahead_of_majority final : public storage::wrapping_store {
       : wrapping_store(storage::make_memory_store()), propose_(std::move(propose)) {
     copy_rows(state, *below_);
   }
-  std::unique_ptr<storage::transaction> write() override { return std::make_unique<proposing>(below_->write(), propose_); }
+  std::unique_ptr<storage::write_transaction> write() override { return std::make_unique<proposing>(below_->write(), propose_); }
 
  private:
   class proposing final : public storage::wrapping_transaction {
    public:
-    proposing(std::unique_ptr<transaction> below, const proposer& propose) : wrapping_transaction(std::move(below)), propose_(propose) {}
+    proposing(std::unique_ptr<write_transaction> below, const proposer& propose)
+        : wrapping_transaction(std::move(below)), propose_(propose) {}
     void put(storage::table t, std::string_view key, std::string_view value) override { add({t, key, value}); }
     void erase(storage::table t, std::string_view key) override { add({t, key, std::nullopt}); }
     void commit() override {
@@ -90,19 +91,19 @@ void forget_arrivals(storage::store& disk, shard_id shards) {
   t->commit();
 }
 
-void lose_verdicts(storage::store& disk) {
+void lose_commit_decisions(storage::store& disk) {
   const auto types = people_who_call().catalog();
   const auto open = storage::read_open_records(*disk.read(), types);
   const auto t = disk.write();
   for (const auto& r : open)
-    if (r->verdict) t->erase(storage::table::outbox, storage::open_key(*r, types));
+    if (r->commit_decision) t->erase(storage::table::outbox, storage::open_key(*r, types));
   t->commit();
 }
 
-void abort_old_chains(actors::services& partner) {
+void abort_old_transactions(actors::services& participant) {
   constexpr std::int64_t patience_ms = 100;
-  for (const auto& c : partner.transactions.joined_chains())
-    if (partner.time.steady_ms() - c->since_ms > patience_ms) partner.transactions.carry_out(c->id, std::nullopt);
+  for (const auto& c : participant.transactions.joined_transactions())
+    if (participant.time.steady_ms() - c->since_ms > patience_ms) participant.transactions.apply_commit_decision(c->id, std::nullopt);
 }
 
 testing::shard_message without_causes(testing::shard_message m, const type_catalog& types) {
@@ -154,7 +155,7 @@ class shard_site {
       if (n == nullptr) return "shard " + std::to_string(shard) + " has no leader";
     }
     const auto lacks = why_not_converged(leaders);
-    return lacks.empty() && std::ranges::any_of(leaders, [](auto* n) { return has_work(*n); }) ? "somebody still works" : lacks;
+    return lacks.empty() && std::ranges::any_of(leaders, [](auto* n) { return has_work(*n); }) ? "a node still has work" : lacks;
   }
 
   const shard_id shards_;
@@ -191,7 +192,7 @@ class unreplicated_shards final : public shard_site {
     auto& m = machines_[random_.below(shards_)];
     if (!m.node->failed_with.empty() && !std::exchange(m.has_failed, true)) out_.found.add("a shard stops: ", m.node->failed_with);
     if (is_troubled_ && random_.one_in(600) && !m.has_failed) crash(m);
-    if (broken_ == shards_canary::abort_on_timeout) abort_old_chains(m.node->shared());
+    if (broken_ == shards_canary::abort_on_timeout) abort_old_transactions(m.node->shared());
     if ((!random_.one_in(10) && run_random_actor(*m.node, random_)) || commit(m)) return;
     ++now_;
     for (auto& each : machines_) each.node->pass_time(milliseconds(1));
@@ -245,7 +246,7 @@ class unreplicated_shards final : public shard_site {
   void crash(machine& m) {
     ++out_.kills;
     m.node->stop();
-    if (broken_ == shards_canary::lose_verdicts) lose_verdicts(*m.disk);
+    if (broken_ == shards_canary::lose_commit_decisions) lose_commit_decisions(*m.disk);
     if (m.sick) m.sick->crash();
     if (broken_ == shards_canary::forget_arrivals) forget_arrivals(*m.disk, shards_);
     m.node->start();
@@ -341,7 +342,7 @@ class replicated_shards final : public shard_site {
     cluster_.heal();
     await([this] {
       const auto lacks = cluster_->why_not_converged();  // first, because it tells why a node is down
-      return !lacks.empty() ? lacks : cluster_->has_work() ? "somebody still works" : actors_lack();
+      return !lacks.empty() ? lacks : cluster_->has_work() ? "a node still has work" : actors_lack();
     });
     cluster_.check();
     check_events_read();
@@ -376,7 +377,7 @@ class replicated_shards final : public shard_site {
         std::ranges::stable_sort(*offsets, {}, [this](std::uint64_t offset) { return offset % shards_; });
     found_.expect(offsets_read_ == expected, "a reader has got ", offsets_read_.size(), " of ", recorded.size(),
                   " events, or in another order");
-    await([this] { return has_ended(reading_) && !cluster_->has_work() ? actors_lack() : "somebody still works"; });
+    await([this] { return has_ended(reading_) && !cluster_->has_work() ? actors_lack() : "a node still has work"; });
   }
 
   struct taken_backup {
@@ -426,7 +427,7 @@ class replicated_shards final : public shard_site {
       };
       if (broken_ == shards_canary::send_before_durable) state = std::make_shared<store_ahead_of_majority>(*state, propose);
       if (broken_ == shards_canary::forget_arrivals) forget_arrivals(*state, shards_);
-      if (broken_ == shards_canary::lose_verdicts) lose_verdicts(*state);
+      if (broken_ == shards_canary::lose_commit_decisions) lose_commit_decisions(*state);
       return start(std::move(state), std::move(parts), settings);
     };
   }
@@ -461,7 +462,7 @@ class world {
       site_->take_step();
     }
     for (const auto& [who, all] : answered_)
-      out_.chains += static_cast<std::uint64_t>(std::ranges::count_if(all, [](const said& one) { return legs_of(one.serial) > 0; }));
+      out_.transactions += static_cast<std::uint64_t>(std::ranges::count_if(all, [](const said& one) { return legs_of(one.serial) > 0; }));
     site_->settle();
     check();
   }
@@ -515,7 +516,7 @@ class world {
     if (people_.size() >= std::size_t{2} * plan_.shards) r.id = people_[random_.below(people_.size())];
     r.command = value::of(compose<call>(peer{static_cast<std::int64_t>(whom)}, serial{static_cast<std::int64_t>(number)}));
     site_->ask(std::move(r), [this, number, whom](const command_response& a) {
-      if (a.refused) return;
+      if (a.rejected) return;
       answered_[{a.resource.id, whom != 0 ? whom : a.resource.id}].push_back({static_cast<std::int64_t>(number), 0});
       if (a.resource.version == 1) people_.push_back(a.resource.id);
     });
@@ -526,9 +527,9 @@ class world {
     if (n == nullptr) return;
     auto& all = n->shared().directory;
     const std::array victims{
-        all.arrivals.get(),           all.relay(storage::lane_to_shard(static_cast<std::uint16_t>(random_.below(3)), some_shard())).get(),
+        all.arrivals.get(),           all.relay(storage::queue_to_shard(static_cast<std::uint16_t>(random_.below(3)), some_shard())).get(),
         all.ask_client.get(),         all.ask_server.get(),
-        all.journal_server.get(),     all.bookkeeper.get(),
+        all.journal_server.get(),     all.invariant_checker.get(),
         all.global_projector(0).get()};
     if (const auto& victim = victims[random_.below(victims.size())]) caf::anon_send_exit(victim, caf::exit_reason::kill);
   }
@@ -555,7 +556,7 @@ class world {
         }
     }
     verify_shards(leaders, out_.found);
-    check_chains(journal, leaders.front()->node());
+    check_transactions(journal, leaders.front()->node());
     compare(calls, hears, "heard");
     compare(hears, thanks, "thanked for");
     for (const auto& [who, all] : answered_)
@@ -563,7 +564,7 @@ class world {
         out_.found.expect(std::find(calls[who].begin(), calls[who].end(), one) != calls[who].end(), "call ", one.serial, " of ", who.first,
                           " was answered, and is gone");
   }
-  void check_chains(const std::vector<storage::journal_record>& journal, const actors::shard& first_shard) {
+  void check_transactions(const std::vector<storage::journal_record>& journal, const actors::shard& first_shard) {
     struct steps {
       std::int64_t calls = 0, charges = 0, connections = 0;
     };

@@ -24,7 +24,7 @@ shards_run run_seeds(std::uint64_t seeds, std::size_t nodes) {
 
 void check_moving_replicas(std::uint64_t seeds, std::size_t nodes) {
   const auto all = run_seeds(seeds, nodes);
-  CHECK(std::min({all.chains, all.kills, all.leased_reads, 2 * all.moves}) > seeds);
+  CHECK(std::min({all.transactions, all.kills, all.leased_reads, 2 * all.moves}) > seeds);
   CAPTURE(all.restored, all.power_cuts, all.lost_disks);
   CHECK(std::min({all.restored, all.power_cuts, all.lost_disks}) > 0);
 }
@@ -41,9 +41,10 @@ bool is_found(shards_canary broken, std::size_t nodes, std::string_view violatio
 
 }  // namespace
 
-TEST_CASE("shards: given nodes that are killed and links that lose, double and delay, then each chain and message is in effect once") {
+TEST_CASE(
+    "shards: given nodes that are killed and links that lose, double and delay, then each transaction and message is in effect once") {
   const auto all = run_seeds(seeds_of_one_node, 1);
-  CHECK(std::min({all.chains, all.kills, all.lost, all.doubled, all.crossing, all.dropped, 4 * all.restored}) > seeds_of_one_node);
+  CHECK(std::min({all.transactions, all.kills, all.lost, all.doubled, all.crossing, all.dropped, 4 * all.restored}) > seeds_of_one_node);
 }
 
 TEST_CASE("shards: given replicas that move among three nodes that fail in every way, then nothing is lost and no read is stale") {
@@ -71,20 +72,20 @@ TEST_CASE("shards: messages that are sent before their record is durable are det
 
 TEST_CASE("shards: a backup that is inconsistent across shards is detected") {
   CHECK(is_found(shards_canary::back_up_without_cut, 1, "is half done"));
-  CHECK(is_found(shards_canary::back_up_without_cut, 3, "does not balance"));
+  CHECK(is_found(shards_canary::back_up_without_cut, 3, "is violated"));
 }
 
-TEST_CASE("shards: a verdict that is lost in a failover is detected") {
-  CHECK(is_found(shards_canary::lose_verdicts, GENERATE(1U, 3U), "is half done"));
+TEST_CASE("shards: a commit decision that is lost in a failover is detected") {
+  CHECK(is_found(shards_canary::lose_commit_decisions, GENERATE(1U, 3U), "is half done"));
 }
 
-TEST_CASE("shards: a partner that drops an intent on a timeout is detected") {
+TEST_CASE("shards: a participant that drops an intent on a timeout is detected") {
   CHECK(is_found(shards_canary::abort_on_timeout, 1, "is half done"));
 }
 
 TEST_CASE("shards: a reply before its commit is detected") { CHECK(is_found(shards_canary::reply_before_commit, 1, "is half done")); }
 
-TEST_CASE("shards: an ask that a restarted partner carries out again is detected") {
+TEST_CASE("shards: an ask that a restarted participant carries out again is detected") {
   CHECK(is_found(shards_canary::accept_old_asks, 1, "is half done"));
 }
 

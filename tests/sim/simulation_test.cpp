@@ -23,16 +23,16 @@ bool mentions(const violations& found, const std::string& text) {
   return false;
 }
 
-void change(storage::store& disk, const std::function<void(storage::transaction&)>& how) {
+void change(storage::store& disk, const std::function<void(storage::write_transaction&)>& how) {
   const auto t = disk.write();
   how(*t);
   t->commit();
 }
 
-/// Some orders are rejected, and their numbers stay unused.
-std::uint64_t order_after(std::uint64_t number, const storage::snapshot& data) {
-  while (!data.get(storage::table::state, storage::row_key({false, stored_id_of("order")}, ++number))) REQUIRE(number < 100);
-  return number;
+/// Some orders are rejected, and their ids stay unused.
+std::uint64_t order_after(std::uint64_t id, const storage::snapshot& data) {
+  while (!data.get(storage::table::state, storage::row_key({false, stored_id_of("order")}, ++id))) REQUIRE(id < 100);
+  return id;
 }
 
 }  // namespace
@@ -73,7 +73,7 @@ TEST_CASE("simulation: the same seed produces the same hash on a cluster") {
 }
 
 TEST_CASE("simulation: given a standalone node as a cluster of one, when it crashes and loses power, then every invariant holds") {
-  std::uint64_t seed = 0, lives = 0;
+  std::uint64_t seed = 0, process_starts = 0;
   for (const auto& s : all_workloads())
     for (const shard_id shards : {1U, 1U, 3U}) {
       ++seed;
@@ -82,9 +82,9 @@ TEST_CASE("simulation: given a standalone node as a cluster of one, when it cras
       CAPTURE(s.system, seed, shards);
       CHECK(result.found.all() == std::vector<std::string>{});
       CHECK(result.granted > 0);
-      lives += result.lives;
+      process_starts += result.process_starts;
     }
-  CHECK(lives > 2 * seed);
+  CHECK(process_starts > 2 * seed);
 }
 
 TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, then it is found in every system that has it", "[nightly]") {
@@ -92,8 +92,8 @@ TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, th
   for (const auto& name : canary_names())
     for (const auto& s : all_workloads()) {
       const auto rule = *find_canary(name);
-      if (rule == canary::read_old_state) continue;  // it needs rules that often only read: tests/testkit/chains_test.cpp
-      if (is_of_services(rule) || !concerns(rule, s.declare()) || (is_of_clusters(rule) && s.system != "cafeteria"))
+      if (rule == canary::read_old_state) continue;  // it needs rules that often only read: tests/testkit/transaction_checks_test.cpp
+      if (needs_services(rule) || !concerns(rule, s.declare()) || (needs_cluster(rule) && s.system != "cafeteria"))
         continue;  // consensus is the same for all systems
       ++broken;
       campaign c;
@@ -106,26 +106,26 @@ TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, th
       CHECK(told.str().find("crema-sim --system " + std::string(s.system) + " --replay ") != std::string::npos);
       CHECK(told.str().find("--canary " + name) != std::string::npos);
     }
-  CHECK(broken == 6 * 5 + 2 + 2 + 1);  // the cafeteria and the hotel have keyed aggregates, and breakfast has a shared partner
+  CHECK(broken == 6 * 5 + 2 + 2 + 1);  // the cafeteria and the hotel have keyed aggregates, and breakfast has a shared participant
 }
 
 TEST_CASE("simulation: given a state row that differs from its journal, then the fold and verify detect it") {
   std::uint64_t first = 0;
   const auto found = found_after(workload_of("cafeteria"), [&](storage::store& disk) {
-    change(disk, [&](storage::transaction& t) {
+    change(disk, [&](storage::write_transaction& t) {
       first = order_after(0, t);
       const std::string other(*t.get(storage::table::state, storage::row_key({false, stored_id_of("order")}, order_after(first, t))));
       t.put(storage::table::state, storage::row_key({false, stored_id_of("order")}, first), other);
     });
   });
-  CHECK(mentions(found, "order/" + std::to_string(first) + " is not the fold of its journal"));
+  CHECK(mentions(found, "order/" + std::to_string(first) + " has a stored state that differs from the result of its events"));
   CHECK(mentions(found, "verify: The state row of order/" + std::to_string(first)));
 }
 
 TEST_CASE("simulation: given a missing view row, then the workload and verify detect it") {
   std::uint64_t first = 0;
   const auto found = found_after(workload_of("cafeteria"), [&](storage::store& disk) {
-    change(disk, [&](storage::transaction& t) {
+    change(disk, [&](storage::write_transaction& t) {
       first = order_after(0, t);
       t.erase(storage::table::views, storage::row_key({true, stored_id_of("mypage")}, first));
     });
@@ -136,7 +136,7 @@ TEST_CASE("simulation: given a missing view row, then the workload and verify de
 
 TEST_CASE("simulation: given a message stays in the outbox, then verify notices") {
   const auto found = found_after(workload_of("cafeteria"), [](storage::store& disk) {
-    change(disk, [](storage::transaction& t) {
+    change(disk, [](storage::write_transaction& t) {
       t.put(storage::table::outbox, storage::outbox_key({{1, 0}, {3, 1}}, {{}, {stored_id_of("order"), stored_id_of("payment")}}),
             std::string(1, '\0'));
     });

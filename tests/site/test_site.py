@@ -151,7 +151,7 @@ def test_the_api_reference_has_a_search(site, page):
     # Doxygen shows its results in a frame before version 1.9.5.
     results = page.frame_locator("iframe#MSearchResults") if page.locator("iframe#MSearchResults").count() else page.locator("#MSearchResults")
     results.get_by_role("link", name="permits_own").first.click()
-    expect(page.locator(".contents")).to_contain_text("Grants the role these operations")
+    expect(page.locator(".contents")).to_contain_text("Allows the role these operations")
 
 
 def test_every_diagram_is_drawn(site, page):

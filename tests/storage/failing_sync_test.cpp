@@ -46,8 +46,8 @@ TEST_CASE(
 
 TEST_CASE("lmdb: given no room at any operation of a commit, then the store goes on, or says that it has to be opened again") {
   int goes_on = 0, ends = 0;
-  bool refused = true;
-  for (std::uint64_t n = 1; refused; ++n) {
+  bool rejected = true;
+  for (std::uint64_t n = 1; rejected; ++n) {
     CAPTURE(n);
     const tests::temporary_directory directory(testing::scratch_root());
     testing::faulty_disk disk(directory.path);
@@ -61,7 +61,7 @@ TEST_CASE("lmdb: given no room at any operation of a commit, then the store goes
     disk.fail_operation(disk.operations() + n, ENOSPC);
     try {
       commit("under way");
-      refused = false;
+      rejected = false;
     } catch (const storage_error& e) {
       ++(e.code() == storage_errc::io ? ends : goes_on);
       if (e.code() == storage_errc::io) continue;

@@ -67,17 +67,17 @@ std::optional<std::string> text_of(const fs::path& path) {
   return all.str();
 }
 
-/// The results of `look` after `write` and a power cut, each with its count.
+/// The results of `inspect` after `write` and a power cut, each with its count.
 std::map<std::string, int> after_cuts(const std::function<void(const fs::path&)>& prepare,
                                       const std::function<void(const fs::path&)>& write,
-                                      const std::function<std::string(const fs::path&)>& look) {
+                                      const std::function<std::string(const fs::path&)>& inspect) {
   std::map<std::string, int> found;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     scratch_disk s;
     prepare(s.root);
     write(s.root);
     s.disk->restart(seed);
-    ++found[look(s.root)];
+    ++found[inspect(s.root)];
   }
   return found;
 }
@@ -178,15 +178,15 @@ TEST_CASE("disk: given a rename whose directory was not synced, then the old fil
     make(root / "a.new", "new");
   };
   const auto rename_it = [](const fs::path& root) { fs::rename(root / "a.new", root / "a"); };
-  const auto look = [](const fs::path& root) {
+  const auto inspect = [](const fs::path& root) {
     return text_of(root / "a").value_or("(none)") + "," + text_of(root / "a.new").value_or("(none)");
   };
-  CHECK(answers(after_cuts(prepare, rename_it, look)) == those{"old,new", "new,(none)"});
+  CHECK(answers(after_cuts(prepare, rename_it, inspect)) == those{"old,new", "new,(none)"});
   const auto synced = [&](const fs::path& root) {
     rename_it(root);
     CHECK(sync_directory(root));
   };
-  CHECK(answers(after_cuts(prepare, synced, look)) == those{"new,(none)"});
+  CHECK(answers(after_cuts(prepare, synced, inspect)) == those{"new,(none)"});
 }
 
 TEST_CASE("disk: given a rename to another directory, when only the target was synced, then both names may survive") {
@@ -201,12 +201,12 @@ TEST_CASE("disk: given a rename to another directory, when only the target was s
       if (*sync != '\0') CHECK(sync_directory(root / sync));
     };
   };
-  const auto look = [](const fs::path& root) {
+  const auto inspect = [](const fs::path& root) {
     return text_of(root / "a").value_or("(none)") + "," + text_of(root / "below" / "a").value_or("(none)");
   };
-  CHECK(answers(after_cuts(prepare, move(""), look)) == those{"x,(none)", "(none),x"});
-  CHECK(answers(after_cuts(prepare, move("below"), look)) == those{"x,x", "(none),x"});
-  CHECK(answers(after_cuts(prepare, move("."), look)) == those{"(none),x"});
+  CHECK(answers(after_cuts(prepare, move(""), inspect)) == those{"x,(none)", "(none),x"});
+  CHECK(answers(after_cuts(prepare, move("below"), inspect)) == those{"x,x", "(none),x"});
+  CHECK(answers(after_cuts(prepare, move("."), inspect)) == those{"(none),x"});
 }
 
 TEST_CASE("disk: given an unsynced unlink, then the file may be there again, and is the same inode") {
@@ -378,7 +378,7 @@ TEST_CASE("disk: given a killed process, then the next process reads its unsynce
   CHECK(file(s.root / "a").put("2", 0));
   s.disk->cut_power();
   CHECK_FALSE(file(s.root / "a").put("3", 0));
-  s.disk->go_on();
+  s.disk->resume_after_kill();
   CHECK(text_of(s.root / "a") == "2");
   make(s.root / "b", "4");
   s.disk->restart(unsynced::lost);

@@ -320,7 +320,7 @@ TEST_CASE("failing disk: given limited space, then every acknowledged commit sur
 }
 
 TEST_CASE("power cut: given a cut at any operation of a copy, then the copy is complete or marked as incomplete") {
-  std::uint64_t refused = 0, n = 1;
+  std::uint64_t rejected = 0, n = 1;
   for (bool cut = true; cut; ++n) {  // the number of operations depends on the copy's chunks
     CAPTURE(n);
     cut = false;
@@ -333,11 +333,11 @@ TEST_CASE("power cut: given a cut at any operation of a copy, then the copy is c
       CHECK(contents(*open_store(d.root / "data")) == after(commits().size()));
       const bool whole = is_whole(d.root / "copy");
       CHECK((whole || !ended));
-      refused += whole ? 0 : 1;
+      rejected += whole ? 0 : 1;
     });
   }
   CHECK(n > 10);
-  CHECK(refused > 10);
+  CHECK(rejected > 10);
 }
 
 TEST_CASE(

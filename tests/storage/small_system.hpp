@@ -1,4 +1,4 @@
-// A system of three contexts for the storage tests: cups (by number, can be archived), tallies (by key), and a desk that owns two views.
+// A system of three contexts for the storage tests: cups (by id, can be archived), tallies (by key), and a desk that owns two views.
 // The class `hand` writes its journal as an entity would.
 #pragma once
 
@@ -98,9 +98,9 @@ inline constexpr std::uint16_t cups = 0, tallies = 1, desk = 2;
 inline constexpr std::uint16_t lines = 0, shelves = 1;
 inline constexpr std::uint16_t partitions = 4;
 
-inline void append_line(rows<line>& all, std::uint64_t id, std::int64_t qty) {
-  const auto before = all.last("findByCupId", {static_cast<std::int64_t>(id)});
-  all.append({static_cast<std::int64_t>(id), (before ? before->total : 0) + qty});
+inline void append_line(rows<line>& all, std::int64_t id, std::int64_t qty) {
+  const auto before = all.last("findByCupId", {id});
+  all.append({id, (before ? before->total : 0) + qty});
 }
 
 inline system_declaration make_system() {
@@ -114,7 +114,7 @@ inline system_declaration make_system() {
   b.context<tally>("tally", "tally", "tallies").records<tallied>().finder("findByName", &tally::name);
   b.context("desk");
   b.view<line>("desk", "line", "lines")
-      .lives_with(&line::cup_id)
+      .colocated_with(&line::cup_id)
       .on<cup_made>([](rows<line>& all, const cup_made& e, const event_meta& m) { append_line(all, m.id, e.qty); })
       .on<cup_filled>([](rows<line>& all, const cup_filled& e, const event_meta& m) { append_line(all, m.id, e.qty); })
       .finder("findByCupId", &line::cup_id);
@@ -139,13 +139,13 @@ inline stored_id id_of(std::uint16_t context) { return the_system().contexts[con
 inline collection_id of_context(std::uint16_t context) { return {false, id_of(context)}; }
 inline collection_id of_view(std::uint16_t view) { return the_system().views[view].resource.id; }
 
-inline constexpr std::uint64_t the_history = 0x0123456789abcdef;
+inline constexpr std::uint64_t the_timeline = 0x0123456789abcdef;
 
 /// Writes records as entities do, with one transaction per flush.
 class hand {
  public:
   explicit hand(store& s, shard_position place = {}) : store_(s), place_(place) {
-    prepare(s, the_system(), partitions, the_history, place);
+    prepare(s, the_system(), partitions, the_timeline, place);
     log_.emplace(s, the_system());
   }
 
@@ -208,17 +208,17 @@ class hand {
     return written;
   }
 
-  /// Writes a root and the steps of its partners in this shard, in one transaction. Returns the root.
-  std::shared_ptr<const journal_record> write_chain(journal_record root, std::vector<journal_record> partners) {
-    auto sequence = next_ + root.width();
-    for (auto& r : partners) {
-      r.root = record_ref{place_.shard, next_};
-      r.correlation = root.correlation;
-      if (!r.is_asked()) r.asker_span = 1;
-      root.partners.push_back({place_.shard, std::exchange(sequence, sequence + r.width())});
+  /// Writes a coordinator and the steps of its participants in this shard, in one transaction. Returns the coordinator.
+  std::shared_ptr<const journal_record> write_transaction(journal_record coordinator, std::vector<journal_record> participants) {
+    auto sequence = next_ + coordinator.width();
+    for (auto& r : participants) {
+      r.coordinator = record_ref{place_.shard, next_};
+      r.correlation = coordinator.correlation;
+      if (!r.is_asked()) r.caller_span = 1;
+      coordinator.participant_steps.push_back({place_.shard, std::exchange(sequence, sequence + r.width())});
     }
-    auto written = add(std::move(root));
-    for (auto& r : partners) add(std::move(r));
+    auto written = add(std::move(coordinator));
+    for (auto& r : participants) add(std::move(r));
     flush();
     return written;
   }
@@ -282,22 +282,22 @@ inline stored_message message_to(std::uint64_t id, std::int64_t qty, std::int64_
   return m;
 }
 
-/// The cup's pending step in a chain of cup 2.
-inline journal_record intent_of(std::uint64_t id, std::vector<value> events, chain_id chain = {0, 1, 1}) {
+/// The cup's intent in a transaction of cup 2.
+inline journal_record intent_of(std::uint64_t id, std::vector<value> events, transaction_id transaction = {0, 1, 1}) {
   auto r = hand::step(cups, id, {});
   r.correlation = {cups, 2, {}};
-  r.asker_span = 1;
-  r.intent = intent{chain, r.correlation, {chain.shard, chain.epoch}, {}, std::move(events), {}};
+  r.caller_span = 1;
+  r.intent = intent{transaction, r.correlation, {transaction.shard, transaction.epoch}, {}, std::move(events), {}};
   return r;
 }
 
-/// The record that ends an intent: the step itself if `root` has committed its chain, else one without events.
-inline journal_record ending(const journal_record& pending, std::optional<record_ref> root) {
-  auto r = hand::step(pending.subject.context, pending.subject.id, root ? pending.intent->events : std::vector<value>());
+/// The record that ends an intent: the step itself if `coordinator` has committed its transaction, else one without events.
+inline journal_record ending(const journal_record& pending, std::optional<record_ref> coordinator) {
+  auto r = hand::step(pending.subject.context, pending.subject.id, coordinator ? pending.intent->events : std::vector<value>());
   r.correlation = pending.correlation;
   r.consumed = {pending.open_ref()};
-  r.root = root;
-  if (root) r.asker_span = pending.asker_span;
+  r.coordinator = coordinator;
+  if (coordinator) r.caller_span = pending.caller_span;
   return r;
 }
 

@@ -370,14 +370,14 @@ TEMPLATE_TEST_CASE("store: keys up to the limit, and not beyond", "", EVERY_STOR
     CHECK(code_of([&] { tx->put(table::index, "", "v"); }) == storage_errc::unsupported);
     tx->erase(table::index, longer);
     tx->erase(table::index, "");
-    tx->put(table::index, "after", "a refused key spoils nothing");
+    tx->put(table::index, "after", "a rejected key spoils nothing");
     tx->commit();
   }
   bed.reopen();
   const auto snap = bed.s->read();
   CHECK(got(*snap, table::index, longest) == "edge");
   CHECK(got(*snap, table::index, zero) == "zero");
-  CHECK(got(*snap, table::index, "after") == "a refused key spoils nothing");
+  CHECK(got(*snap, table::index, "after") == "a rejected key spoils nothing");
   CHECK(got(*snap, table::index, longer) == "(none)");
   CHECK(got(*snap, table::index, "") == "(none)");
   const auto c = snap->open(table::index);
@@ -425,7 +425,7 @@ TEMPLATE_TEST_CASE("store: any sequence of changes leaves what a map would hold"
       committed = changed;
     }
     if (random() % 8 == 0) {
-      const_cast<std::unique_ptr<transaction>&>(tx).reset();
+      const_cast<std::unique_ptr<write_transaction>&>(tx).reset();
       bed.reopen();
     }
     const auto snap = bed.s->read();

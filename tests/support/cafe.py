@@ -19,7 +19,7 @@ def euros(cents):
 
 
 def create(node, path, body, headers=None):
-    """A POST that must succeed, also while a cluster elects a leader. Returns the number."""
+    """A POST that must succeed, also while a cluster elects a leader. Returns the id."""
     headers = {"Idempotency-Key": str(uuid.uuid4()), **(headers or {})}
     answer = answered(lambda: node.post(path, json=body, headers=headers))
     assert answer.status_code == 201, answer.text
@@ -45,17 +45,17 @@ def open_cafe(node, **changes):
 
 
 def sell(node, body, **more):
-    """Sells for cash, and waits for the receipt. Returns the order's number."""
+    """Sells for cash, and waits for the receipt. Returns the order's id."""
     return create(node, "/orders", {**body, "paymentMethod": "Cash", **more}, WAIT)
 
 
 def sell_to_a_guest(node, body, guest=GUEST, **more):
-    """A guest orders, and pays at the counter. Waits for the drink, and returns the order's number."""
-    number = create(node, "/orders", body | more, guest)
-    assert node.post(f"/orders/{number}/pay", json={"paymentMethod": "Cash", "amt": body["amt"]}).ok
+    """A guest orders, and pays at the counter. Waits for the drink, and returns the order's id."""
+    order_id = create(node, "/orders", body | more, guest)
+    assert node.post(f"/orders/{order_id}/pay", json={"paymentMethod": "Cash", "amt": body["amt"]}).ok
     barrier(node, may_be_blocked=True)
-    assert node.get(f"/drinks/{number}").ok
-    return number
+    assert node.get(f"/drinks/{order_id}").ok
+    return order_id
 
 
 class Vouchers:
@@ -66,5 +66,5 @@ class Vouchers:
         self.products = {price: add_product(node, f"Voucher {price}", price) for price in (1_000_000, 1000, 1)}
 
     def basket(self, amount, **more):
-        lines = [{"productId": number, "qty": qty} for price, number in self.products.items() if (qty := amount // price % 1000)]
+        lines = [{"productId": product_id, "qty": qty} for price, product_id in self.products.items() if (qty := amount // price % 1000)]
         return {"lines": lines, "amt": won(amount), **more}

@@ -56,6 +56,6 @@ def go_to(page, title):
 
 
 def enter_management_token(page, token):
-    """Each part of the page asks for the token once its request is refused, so there may be several forms."""
+    """Each part of the page asks for the token once its request is rejected, so there may be several forms."""
     page.get_by_label("Management token").first.fill(token)
     page.keyboard.press("Enter")

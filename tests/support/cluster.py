@@ -198,11 +198,11 @@ def leader_of_three_shards(directory, settings, system="cafeteria"):
 
 
 def an_order_in_each_shard(node):
-    """Places orders until each of three shards has at least one. Returns one order number per shard."""
+    """Places orders until each of three shards has at least one. Returns one order id per shard."""
     orders, customers = {}, itertools.count()
     while len(orders) < 3:
-        number = place(node, f"010{next(customers):08}")
-        orders[number % 3] = number
+        order_id = place(node, f"010{next(customers):08}")
+        orders[order_id % 3] = order_id
     return orders
 
 

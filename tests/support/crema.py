@@ -105,7 +105,7 @@ def own_ports():
     first_ephemeral = int(pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
     claims = []
     while True:
-        first = random.SystemRandom().randrange(10_100, max(first_ephemeral, 20_000) - 100, 100)  # browsers refuse 10080
+        first = random.SystemRandom().randrange(10_100, max(first_ephemeral, 20_000) - 100, 100)  # browsers reject 10080
         claim = socket.socket(type=socket.SOCK_DGRAM)
         try:
             claim.bind(("127.0.0.1", first))
@@ -243,7 +243,7 @@ class Node:
         self.process = None
         return code
 
-    def refusal(self, code=1):
+    def startup_error(self, code=1):
         """Launches the node, which must exit with this code. Returns its last lines."""
         assert self.launch().wait_for_exit() == code, self.tail()
         return self.tail()
@@ -377,7 +377,7 @@ def order_body(phone="01012345678", product="coffee", qty=2, amt=1000):
 
 
 def place(node, phone="01012345678", headers=None, **fields):
-    """Places an order that must succeed. Returns its number."""
+    """Places an order that must succeed. Returns its id."""
     answer = node.post("/orders", json=order_body(phone, **fields), headers=headers)
     assert answer.status_code == 201, answer.text
     return id_of(answer.headers["Location"])
@@ -397,7 +397,7 @@ def by_order(node, collection, order_id):
 
 
 def drink_of(node, order_id):
-    """Returns the number of the order's drink, after a barrier."""
+    """Returns the id of the order's drink, after a barrier."""
     barrier(node, may_be_blocked=True)
     found = by_order(node, "drinks", order_id)
     assert len(found) == 1
@@ -431,22 +431,22 @@ def check_survives_kill9(node, paths):
     assert [node.get(path).json() for path in paths] == before
 
 
-def books_balance(node):
-    """Asserts that all books balance after a barrier, and returns them by name.
+def assert_invariants_hold(node):
+    """Asserts that all invariants hold after a barrier, and returns them by name.
 
-    In a cluster, a shard may change its leader after the barrier. The shard is then missing, and its books are pending until the new leader
-    has recounted. The books of a standalone node must balance at once."""
+    In a cluster, a shard may change its leader after the barrier. The shard is then missing, and its invariants are pending until the new leader
+    has recounted. The invariants of a standalone node must hold at once."""
     def result():
-        got = node.get("/actuator/books", headers=node.as_manager)
+        got = node.get("/actuator/invariants", headers=node.as_manager)
         if not got.ok or "Crema-Missing-Shards" in got.headers:
             return None
         may_be_recounting = got.json()["status"] == "pending" and node.get("/actuator/cluster", headers=node.as_manager).status_code != 404
         return None if may_be_recounting else got
 
     barrier(node)
-    answer = wait_until(result, "books of all shards that are not pending")
-    assert answer.json()["status"] == "balanced", answer.text
-    return {book["name"]: book for book in answer.json()["books"]}
+    answer = wait_until(result, "invariants of all shards that are not pending")
+    assert answer.json()["status"] == "satisfied", answer.text
+    return {invariant["name"]: invariant for invariant in answer.json()["invariants"]}
 
 
 def total(node, collection):
@@ -476,9 +476,9 @@ def unused_collections(node):
 
 
 def backup_health(node):
-    """The component `backup`, and the `errors` of the backup's duties."""
+    """The component `backup`, and the `errors` of the backup's background jobs."""
     components = node.get("/actuator/health", headers=node.as_manager).json()["components"]
-    errors = [components["duties"]["details"][name].get("lastError", "") for name in ("backup", "backup/maintenance")]
+    errors = [components["backgroundJobs"]["details"][name].get("lastError", "") for name in ("backup", "backup/maintenance")]
     return {**components["backup"], "errors": " ".join(errors).strip()}
 
 

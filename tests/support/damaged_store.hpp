@@ -25,7 +25,7 @@ class damaged_store final : public storage::wrapping_store {
 
   static void require_sound(const places& spoilt, storage::table t, std::string_view key) {
     if (spoilt.contains({t, std::string(key)}))
-      throw storage::storage_error(storage::storage_errc::corrupt, "a value in '" + std::string(name_of(t)) + "' is damaged; mend it");
+      throw storage::storage_error(storage::storage_errc::corrupt, "a value in '" + std::string(name_of(t)) + "' is damaged; repair it");
   }
 
   class steps final : public storage::cursor {

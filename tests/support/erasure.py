@@ -68,7 +68,7 @@ def answers_with(node, *texts):
             if "get" in operations and "{" not in path and not path.startswith(("/session", "/makeZombie")):
                 yield path
             elif "get" in operations and (row := re.fullmatch(r"/(\w+)/\{id\}(/events|/trace)?", path)):
-                yield from (path.format(id=number) for number, _ in all_rows(node, row[1]))
+                yield from (path.format(id=row_id) for row_id, _ in all_rows(node, row[1]))
 
     answers = {path: (node.get(path) if "health" in path else answered(lambda: node.get(path))).text.lower() for path in paths()}
     return {path for path, answer in answers.items() if any(text.lower() in answer for text in texts)}

@@ -1,4 +1,4 @@
-"""A client that tries to use up a café's budgets with valid requests. It connects only to loopback, from the addresses 127.0.1.x.
+"""A client that tries to use up a café's quotas with valid requests. It connects only to loopback, from the addresses 127.0.1.x.
 
 It runs in a process of its own, at the lowest priority, because a real one would use another machine's processors.
 """
@@ -19,7 +19,7 @@ import sys
 from cafe import GUEST
 
 NOTE = "never paid"
-CONNECTIONS = {"stay_silent": 1000, "read_slowly": 400, "follow": 100, "flood": 50, "cancel": 50, "be_refused": 50, "leave_unpaid": 50}
+CONNECTIONS = {"stay_silent": 1000, "read_slowly": 400, "follow": 100, "flood": 50, "cancel": 50, "be_rejected": 50, "leave_unpaid": 50}
 
 
 @dataclasses.dataclass
@@ -29,7 +29,7 @@ class Hostile:
 
     ports: list
     basket: dict
-    refused_basket: dict
+    rejected_basket: dict
     order: int = 0
     addresses: int = 1
     tls: bool = False
@@ -79,8 +79,8 @@ async def behave(plan, behavior, reader, writer):
             await repeat(plan, reader, writer, "GET", "/products")
         case "cancel" if plan.order:
             await repeat(plan, reader, writer, "PATCH", f"/orders/{plan.order}", {"status": "OrderCanceled"})
-        case "be_refused":
-            await repeat(plan, reader, writer, "POST", "/orders", plan.refused_basket)
+        case "be_rejected":
+            await repeat(plan, reader, writer, "POST", "/orders", plan.rejected_basket)
         case "leave_unpaid":
             await repeat(plan, reader, writer, "POST", "/orders", plan.basket | {"paymentMethod": "Counter", "note": NOTE})
 

@@ -6,7 +6,7 @@ namespace crema {
 
 /// A client that leaves when the test says so.
 struct leaving_caller final : caller {
-  bool has_gone() const override { return gone; }
+  bool has_disconnected() const override { return gone; }
   bool gone = false;
 };
 

@@ -4,7 +4,7 @@ import contextlib
 import shutil
 
 from cluster import place_with_key
-from crema import books_balance, run_ok, wait_until
+from crema import assert_invariants_hold, run_ok, wait_until
 from microservices import Microservices
 
 
@@ -24,13 +24,13 @@ def lost_payments(directory, count, settings=None):
     with Microservices(directory / "split", settings=settings).start() as system:
         payment = system.nodes["payment"]
         place_with_key(system.gateway)
-        books_balance(system.gateway)
+        assert_invariants_hold(system.gateway)
         payment.kill9()
         shutil.copytree(payment.data, directory / "snapshot")
         payment.launch()
         system.wait_until_whole()
         ids = [f"order/{place_with_key(system.gateway)}" for _ in range(count)]
-        books_balance(system.gateway)
+        assert_invariants_hold(system.gateway)
         payment.kill9()
         shutil.rmtree(payment.data)
         shutil.move(directory / "snapshot", payment.data)

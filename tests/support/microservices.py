@@ -15,7 +15,7 @@ def contexts_of(system, **options):
 
 class Microservices(Cluster):
     """A node for each context, named after it. `groups`: lists of contexts that share one. `scaled`: the number of nodes, by microservice;
-    further ones are called payment-2, payment-3. Each has one shard. None is spare, unless `has_default_shards`."""
+    further ones are called payment-2, payment-3. Each has one shard. No shards are reserved, unless `has_default_shards`."""
 
     def __init__(self, directory, system="cafeteria", settings=None, groups=(), scaled=None, binary=None, contexts=None,
                  has_default_shards=False):
@@ -27,7 +27,7 @@ class Microservices(Cluster):
             runs.update({f"{group[0]}-{n}": group for n in range(2, (scaled or {}).get(group[0], 1) + 1)})
         split = {"cluster.microservices": ",".join(map("+".join, groups))} if groups else {}
         if not has_default_shards:
-            split.update({"cluster.shards": 1, "cluster.spareMicroservices": 0})
+            split.update({"cluster.shards": 1, "cluster.reservedShardRanges": 0})
         super().__init__(directory, system, {**split, **(settings or {})}, names=list(runs))
         for name, group in runs.items():
             self.nodes[name].settings["cluster.contexts"] = ",".join(group)

@@ -25,7 +25,7 @@ def is_of_a_request(message):
 
 @pytest.fixture
 def visit(browser, request):
-    """visit(node, "console/books") opens a page as a new user; visit(…, beside=page) opens another tab of the same user.
+    """visit(node, "console/invariants") opens a page as a new user; visit(…, beside=page) opens another tab of the same user.
     With steers_clock=True, the test may stop and advance the page's time by `page.clock`."""
     contexts, said = [], []
     failed_before = request.session.testsfailed

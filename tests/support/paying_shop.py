@@ -21,16 +21,16 @@ class PayingShop:
         return Vouchers(self.node)
 
     def order(self, amount=1000):
-        """Places an order. Returns its number and its payment page."""
+        """Places an order. Returns its id and its payment page."""
         answer = self.node.post("/orders", json=self.vouchers.basket(amount), headers=WAIT)
         assert answer.status_code == 201 and answer.json()["status"] == "AwaitingPayment", answer.text
         return id_of(answer.headers["Location"]), answer.json()["paymentUrl"]
 
     def paid_order(self, amount=1000):
-        number, page = self.order(amount)
+        order_id, page = self.order(amount)
         self.sandbox.pay(page)
-        self.expect(f"/orders/{number}", status="Ordered")
-        return number
+        self.expect(f"/orders/{order_id}", status="Ordered")
+        return order_id
 
     def barrier(self):
         self.sandbox.barrier(self.node, may_be_blocked=True)
@@ -56,33 +56,33 @@ class PayingShop:
             raise AssertionError(f"{late}: {seen}\n{self.node.tail(15)}") from None
         return seen
 
-    def void(self, number):
+    def void(self, order_id):
         """Voids a paid order, which refunds it."""
-        answer = self.node.post(f"/orders/{drink_of(self.node, number)}/void", json={"reason": "Wrong order"})
+        answer = self.node.post(f"/orders/{drink_of(self.node, order_id)}/void", json={"reason": "Wrong order"})
         assert answer.status_code == 200, answer.text
 
-    def cancel(self, number):
-        answer = set_status(self.node, f"/orders/{number}", "OrderCanceled")
+    def cancel(self, order_id):
+        answer = set_status(self.node, f"/orders/{order_id}", "OrderCanceled")
         assert answer.status_code == 200, answer.text
 
-    def refund(self, number, **body):
-        return self.node.post(f"/checkouts/{number}/refund", json=body)
+    def refund(self, order_id, **body):
+        return self.node.post(f"/checkouts/{order_id}/refund", json=body)
 
-    def at_provider(self, number):
+    def at_provider(self, order_id):
         """The newest of the sandbox's payments for this order."""
-        return self.sandbox.payments(self.node.get(f"/checkouts/{number}").json()["reference"])[-1]
+        return self.sandbox.payments(self.node.get(f"/checkouts/{order_id}").json()["reference"])[-1]
 
-    def money(self, number):
+    def money(self, order_id):
         """The amounts that the provider has charged and refunded."""
-        payment = self.at_provider(number)
+        payment = self.at_provider(order_id)
         return payment["charged"], payment["refunded"]
 
-    def refund_in_dashboard(self, number, amount):
-        self.sandbox.post(f"/sandbox/payments/{self.at_provider(number)['id']}/refund", json={"amount": amount})
+    def refund_in_dashboard(self, order_id, amount):
+        self.sandbox.post(f"/sandbox/payments/{self.at_provider(order_id)['id']}/refund", json={"amount": amount})
 
-    def dispute(self, number, status="needs_response"):
+    def dispute(self, order_id, status="needs_response"):
         """The customer's bank opens or advances a dispute. Returns Stripe's object."""
-        return self.sandbox.post(f"/sandbox/payments/{self.at_provider(number)['id']}/dispute", json={"status": status}).json()
+        return self.sandbox.post(f"/sandbox/payments/{self.at_provider(order_id)['id']}/dispute", json={"status": status}).json()
 
     def open_items(self):
         """After a barrier."""
@@ -92,7 +92,7 @@ class PayingShop:
     def resolve(self, kind, resolution):
         """Resolves an open item of this kind, and returns it."""
         item, *_ = [item for item in self.open_items() if item["kind"] == kind]
-        answer = self.node.post(f"/{item['collection']}/{item['number']}/resolve", json={"kind": kind, "amount": item["amount"], "resolution": resolution})
+        answer = self.node.post(f"/{item['collection']}/{item['aggregateId']}/resolve", json={"kind": kind, "amount": item["amount"], "resolution": resolution})
         assert answer.status_code == 200, answer.text
         return item
 

@@ -1,4 +1,4 @@
-"""A breakfast order that has taken its stock and waits for its payment, so that a test can look at a chain in progress."""
+"""A breakfast order that has taken its stock and waits for its payment, so that a test can look at a transaction in progress."""
 
 import concurrent.futures
 import contextlib
@@ -12,8 +12,8 @@ STOCK = 5
 ORDER = {"qty": 2, "foodcaltalogid": 1, "customerid": 1}
 
 
-def holds(node):
-    return node.get("/actuator/holds", headers=node.as_manager).json()["holds"]
+def locks(node):
+    return node.get("/actuator/locks", headers=node.as_manager).json()["locks"]
 
 
 def stock(node):

@@ -14,7 +14,7 @@ PROGRAMS = next(iter(sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), r
 
 
 class Database:
-    """Keeps its files outside pytest's directories: the server refuses to run as root, and its user cannot read those directories."""
+    """Keeps its files outside pytest's directories: the server does not run as root, and its user cannot read those directories."""
 
     def __init__(self, settings=None):
         self.settings = settings or {}

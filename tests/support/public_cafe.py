@@ -54,9 +54,9 @@ class PublicCafe(Node):
             create(self, "/pictures", {"dataUrl": "data:image/jpeg;base64," + base64.b64encode(os.urandom(30_000)).decode()})
 
 
-def exceeded_budgets(node):
-    """The last address that exceeded each budget."""
-    return node.get("/actuator/health", headers=node.as_manager).json()["components"].get("budgets", {}).get("details", {})
+def exceeded_quotas(node):
+    """The last address that exceeded each quota."""
+    return node.get("/actuator/health", headers=node.as_manager).json()["components"].get("quotas", {}).get("details", {})
 
 
 class Client(http.client.HTTPSConnection):

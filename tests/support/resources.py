@@ -25,7 +25,7 @@ def resource(answer, singular, status=200):
 
 
 def create(node, path, body, **options):
-    """Sends a POST that must succeed. Returns the new resource's number and body."""
+    """Sends a POST that must succeed. Returns the new resource's id and body."""
     answer = node.post(path, json=body, **options)
     assert answer.status_code == 201, answer.text
     assert re.fullmatch(re.escape(node.base + path) + r"/[1-9]\d*", answer.headers["Location"])
@@ -45,7 +45,7 @@ def find(node, collection, finder, **parameters):
     return found
 
 
-def refused(answer, status, *named):
+def rejected(answer, status, *named):
     """Checks for a problem+json response with this status, whose detail contains all of `named`. Returns its body."""
     assert answer.status_code == status, answer.text
     assert answer.headers["Content-Type"].split(";")[0] == "application/problem+json"
@@ -67,7 +67,7 @@ def takes_only(node, path, *changing):
     assert answer.status_code in (200, 204) and named(answer) == allowed, (path, answer.headers.get("Allow"))
     for verb in VERBS - allowed:
         no = node.request(verb, path, json={} if verb != "TRACE" else None)
-        refused(no, 405)
+        rejected(no, 405)
         assert named(no) == allowed, (verb, path)
     got, head = node.get(path), node.request("HEAD", path)
     assert head.status_code == got.status_code == 200 and head.content == b""

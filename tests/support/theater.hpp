@@ -1,5 +1,5 @@
 // A small system with each feature that cuts across contexts. A reservation expires unless its bill is paid. It takes its price from
-// reference data, asks for a stamp on its guest's card, and has tickets as children. A scheduled closing voids the tickets by a sweep.
+// reference data, asks for a stamp on its guest's card, and has tickets as children. A scheduled closing voids the tickets by a fan-out.
 #pragma once
 
 #include <crema/system_builder.hpp>
@@ -94,7 +94,7 @@ inline system_declaration declare() {
 
   s.whenever<reserved>().tell<issue_bill>();
   s.whenever<bill_paid>().tell<confirm>();
-  s.whenever<confirmed>().tell<issue_ticket>(number_as<reservation_id>);
+  s.whenever<confirmed>().tell<issue_ticket>(id_as<reservation_id>);
   s.schedule<close_day>("closing", "*/30 * * * *", [](const due_time&) { return std::optional(close_day{}); });
   s.whenever<day_closed>().tell_all<void_ticket>("findByStatus", "Open");
   return std::move(s).build();

@@ -1,5 +1,5 @@
 // An order takes the stock of several products, all or nothing. Orders and stock live in the shard of their site, so a test chooses
-// which shards a chain touches.
+// which shards a transaction touches.
 #pragma once
 
 #include <string>
@@ -72,7 +72,7 @@ inline result<outcome> decide(const stock& s, const take& c, const given&) {
 
 inline result<outcome> decide(const order&, const place& c, const given& g) {
   if (!g.replies.empty()) return record_event<placed>(c);
-  return ask_each(c.lines, [&](const line& l) { return ask<take>(l, order_id{g.number()}); });
+  return ask_each(c.lines, [&](const line& l) { return ask<take>(l, order_id{g.id}); });
 }
 
 inline void apply(rows<report>& all, const placed& e, const event_meta&) {
@@ -93,16 +93,16 @@ inline system_declaration declare() {
       .handles<place>()
       .records<placed>()
       .asks<take>()
-      .lives_with<place>(&site::site)
+      .colocated_with<place>(&site::site)
       .on_create<place>();
   s.context<stock>("stock", "stock", "stocks")
       .handles<take>()
       .records<taken>()
       .keyed_by<take>([](const auto& c) { return std::to_string(c.site) + "/" + c.sku; })
-      .lives_with<take>(&site::site);
-  s.book("units", "An order has the stock of all its lines.")
+      .colocated_with<take>(&site::site);
+  s.invariant("units", "An order has the stock of all its lines.")
       .left("orders", adds<placed>([](const placed& e) { return units_of(e); }))
-      .right("stocks", numbered_by(&order_id::order_id), adds<taken>(&product::qty));
+      .right("stocks", matched_by(&order_id::order_id), adds<taken>(&product::qty));
   s.view<report>("order", "report", "reports").projects<placed, taken>();  // without a placement
   return std::move(s).build();
 }

@@ -12,7 +12,7 @@ wrk.headers["Content-Type"] = "application/json"
 wrk.body = %s
 function done(summary, latency, requests)
   local e = summary.errors
-  print(string.format('{"answers": %%d, "refused": %%d, "broken": %%d, "mean_s": %%f, "p99_s": %%f}', summary.requests, e.status,
+  print(string.format('{"answers": %%d, "rejected": %%d, "broken": %%d, "mean_s": %%f, "p99_s": %%f}', summary.requests, e.status,
                       e.connect + e.read + e.write + e.timeout, latency.mean / 1e6, latency:percentile(99) / 1e6))
 end
 """

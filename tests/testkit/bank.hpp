@@ -1,4 +1,4 @@
-// A bank in which chains conflict, nest and overlap, with mistakes that a test can plant. It uses only the public headers.
+// A bank in which transactions conflict, nest and overlap, with mistakes that a test can plant. It uses only the public headers.
 //
 // An account pays another one itself, or a transfer asks both. A debit asks the till for its fee. Credits and fees may overlap.
 #pragma once
@@ -12,7 +12,7 @@ namespace crema::bank {
 
 enum class mistake : std::uint8_t {
   none,
-  false_promise,  ///< a credit is refused at some balances, although it is declared to overlap
+  false_promise,  ///< a credit is rejected at some balances, although it is declared to overlap
   reads_total,    ///< a transfer records the payee's balance, which is a running total of steps that overlap
 };
 
@@ -70,7 +70,7 @@ inline result<outcome> decide(const account& s, const cash_out& c, const given&)
   if (s.balance < c.amount) return lacks_funds(s);
   return record_event<cashed_out>(c, balance{s.balance - c.amount});
 }
-// The credit comes first, so that a refusal drops it.
+// The credit comes first, so that a rejection drops it.
 inline result<outcome> decide(const account& s, const pay& c, const given& g) {
   if (g.replies.empty()) return ask<credit>(owner{c.payee}, amount{c.amount});
   if (s.balance < c.amount) return lacks_funds(s);

@@ -54,7 +54,7 @@ system_declaration declare(bug planted, bool with_view) {
     static int sent = 0;
     return notification{e.buyer, planted == bug::impure_notification ? std::to_string(++sent) : "Your seats are held.", "order"};
   });
-  s.book("payments", "Each order that has not expired is paid.")
+  s.invariant("payments", "Each order that has not expired is paid.")
       .sums(&total::total)
       .left("ordered", adds<placed>, subtracts<expired>)
       .right("paid", adds<charged>, subtracts<refunded>);

@@ -58,28 +58,28 @@ system_declaration declare(bug planted = bug::none) {
     return http_request{"POST", "/bookings", {{"Idempotency-Key", std::string(x.key)}}, c.label};
   };
   const auto read = [planted](const book&, const http_response& r, const call_context&) {
-    if (r.status == 201) return call_verdict::succeeded(note_booked{});
-    return planted == bug::error_means_failed ? call_verdict::failed(book_again{}, "error") : call_verdict::look_up("error");
+    if (r.status == 201) return call_result::succeeded(note_booked{});
+    return planted == bug::error_means_failed ? call_result::failed(book_again{}, "error") : call_result::look_up("error");
   };
   const auto make_lookup = [](const label& c, const call_context&) { return http_request{"GET", "/bookings/" + c.label}; };
   const auto read_lookup = [](const book&, const http_response& r, const call_context& x) {
-    if (r.status == 200) return call_verdict::succeeded(note_booked{});
-    return r.status == 404 && !x.is_repeatable ? call_verdict::failed(book_again{}, "not booked") : call_verdict::retry("not yet");
+    if (r.status == 200) return call_result::succeeded(note_booked{});
+    return r.status == 404 && !x.is_repeatable ? call_result::failed(book_again{}, "not booked") : call_result::retry("not yet");
   };
   auto carrier = s.external("carrier", "https://carrier.example");
   carrier.secret("apiKey", "The account's key.").webhook_secret("webhookKey", "What the carrier sends with a webhook.");
   carrier.authorized_by([](const service_secrets& all) { return std::vector<http_header>{{"Authorization", all.at("apiKey")}}; });
   carrier.webhook("/webhooks/carrier", [](const webhook_context& w) {
-    if (w.request.header("Carrier-Key") != w.secrets.at("webhookKey")) return webhook_verdict::refused("wrong key");
-    return webhook_verdict::accepted(std::stoull(w.request.body), note_booked{});
+    if (w.request.header("Carrier-Key") != w.secrets.at("webhookKey")) return webhook_result::rejected("wrong key");
+    return webhook_result::accepted(std::stoull(w.request.body), note_booked{});
   });
   carrier.call<book>(make, read)
       .repeatable_for(planted == bug::repeats_too_long ? 100h : 10min)
       .looked_up_by(make_lookup, read_lookup)
       .if_unknown<check_booking>();
   const auto read_found = [](const find_booking&, const http_response& r, const call_context&) {
-    if (r.status == 404) return call_verdict::succeeded(book_again{});
-    return r.status == 200 ? call_verdict::succeeded(note_booked{}) : call_verdict::retry("error");
+    if (r.status == 404) return call_result::succeeded(book_again{});
+    return r.status == 200 ? call_result::succeeded(note_booked{}) : call_result::retry("error");
   };
   carrier.call<find_booking>(make_lookup, read_found).only_reads().if_unknown<check_booking>();
   return std::move(s).build();
@@ -154,9 +154,9 @@ TEST_CASE("kit: given a service that does not respond at first, when the call is
 TEST_CASE("kit: given a test node, when a webhook comes, then its reader gets the headers and the secrets") {
   test_node node(declare(), {.secrets = {{"carrier", carrier_secrets}}});
   const auto id = node.create(hand_in{});
-  const auto refused = node.request(webhook(std::to_string(id), "other"));
-  CHECK(refused.status == 400);
-  CHECK(refused.header("content-type") == "application/problem+json");
+  const auto rejected = node.request(webhook(std::to_string(id), "other"));
+  CHECK(rejected.status == 400);
+  CHECK(rejected.header("content-type") == "application/problem+json");
   CHECK(node.row<parcel>(id).status == parcel_status::booking);
   CHECK(node.request(webhook(std::to_string(id))).status == 200);
   CHECK(node.row<parcel>(id).status == parcel_status::booked);

@@ -30,7 +30,7 @@ TEST_CASE("kit: given a decision, when it is what the test expects, then each ch
   held.followed_by(was_expired).when(confirm{}).then_rejected(rejection_kind::conflict);
   CHECK(only<expired>(held.when(expire{})).total == 250);
   CHECK(policy_command_names(declare(), was_expired) == std::vector<std::string>{"refund"});
-  CHECK(projection<takings>(declare(), "taking").take(was_placed).take(was_placed).row(1).total == 500);
+  CHECK(projection<takings>(declare(), "taking").apply(was_placed).apply(was_placed).row(1).total == 500);
 }
 
 TEST_CASE("kit: given an event that differs deep in a list, then the failure names the line of the test and the path of the field") {
@@ -53,11 +53,11 @@ TEST_CASE("kit: given a decision of another kind, then each check fails and show
   CHECK_THROWS_AS(records.and_answers(was_confirmed), failure);
   CHECK_THROWS_AS(records.then_rejected(rejection_kind::conflict), failure);
   CHECK_THROWS_WITH(only<placed>(records), Contains("sends expire {}"));
-  CHECK_THROWS_AS(asked(records), failure);
+  CHECK_THROWS_AS(only_ask(records), failure);
   CHECK_THROWS_WITH(rejects.then(was_confirmed), Contains("is rejected as not found: There is no such order."));
   CHECK_THROWS_AS(rejects.then_rejected(rejection_kind::conflict), failure);
   CHECK_THROWS_AS(rejects.then_rejected(rejection_kind::not_found, "buyer"), failure);
-  CHECK_THROWS_WITH(projection<takings>(declare(), "taking").take(was_expired), Contains("does not handle Expired"));
+  CHECK_THROWS_WITH(projection<takings>(declare(), "taking").apply(was_expired), Contains("does not handle Expired"));
 }
 
 TEST_CASE("kit: given tests without a framework, then the exit code is 0 only if one ran and none failed") {

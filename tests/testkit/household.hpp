@@ -1,4 +1,4 @@
-// Rules that are correct only if a transaction includes what it reads. None of them has an invariant. It uses only the public headers.
+// Rules that are correct only if a transaction includes what it reads. None of them has a final check. It uses only the public headers.
 //
 // Two people have a wallet each. Clients can send only the commands of one scenario, so that these commands often run at the same time.
 #pragma once

@@ -165,7 +165,7 @@ TEST_CASE("import: given a line that cannot be read, then the reason names the f
       {R"({"command":"sell","fields":[]})", "fields: an object"},
       {R"({"command":"sell","fields":{"sku":1,"units":1001}})", "units"},
       {R"({"command":"sell","id":1})", "id: the node assigns"},
-      {R"({"command":"correct_sale"})", "needs the number of its sale"},
+      {R"({"command":"correct_sale"})", "needs the id of its sale"},
       {R"({"command":"import_sale","id":0})", "id: a number from 1"},
       {R"({"command":"import_sale","id":1000000000000000})", "id: a number from 1"},
   }));
@@ -176,7 +176,7 @@ TEST_CASE("import: given a line that cannot be read, then the reason names the f
   CHECK(on_shelves(node) == 1);
 }
 
-TEST_CASE("import: given lines that choose their numbers, then new aggregates get higher numbers, also after a crash") {
+TEST_CASE("import: given lines that choose their ids, then new aggregates get higher ids, also after a crash") {
   test_node node(declare(), {.shards = GENERATE(shard_id{1}, shard_id{3})});
   const auto highest = GENERATE(std::uint64_t{502}, std::uint64_t{import_number_max});
   auto lines = line("fill_shelf", 1, 10);
@@ -188,7 +188,7 @@ TEST_CASE("import: given lines that choose their numbers, then new aggregates ge
   node.crash_and_restart();
   CHECK(node.create(one) > highest);
   CHECK_THAT(dump_json(imported(node, line("import_sale", 1, 5, highest), "b/lines")), Contains("has been imported already"));
-  CHECK(imported(node, line("fill_shelf", 9, 5, 77), "c/lines")["stopped"]["line"] == 1);  // a key chooses its own number
+  CHECK(imported(node, line("fill_shelf", 9, 5, 77), "c/lines")["stopped"]["line"] == 1);  // a key chooses its own id
   node.verify();
 }
 
@@ -223,7 +223,7 @@ TEST_CASE("import: a batch has a limit, a content type, and needs an operator") 
   CHECK(node.request_with(token({"manager"}), "POST", "/actuator/imports/a/lines", "{}").status == 403);
 }
 
-TEST_CASE("import: a command for import only is refused on every other path") {
+TEST_CASE("import: a command for import only is rejected on every other path") {
   test_node node(declare());
   const auto old = compose<import_sale>(sku{1}, units{1});
   CHECK(node.try_create(old).why().kind == rejection_kind::forbidden);
@@ -231,11 +231,11 @@ TEST_CASE("import: a command for import only is refused on every other path") {
   imported(node, line("import_sale", 1, 1, 1));
   CHECK_THAT(node.try_send(1, old).why().detail, Contains("'import_sale' is for import only"));
 
-  const auto refused = Contains("only an import can send");
-  CHECK_THROWS_WITH(declare_with([](auto&, context_builder<sale>& c) { c.on_replace<import_sale>(); }), refused);
-  CHECK_THROWS_WITH(declare_with([](auto&, context_builder<sale>& c) { c.asks<fill_shelf>(); }), refused);
-  CHECK_THROWS_WITH(declare_with([](auto&, context_builder<sale>& c) { c.for_import_only<sell>(); }), refused);
-  CHECK_THROWS_WITH(declare_with([](system_builder& s, auto&) { s.whenever<sold>().tell<fill_shelf>(); }), refused);
+  const auto rejected = Contains("only an import can send");
+  CHECK_THROWS_WITH(declare_with([](auto&, context_builder<sale>& c) { c.on_replace<import_sale>(); }), rejected);
+  CHECK_THROWS_WITH(declare_with([](auto&, context_builder<sale>& c) { c.asks<fill_shelf>(); }), rejected);
+  CHECK_THROWS_WITH(declare_with([](auto&, context_builder<sale>& c) { c.for_import_only<sell>(); }), rejected);
+  CHECK_THROWS_WITH(declare_with([](system_builder& s, auto&) { s.whenever<sold>().tell<fill_shelf>(); }), rejected);
   CHECK_THROWS_WITH(declare_with([](auto&, context_builder<sale>& c) { c.for_import_only<fill_shelf>(); }), Contains("does not handle it"));
 }
 
@@ -253,7 +253,7 @@ TEST_CASE("import: given a simulation that starts from a file, then its commands
   for (int i = 0; i < 6; ++i) lines += line("sell", 1 + i % 4, 1);
   const lines_file file(lines);
   simulation run(declare);
-  run.starts_from(file.path).values("units", {"1", "2"}).invariant("no unit is lost or made", [](const system_data& end) {
+  run.starts_from(file.path).values("units", {"1", "2"}).final_check("no unit is lost or made", [](const system_data& end) {
     auto all = on_shelves(end);
     for (const auto& e : end.events<sold>()) all += e.event.units;
     expect_equal(all, 1200);

@@ -1,4 +1,4 @@
-// Aggregates and rows that a key finds, rejected messages, and numbers that nobody has allocated.
+// Aggregates and rows that a key finds, rejected messages, and ids that nobody has allocated.
 #include <catch2/catch.hpp>
 
 #include <crema/testing/simulation.hpp>
@@ -10,7 +10,7 @@ namespace crema::depot::keys_test {
 using namespace crema::testing;
 using Catch::Contains;
 
-TEST_CASE("keys: an aggregate has a URL and actions by its key and by its number") {
+TEST_CASE("keys: an aggregate has a URL and actions by its key and by its id") {
   test_node node(declare({.places_stocks = GENERATE(false, true)}), {.shards = GENERATE(shard_id{1}, shard_id{3})});
   for (const std::string name : {"a/1", "b/2", "c/3", "7"}) node.create(goods(name, 5));
   const auto id = std::to_string(node.create(goods("d e", 5)));
@@ -61,7 +61,7 @@ TEST_CASE("keys: the rows of a view are found by their key, for any number of sh
   node.verify();
 }
 
-TEST_CASE("keys: a view that cannot keep its keys unique is refused") {
+TEST_CASE("keys: a view that cannot keep its keys unique is rejected") {
   const auto with_view = [](const auto& more) {
     system_builder s("depot");
     s.context<stock>("stock", "stock", "stocks").handles<receive>().records<received>();
@@ -99,13 +99,14 @@ TEST_CASE("rejected messages: the sender gets an answer, and the receiver record
   CHECK(unanswered.dead_letters().size() == 1);
 }
 
-TEST_CASE("rejected messages: an answer that nothing can cause or handle is refused") {
+TEST_CASE("rejected messages: an answer that nothing can cause or handle is rejected") {
   system_builder s("depot");
   s.context<parcel>("parcel", "parcel", "parcels").on_rejected<take, note>([](const take&, const rejection&) { return note{}; });
-  CHECK_THROWS_WITH(std::move(s).build(), Contains("no policy on its events tells that") && Contains("does not handle its answer 'note'"));
+  CHECK_THROWS_WITH(std::move(s).build(), Contains("no policy on its events sends that command") &&
+                                              Contains("does not handle the command that on_rejected returns, 'note'"));
 }
 
-TEST_CASE("numbers: a message makes no aggregate under a number that was never allocated, and does not move the counter") {
+TEST_CASE("ids: a message makes no aggregate under an id that was never allocated, and does not move the counter") {
   test_node node(declare());
   node.create(goods("a", 50, 3));
   node.create(goods("a", 50, std::int64_t{1} << 60));

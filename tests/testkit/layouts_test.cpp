@@ -10,7 +10,7 @@ namespace crema::theater::layouts_test {
 
 using testing::simulation;
 
-TEST_CASE("layouts: children, timers, schedules, sweeps, reference data and an erasure agree") {
+TEST_CASE("layouts: children, timers, schedules, fan-outs, reference data and an erasure agree") {
   const auto report = simulation(declare).microservices().seeds(12).run();
   CHECK(report.events_never_recorded.size() <= 2);  // those of the schedule
 }

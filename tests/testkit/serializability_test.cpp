@@ -22,7 +22,7 @@ using testing::any_record;
 
 namespace {
 
-/// One attempt of a transaction. A wallet has the number of its person.
+/// One attempt of a transaction. A wallet has the id of its person.
 struct attempt {
   struct step {
     storage::journal_record record;
@@ -54,11 +54,11 @@ class scripted_run : lookups {
   /// Returns the sequence of the coordinator's record. The step at wallet `late` is recorded only by commit_late().
   std::uint64_t commit(attempt t, std::uint64_t late = 0) {
     const auto coordinator = journal.size() + 1;
-    for (std::size_t i = 1; i < t.steps.size(); ++i) t.steps.back().record.partners.push_back({0, coordinator + i});
+    for (std::size_t i = 1; i < t.steps.size(); ++i) t.steps.back().record.participant_steps.push_back({0, coordinator + i});
     append(t.steps.back());
     t.steps.pop_back();
     for (auto& s : t.steps) {
-      s.record.root = {0, coordinator};
+      s.record.coordinator = {0, coordinator};
       s.record.subject.id == late ? late_.push_back(s) : append(s);
     }
     return coordinator;
@@ -95,7 +95,7 @@ class scripted_run : lookups {
     return all;
   }
 
-  std::vector<sim::asked> requests;
+  std::vector<sim::request_record> requests;
   std::vector<storage::journal_record> journal;
   std::size_t lag = 0;  ///< decisions and lookups miss this many of the latest records
 
@@ -132,7 +132,7 @@ class scripted_run : lookups {
   outcome run_rule(attempt::step& s, std::size_t missed) {
     const auto& context = system_.contexts[s.record.subject.context];
     const auto [state, version] = state_of(context, s.record.subject.id, missed);
-    const given inputs{{}, {}, s.record.subject.id, version > 0, &settings_, s.replies, this};
+    const given inputs{{}, {}, static_cast<std::int64_t>(s.record.subject.id), version > 0, &settings_, s.replies, this};
     const auto decided = log_.run_rule({context, state, version, s.command, inputs, s.record.trace});
     REQUIRE(decided);
     s.record.events = decided->events;
@@ -140,15 +140,15 @@ class scripted_run : lookups {
     return *decided;
   }
 
-  value decide_step(attempt& t, std::uint64_t id, const value& command, std::uint64_t asker_span) {
+  value decide_step(attempt& t, std::uint64_t id, const value& command, std::uint64_t caller_span) {
     const auto& context = *system_.receiver_of(command.type());
     attempt::step s{{}, command, {}};
     s.record.subject = {context.index, id, address_key(context, command)};
-    if (asker_span != 0) s.record.subject.id = std::stoull(s.record.subject.key);
+    if (caller_span != 0) s.record.subject.id = std::stoull(s.record.subject.key);
     s.record.trace = requests.at(t.request - 1).trace();
     const auto span = ++spans_;
     s.record.trace.span_id = std::bit_cast<decltype(s.record.trace.span_id)>(span);
-    s.record.asker_span = asker_span;
+    s.record.caller_span = caller_span;
     auto o = run_rule(s, lag);
     for (; !o.asks.empty(); o = run_rule(s, lag)) {
       for (const auto& ask : o.asks) {
@@ -157,7 +157,7 @@ class scripted_run : lookups {
       }
       t.meanwhile(t.pauses++);
     }
-    if (asker_span == 0 || !o.events.empty()) t.steps.push_back(s);
+    if (caller_span == 0 || !o.events.empty()) t.steps.push_back(s);
     return o.events.empty() ? o.answer : o.events.front();
   }
 
@@ -272,7 +272,7 @@ TEST_CASE("serializability: given a read of an old state, then it is an anomaly 
 TEST_CASE("serializability: given a read of a wallet that does not exist, then it precedes the wallet's creation") {
   scripted_run h;
   h.run(1, top_up{person{1}, sum{1}});
-  h.run(7, top_up{person{2}, sum{1}});  // the read has activated this key with another number
+  h.run(7, top_up{person{2}, sum{1}});  // the read has activated this key with another id
   h.run(1, peek{});
   CHECK_THAT(h.violations(), Contains("before T1 recorded CashChanged {\"person\":2,\"cash\":1} at wallet/7"));
 }

@@ -27,10 +27,11 @@ TEST_CASE("test node: a system answers the same with any number of shards, also 
   node.verify();
 }
 
-TEST_CASE("test node: a number of shards that it cannot have is refused") {
+TEST_CASE("test node: a number of shards that it cannot have is rejected") {
   CHECK_THROWS_WITH(test_node(declare(), {.shards = 0}), Contains("1 to 64 shards"));
   CHECK_THROWS_WITH(test_node(declare(), {.shards = 65}), Contains("1 to 64 shards"));
-  CHECK_THROWS_WITH(test_node(declare()).restart_with(declare(), {.shards = 2}), Contains("keeps the clock, the data and its shards"));
+  CHECK_THROWS_WITH(test_node(declare()).restart_with(declare(), {.shards = 2}),
+                    Contains("keeps the clock, the data and the number of shards"));
 }
 
 TEST_CASE("kit: a simulated cluster has shards, and the report names them and counts the asks that crossed") {

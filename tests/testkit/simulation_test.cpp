@@ -61,10 +61,10 @@ TEST_CASE("kit: given lists, money, a timer of a month and no view, then the sim
   CHECK_NOTHROW(simulation(with(bug::none)).nodes(3).seeds(6).run());
 }
 
-TEST_CASE("kit: given a book that does not balance, then one request without a fault shows it") {
+TEST_CASE("kit: given an invariant that is violated, then one request without a fault shows it") {
   simulation s(with(bug::no_refund));
   const auto report = found_and_repeated(s);
-  CHECK_THAT(to_string(report), Contains("the book 'payments' does not balance") && Contains(" Expired {"));
+  CHECK_THAT(to_string(report), Contains("the invariant 'payments' is violated") && Contains(" Expired {"));
   const auto reached_the_rules = [](const std::string& request) { return request.find("is starting") == std::string::npos; };
   CHECK(std::ranges::count_if(report.requests, reached_the_rules) == 1);
   CHECK_THAT(report.replay, Contains("faults=none"));
@@ -76,31 +76,31 @@ TEST_CASE("kit: given a book that does not balance, then one request without a f
 
 TEST_CASE("kit: given a rule that is wrong only after a timer, then a skip to the timer finds it") {
   simulation s(with(bug::late_confirm));
-  s.invariant("a confirmed order is paid", [](const system_data& end) {
+  s.final_check("a confirmed order is paid", [](const system_data& end) {
     const auto payments = end.rows<payment>();
     for (const auto& [id, o] : end.rows<order>()) expect(o.status != order_status::confirmed || payments.contains(id), "one is not");
   });
   CHECK_THAT(found_and_repeated(s).replay, Contains("skip-to-timer"));
 }
 
-TEST_CASE("kit: given an invariant that the rules do not keep, then generated commands collide and break it") {
+TEST_CASE("kit: given a final check that the rules do not keep, then generated commands collide and break it") {
   simulation s(with(bug::none));
-  s.invariant("no seat is sold twice", [](const system_data& end) {
+  s.final_check("no seat is sold twice", [](const system_data& end) {
     std::set<std::int64_t> sold;
     for (const auto& [id, o] : end.rows<order>())
       for (const auto& seat : o.seats) expect(sold.insert(seat.number).second, "seat " + std::to_string(seat.number));
   });
   const auto report = found_and_repeated(s);
-  CHECK_THAT(report.violations.at(0), Contains("the invariant 'no seat is sold twice' does not hold"));
+  CHECK_THAT(report.violations.at(0), Contains("the final check 'no seat is sold twice' fails"));
   CHECK(report.requests.size() <= 3);  // two collide; a generated command also depends on which orders exist
 }
 
-TEST_CASE("kit: given a rule that is not pure, then the replay of its chain shows it") {
+TEST_CASE("kit: given a rule that is not pure, then the replay of its transaction shows it") {
   CHECK_THROWS_WITH(simulation(with(bug::impure)).seeds(3).run(), Contains("replayed one after the other, it asks for other steps"));
 }
 
 TEST_CASE("kit: given a notification that is not pure, then the second run of a seed shows it") {
-  CHECK_THROWS_WITH(simulation(with(bug::impure_notification)).seeds(3).run(), Contains("the second time"));
+  CHECK_THROWS_WITH(simulation(with(bug::impure_notification)).seeds(3).run(), Contains("when it was repeated"));
 }
 
 TEST_CASE("kit: given a command that is never accepted, then the simulation fails until its values are chosen") {
@@ -125,7 +125,7 @@ TEST_CASE("kit: given a seed that fails, then its report names the limits and se
   auto known = config::runtime_settings();
   config::add_system(known, declare(bug::none));
   simulation s(with(bug::impure));
-  s.setting("bug", {std::int64_t{0}}).invariant("it fails", [](const system_data&) { expect(false, "always"); });
+  s.setting("bug", {std::int64_t{0}}).final_check("it fails", [](const system_data&) { expect(false, "always"); });
   std::string all;
   for (int seed = 1; seed <= 12; ++seed) {
     const auto report = s.replay("seed=" + std::to_string(seed) + " nodes=1 commands=1 faults=none").try_run();
@@ -138,11 +138,11 @@ TEST_CASE("kit: given a seed that fails, then its report names the limits and se
 
 TEST_CASE("kit: given a mistake in the simulation's options, then the failure names it") {
   CHECK_THROWS_WITH(simulation(with(bug::none)).values("buyers", {"1"}).run(), Contains("has a field 'buyers'"));
-  CHECK_THROWS_WITH(simulation(with(bug::none)).values("buyer", {"Ann"}), Contains("needs its quotes"));
+  CHECK_THROWS_WITH(simulation(with(bug::none)).values("buyer", {"Ann"}), Contains("must be enclosed in double quotes"));
   CHECK_THROWS_WITH(simulation(with(bug::none)).setting("bug", {true}).run(), Contains("type of its default"));
   CHECK_THROWS_WITH(simulation(with(bug::none)).nodes(2), Contains("1, 3 or 5"));
   CHECK_THROWS_WITH(simulation(with(bug::none)).seeds(0), Contains("at least one seed"));
-  CHECK_THROWS_WITH(simulation(with(bug::none)).replay("17").run(), Contains("the form is 'seed=17"));
+  CHECK_THROWS_WITH(simulation(with(bug::none)).replay("17").run(), Contains("the expected format is 'seed=17"));
 }
 
 }  // namespace crema::box_office::simulation_test

@@ -19,7 +19,7 @@ static system_declaration declare_split(bool is_split) {
   return system;
 }
 
-TEST_CASE("client: commands and reads give the state, by number and by key") {
+TEST_CASE("client: commands and reads give the state, by id and by key") {
   test_node node(declare_split(GENERATE(false, true)), {.shards = GENERATE(shard_id{1}, shard_id{3})});
   const auto client = node.client();
   const auto made = *client.send<stock>(goods("a", 5)).get();
@@ -42,7 +42,7 @@ TEST_CASE("client: commands and reads give the state, by number and by key") {
 TEST_CASE("client: a response names the children that its command creates, in C++ and over HTTP") {
   auto system = club::declaration({.more = [](system_builder& s, context_builder<club::visit>& visits) {
     visits.handles<club::walk_in>().on_create<club::walk_in>();
-    s.whenever<club::joined>().tell<club::begin_visit>(number_as<club::member_id>);
+    s.whenever<club::joined>().tell<club::begin_visit>(id_as<club::member_id>);
   }});
   if (GENERATE(false, true)) split_into_microservices(system, {});
   test_node node(std::move(system), {.shards = GENERATE(shard_id{1}, shard_id{3})});
@@ -80,7 +80,7 @@ TEST_CASE("client: a call that does not fit the declaration says so") {
   test_node node(declare());
   const auto client = node.client();
   CHECK_THAT(client.send<parcel>(goods("a", 1)).get().why().detail, Contains("'parcel' does not handle 'receive'"));
-  CHECK_THAT(client.send<parcel>(pick{}).get().why().detail, Contains("give the address of its receiver"));
+  CHECK_THAT(client.send<parcel>(pick{}).get().why().detail, Contains("needs the id or key of the aggregate that receives it"));
   CHECK_THAT(client.send<total>(1, pick{}).get().why().detail, Contains("is a view"));
   CHECK_THAT(client.read<parcel>("a").get().why().detail, Contains("has no keys"));
   CHECK_THAT(client.find<stock>("findAll", {}).get().why().detail, Contains("it has findByLeft"));

@@ -54,7 +54,7 @@ TEST_CASE("kit: given a backup, then a node continues from its last record, and 
                         storage::open_node_store(directory.path / "data", {}));
   original.pass_time(1000h);
   original.run_until_idle();
-  REQUIRE_FALSE(original.ask("order", {}, one_seat).refused);
+  REQUIRE_FALSE(original.ask("order", {}, one_seat).rejected);
   original.disk()->copy_to(directory.path / "copy" / "shard-0", {});
   std::filesystem::create_directory(backup);
   storage::directory_store objects(backup, 0);
@@ -88,7 +88,7 @@ TEST_CASE("kit: given a node, when a command is sent, then rows, views, finders,
 
 TEST_CASE("kit: given a node, when a test asks for something missing, then the failure lists what exists") {
   test_node node(declare());
-  CHECK_THROWS_WITH(node.send(5, confirm{}), Contains("confirm {} to number 5 was rejected as not found"));
+  CHECK_THROWS_WITH(node.send(5, confirm{}), Contains("confirm {} to id 5 was rejected as not found"));
   CHECK(node.try_send(5, confirm{}).why().kind == rejection_kind::not_found);
   CHECK_THROWS_WITH(node.row<order>(5), Contains("there is no order 5"));
   CHECK_THROWS_WITH(node.rows<placed>(), Contains("orders (order), payments (payment), takings (takings)"));
@@ -135,11 +135,11 @@ TEST_CASE("kit: given a stopped context, then a command that needs it is rejecte
   CHECK_THROWS_AS(node.stop_context("kitchen"), failure);
 }
 
-TEST_CASE("kit: given a book that does not balance, then verify() fails") {
+TEST_CASE("kit: given an invariant that is violated, then verify() fails") {
   test_node node(declare(bug::no_refund));
   node.create(one_seat);
   node.advance(hold_time);
-  CHECK_THROWS_WITH(node.verify(), Contains("the book 'payments' does not balance: order/1 has 0 ordered and 100 paid"));
+  CHECK_THROWS_WITH(node.verify(), Contains("the invariant 'payments' is violated: order/1 has 0 ordered and 100 paid"));
 }
 
 TEST_CASE("kit: given data, when the node restarts with a new view, then the view has the history") {
@@ -157,7 +157,7 @@ TEST_CASE("kit: given data, when the node restarts with a new view, then the vie
 TEST_CASE("kit: given data, when the next version cannot read them, then the restart fails and the former version runs") {
   test_node node(declare());
   const auto id = node.create(one_seat);
-  CHECK_THROWS_WITH(node.restart_with(retyped()), Contains("the node refuses to start: "));
+  CHECK_THROWS_WITH(node.restart_with(retyped()), Contains("the node does not start: "));
   node.send(id, confirm{});
 }
 

@@ -1,4 +1,4 @@
-// A view's answers are the same for any number of shards, or the view is refused: by build(), by its first event, or by the simulation.
+// A view's answers are the same for any number of shards, or the view is rejected: by build(), by its first event, or by the simulation.
 #include <catch2/catch.hpp>
 #include <deque>
 
@@ -99,7 +99,7 @@ page page_of(const testing::map_rows& table, const page_request& request) {
   std::vector<stored_row> matches;
   for (const auto& [id, row] : table.all())
     if (passes(row, request)) matches.push_back({id, 0, row});
-  return cut_page(std::move(matches), request);
+  return select_page(std::move(matches), request);
 }
 
 std::string text_of(const page& p) {
@@ -110,11 +110,11 @@ std::string text_of(const page& p) {
 
 }  // namespace
 
-TEST_CASE("view placement: build() refuses a placement that cannot hold, and names the fix") {
+TEST_CASE("view placement: build() rejects a placement that cannot hold, and names the fix") {
   CHECK_THROWS_WITH(declare([](view& v) { v.per_aggregate().append_only(); }), Contains("two placements"));
   CHECK_THROWS_WITH(declare([](view& v) { v.placed_by(&total::cents); }), Contains("the context 'account' is not"));
   CHECK_THROWS_WITH(declare([](view& v) { v.placed_by(&total::rank); }), Contains("'Booked' has no such field"));
-  CHECK_THROWS_WITH(declare([](view& v) { v.lives_with(&total::note); }), Contains("must be an integer"));
+  CHECK_THROWS_WITH(declare([](view& v) { v.colocated_with(&total::note); }), Contains("must be an integer"));
   CHECK_THROWS_WITH(declare([](view& v) { v.adds_up(&total::note, &total::rank, &total::owner); }),
                     Contains("an integer or money") && Contains("make it 0") && Contains("remove 'findByOwner'"));
 }
@@ -125,9 +125,9 @@ TEST_CASE("view placement: a projection that breaks its placement throws, also w
   CHECK_THROWS_WITH(project(per_aggregate, add_to_owner), Contains("uses row 1, but per_aggregate() allows row 7 only"));
   CHECK_THROWS_WITH(project(per_aggregate, append), Contains("appends a row"));
   CHECK_THROWS_WITH(project(append_only, append_running_total), Contains("searches other rows"));
-  CHECK_THROWS_WITH(project([](view& v) { v.lives_with(&total::owner); }, append), Contains("with another 'owner'"));
+  CHECK_THROWS_WITH(project([](view& v) { v.colocated_with(&total::owner); }, append), Contains("with another 'owner'"));
   CHECK_THROWS_WITH(project([](view& v) { v.of_one_aggregate(7); }, add_to_owner), Contains("allows aggregate 7 only"));
-  CHECK_THROWS_WITH(project(adds_up, [](auto& all, const booked&) { all.upsert(0, [](total&) {}); }), Contains("numbers begin at 1"));
+  CHECK_THROWS_WITH(project(adds_up, [](auto& all, const booked&) { all.upsert(0, [](total&) {}); }), Contains("ids begin at 1"));
   CHECK_NOTHROW(project(by_owner, append_running_total));
   CHECK_THROWS_WITH(project(by_owner, [&](auto& all, const booked& e) { e.owner == 1 ? append(all, e) : all.erase(1); }),
                     Contains("aggregate 8 uses row 1"));

@@ -37,7 +37,7 @@ def test_rows_satisfy_their_profile(sample, tmp_path):
 def parameters_for(sample, path, item):
     """Path and query parameters for a GET, taken from the node's data. None if there is no suitable data."""
     collection = path.split("/")[1]
-    if collection in sample.unused or "{key}" in path:  # a key has the operation of its number
+    if collection in sample.unused or "{key}" in path:  # a key has the operation of its id
         return None
     row = sample.rows(collection)[0] if collection in sample.collections else {}
     values = {"id": id_of(row["_links"]["self"]["href"])} if row else {}
@@ -76,7 +76,7 @@ def test_every_answer_satisfies_the_document(sample, tmp_path):
     validate(tmp_path, *checks)
 
 
-def test_ajv_can_refuse(sample, tmp_path):
+def test_ajv_can_reject(sample, tmp_path):
     name = sample.collections[0]
     with pytest.raises(AssertionError, match="additional properties"):
         validate(tmp_path, (name, sample.node.get(f"/profile/{name}").json(), [{**sample.rows(name)[0], "surely not": 1}]))

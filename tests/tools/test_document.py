@@ -33,7 +33,7 @@ def test_spectral_finds_nothing(document):
 
 
 @pytest.mark.parametrize("lint", [redocly, spectral])
-def test_a_linter_can_refuse(sample, tmp_path, lint):
+def test_a_linter_can_reject(sample, tmp_path, lint):
     broken = json.loads(json.dumps(sample.document))
     del broken["paths"]["/events"]["get"]["responses"]["200"]
     broken["paths"]["/"]["get"]["operationId"] = broken["paths"]["/events"]["get"]["operationId"]

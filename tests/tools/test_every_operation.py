@@ -70,8 +70,8 @@ def call_the_rest(client, directory, empty=frozenset()):
         body, parameters = example_request(client, operation, {"key": KEYS.get(operation["tags"][0])} | row)
         parsed = client.call(name, body, **parameters)
         # This node has no cluster, dead letter or token issuer, and webhooks need a signature. Such calls get a documented error.
-        may_be_refused = not row and (operation["method"] != "get" or operation["tags"][0] == "webhooks" or "404" in operation["responses"])
-        assert client.statuses[name] < (500 if may_be_refused else 300), (name, parsed)
+        may_be_rejected = not row and (operation["method"] != "get" or operation["tags"][0] == "webhooks" or "404" in operation["responses"])
+        assert client.statuses[name] < (500 if may_be_rejected else 300), (name, parsed)
     assert client.call("getActuatorHealthLiveness") == {"status": "DOWN"}
 
 
@@ -123,7 +123,7 @@ def sell_online(client, shop):
     shop.barrier()
     for collection, name in (("checkouts", "postCheckoutsByIdResolve"), ("accountMovements", "postAccountMovementsByIdResolve")):
         item = first_row(client, "openItems", lambda item: item["collection"] == collection)
-        client.done(name, {"kind": item["kind"], "amount": item["amount"], "resolution": item["resolutions"][0]}, id=item["number"])
+        client.done(name, {"kind": item["kind"], "amount": item["amount"], "resolution": item["resolutions"][0]}, id=item["aggregateId"])
     shop.dispute(order["id"])  # stays open, so that /openItems has a row
     shop.barrier()
     first_row(client, "openItems", lambda item: item["kind"] == "Dispute")

@@ -29,22 +29,22 @@ def test_an_export_that_fails_midway_leaves_no_files(make_node, tmp_path):
 
 @pytest.mark.parametrize("status, problem, times, code", [
     (429, "rate-limited", 1, 0), (503, "overloaded", 10, 0), (503, "overloaded", 11, 1), (503, "being-built", 1, 1)])
-def test_only_a_transient_refusal_is_retried(node, tmp_path, status, problem, times, code):
-    refusals = [status] * times
+def test_only_a_transient_rejection_is_retried(node, tmp_path, status, problem, times, code):
+    rejections = [status] * times
 
-    class RefusesThenRedirects(http.server.BaseHTTPRequestHandler):
+    class RejectsThenRedirects(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
-            self.send_response(refusals.pop() if refusals and self.path.startswith("/drinks") else 307)
+            self.send_response(rejections.pop() if rejections and self.path.startswith("/drinks") else 307)
             self.send_header("Location", node.base + self.path)
             self.send_header("Retry-After", "0")
             self.end_headers()
             self.wfile.write(f'{{"type":"/problems/{problem}"}}'.encode())
 
-    with http.server.HTTPServer(("127.0.0.1", 0), RefusesThenRedirects) as proxy:
+    with http.server.HTTPServer(("127.0.0.1", 0), RejectsThenRedirects) as proxy:
         threading.Thread(target=proxy.serve_forever, args=(0.01,), daemon=True).start()
         done = run("export", tmp_path, "--url", f"http://127.0.0.1:{proxy.server_port}")
         proxy.shutdown()
-    assert (done.returncode, refusals) == (code, []), done.stderr
+    assert (done.returncode, rejections) == (code, []), done.stderr
 
 
 def test_a_directory_with_files_is_left_alone(node, tmp_path):
@@ -53,7 +53,7 @@ def test_a_directory_with_files_is_left_alone(node, tmp_path):
     assert (done.returncode, (tmp_path / "orders.csv").read_text()) == (2, "mine") and "is not empty" in done.stderr
 
 
-def test_another_program_is_refused(node, tmp_path):
+def test_another_program_is_rejected(node, tmp_path):
     done = run("export", tmp_path, "--url", node.base, binary=CAFE)
     assert done.returncode == 1 and "the same program and version" in done.stderr
 

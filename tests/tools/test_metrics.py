@@ -19,6 +19,6 @@ def test_every_metric_of_all_systems_in_one_process_passes(make_node):
 
 
 @pytest.mark.parametrize("text", ["# TYPE crema_x counter\ncrema_x 1\n", "crema_x_total 1\n", "# HELP crema_x a\n# TYPE crema_x gauge\ncrema_x nothing\n"])
-def test_promtool_can_refuse(text):
+def test_promtool_can_reject(text):
     with pytest.raises(AssertionError):
         check(text)

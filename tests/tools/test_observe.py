@@ -143,7 +143,7 @@ def test_alerts_follow_what_happens_to_clusters(tmp_path, request):
     wait_until(lambda: [c["summary"] for c in n1.get("/actuator/conditions").json()["conditions"] if c["severity"] != "info"] == ["n4 does not answer"], "one cause")
     observed.await_series('absent(crema_cluster_leads{instance="n4"} == 1)')
     left = lambda: re.findall(r"^# TYPE (\w+) gauge", nodes["n4"].get("/actuator/prometheus").text, re.MULTILINE)
-    wait_until(lambda: [name for name in left() if not re.match("crema_(backup|certificate|cluster|condition|disk|duty|http|feed)_", name)] == ["crema_damaged_values"],
+    wait_until(lambda: [name for name in left() if not re.match("crema_(backup|certificate|cluster|condition|disk|background_job|http|feed)_", name)] == ["crema_damaged_values"],
                "the end of a leader's gauges")
 
     for name in ("n3", "n4"):

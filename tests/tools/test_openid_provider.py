@@ -139,40 +139,40 @@ def test_a_sign_in_counts_once_and_for_the_browser_that_began_it(serve):
     assert again.status_code == 401 and "has already ended" in again.json()["detail"]
     node.restart()                               # the node forgets the used code, but the provider does not
     replayed = other.get(back, headers=attempt)
-    assert replayed.status_code == 401 and "does not accept this code" in replayed.json()["detail"]
+    assert replayed.status_code == 401 and "rejected the authorization code" in replayed.json()["detail"]
     assert not other.who()["signedIn"]
 
 
-@pytest.mark.parametrize("changed, why", [("nonce", "belongs to another sign-in"), ("code_challenge", "does not accept this code")])
+@pytest.mark.parametrize("changed, why", [("nonce", "belongs to another sign-in"), ("code_challenge", "rejected the authorization code")])
 def test_the_answer_to_another_sign_in_does_not_count(serve, changed, why):
     browser = Browser(serve().base)
     back = at_provider(browser, change=lambda url: re.sub(f"(?<=[?&]){changed}=[^&]+", f"{changed}={'a' * 43}", url))
-    refused = browser.get(back)
-    assert refused.status_code == 401 and why in refused.json()["detail"]
+    rejected = browser.get(back)
+    assert rejected.status_code == 401 and why in rejected.json()["detail"]
     assert browser.cookie() is None
 
 
 def test_a_token_for_others_lets_nobody_in(serve):
     browser = Browser(serve(**{"security.audience": "warehouse"}).base)
-    refused = browser.get(at_provider(browser))
-    assert refused.status_code == 403 and "The token is for another audience." in refused.json()["detail"]
+    rejected = browser.get(at_provider(browser))
+    assert rejected.status_code == 403 and "The token is for another audience." in rejected.json()["detail"]
     assert browser.cookie() is None
 
 
 def test_a_cookie_that_leads_to_another_host_does_not_count(serve):
     attempt = f"{'a' * 64}.{int(time.time()) + 500}.//evil.example/"
     state = hashlib.sha256(f"state {attempt}".encode()).hexdigest()
-    refused = Browser(serve().base).get("/session/callback", params={"code": "x", "state": state}, headers={"Cookie": f"crema-sign-in={attempt}"})
-    assert refused.status_code == 401 and "did not start in this browser" in refused.json()["detail"]
+    rejected = Browser(serve().base).get("/session/callback", params={"code": "x", "state": state}, headers={"Cookie": f"crema-sign-in={attempt}"})
+    assert rejected.status_code == 401 and "did not start in this browser" in rejected.json()["detail"]
 
 
 def test_who_does_not_want_to_is_not_signed_in(serve):
     browser = Browser(serve().base)
     begun = browser.get("/session/sign-in").headers["Location"]
     state = re.search("state=([^&]+)", begun)[1]
-    refused = browser.get("/session/callback", params={"error": "access_denied", "state": state}, headers={"Accept": "text/html"})
-    assert refused.status_code == 401 and "access_denied" in refused.json()["detail"]
-    assert refused.headers["Refresh"] == "0;url=/ui/?signIn=refused"  # that page shows a localized message
+    rejected = browser.get("/session/callback", params={"error": "access_denied", "state": state}, headers={"Accept": "text/html"})
+    assert rejected.status_code == 401 and "access_denied" in rejected.json()["detail"]
+    assert rejected.headers["Refresh"] == "0;url=/ui/?signIn=rejected"  # that page shows a localized message
 
 
 def test_while_the_provider_is_away_nobody_signs_in_and_who_is_in_stays(serve, provider):
@@ -190,8 +190,8 @@ def test_while_the_provider_is_away_nobody_signs_in_and_who_is_in_stays(serve, p
 @pytest.mark.parametrize("to", ["https://evil.example/", "//evil.example/ui/", "/\\evil.example", "/orders", "/ui", "/ui/../session", "/ui/%2E%2e/orders",
                                 "/ui/.", "/ui/a b", "/ui/;x", "/ui/\r\nSet-Cookie: a=b", "/ui/" + "a" * 4096, ""])
 def test_a_sign_in_leads_only_to_pages(shared, to):
-    refused = Browser(shared.base).get("/session/sign-in", params={"to": to})
-    assert refused.status_code == 400 and refused.json()["field"] == "to"
+    rejected = Browser(shared.base).get("/session/sign-in", params={"to": to})
+    assert rejected.status_code == 400 and rejected.json()["field"] == "to"
 
 
 @pytest.fixture(scope="module")

@@ -20,7 +20,7 @@ def test_the_file_follows_its_schema(schema, file):
 
 
 @pytest.mark.parametrize("schema", sorted({schema for schema, _ in FILES}))
-def test_a_misspelt_file_is_refused(schema, tmp_path):
+def test_a_misspelt_file_is_rejected(schema, tmp_path):
     (tmp_path / "file.yml").write_text("jobz: {}\nservicez: {}\n")
     with pytest.raises(AssertionError):
         check(schema, tmp_path / "file.yml")
@@ -30,5 +30,5 @@ def test_a_version_has_the_notes_of_the_changelog():
     def notes(version):
         return subprocess.run([REPOSITORY / "tools" / "release-notes.sh", version], capture_output=True, text=True)
 
-    assert "### Added" in notes("Unreleased").stdout and "## [" not in notes("Unreleased").stdout
+    assert "### Known limitations" in notes("0.1.0").stdout and "## [" not in notes("0.1.0").stdout
     assert notes("9.9.9").returncode == 1

@@ -63,7 +63,7 @@ def test_stripe_mock_accepts_every_kind_of_request_that_crema_sends(paying_node,
     sandbox.post("/sandbox/payouts", json={"provider": "stripe"})
     shop.dispute(paid)
     shop.reconcile()
-    shop.expect(f"/checkouts/{shop.resolve('UnmatchedPayment', 'Refund')['number']}", refundStatus="Succeeded")
+    shop.expect(f"/checkouts/{shop.resolve('UnmatchedPayment', 'Refund')['aggregateId']}", refundStatus="Succeeded")
     assert any("payout=" in request["query"] for request in sandbox.requests())
 
     sent = sandbox.requests()
@@ -87,12 +87,12 @@ def test_the_sdk_works_against_the_sandbox_and_verifies_its_webhooks(sandbox):
     sdk("use", sandbox.base)
 
 
-def test_crema_accepts_what_the_sdk_signed_and_refuses_it_altered(paying_node, sandbox):
+def test_crema_accepts_what_the_sdk_signed_and_rejects_it_altered(paying_node, sandbox):
     shop = PayingShop(paying_node("stripe"), sandbox)
-    number, page = shop.order()
+    order_id, page = shop.order()
     sandbox.faults(dropWebhooks=1)
     sandbox.pay(page, returns=False)
-    session = sandbox.get(f"/stripe/v1/checkout/sessions/{shop.at_provider(number)['id']}", auth=("sk_test_sandbox", "")).json()
+    session = sandbox.get(f"/stripe/v1/checkout/sessions/{shop.at_provider(order_id)['id']}", auth=("sk_test_sandbox", "")).json()
     body = json.dumps({"id": "evt_1", "object": "event", "type": "checkout.session.completed", "data": {"object": session}}, indent=2)
     signature = sdk("sign", body, int(time.time()))
 
@@ -106,4 +106,4 @@ def test_crema_accepts_what_the_sdk_signed_and_refuses_it_altered(paying_node, s
     assert post(body, None) == 400
     assert len(all_events(shop.node)) == recorded
     assert post(body, signature) == 200
-    shop.expect(f"/orders/{number}", status="Ordered")
+    shop.expect(f"/orders/{order_id}", status="Ordered")

@@ -38,7 +38,7 @@ def test_an_entity_that_is_not_stored_yet_has_nulls_and_empty_links(sample, make
         assert answer.status_code == 201, answer.text
 
 
-def test_what_is_not_so_is_refused(sample):
+def test_what_is_not_so_is_rejected(sample):
     for path, schema in commands(sample):
         body = schema["examples"][0]
         for extra, field in (({"id": 7}, "id"), ({"noSuchField": None}, "noSuchField")):

@@ -20,7 +20,7 @@ async function main(url, changes, empty) {
     const resource = client.go(path);
     const state = await resource.get();
     Object.assign(state.data, change);
-    // Not put(state): it sends all headers of the answer back, Content-Length and Keep-Alive as well (ketting 8.0.0), and Node.js 20 refuses that.
+    // Not put(state): it sends all headers of the answer back, Content-Length and Keep-Alive as well (ketting 8.0.0), and Node.js 20 rejects that.
     const whole = { data: state.data, headers: state.contentHeaders(), serializeBody: () => state.serializeBody() };
     await (method === 'PUT' ? resource.put(whole) : resource.patch(whole));
     const now = await resource.refresh();

@@ -41,15 +41,15 @@ def test_a_stopped_context_is_started_where_its_messages_wait(make_node, visit, 
     assert drink_of(node, order_id)
 
 
-def test_a_pending_step_is_shown_with_its_root_and_what_waits_for_it(make_node, visit):
+def test_an_intent_is_shown_with_its_coordinator_and_what_waits_for_it(make_node, visit):
     node = make_node(PATIENT, system="breakfast")
     page = open_as_manager(visit, node, "console?context=foodCatalog")
     with pending_order(node) as order:
         order.meanwhile(node.patch, "/foodCatalogs/1", json={"stock": 50})
         backlog = page.get_by_role("region", name="Backlog")
-        expect(backlog.get_by_role("row").filter(has_text="foodCatalog/1")).to_contain_text("order/1Its chain is still in progress.1")
+        expect(backlog.get_by_role("row").filter(has_text="foodCatalog/1")).to_contain_text("order/1Its transaction is still in progress.1")
         actors = page.get_by_role("region", name="Actors")
-        expect(actors.get_by_role("row").filter(has_text="foodCatalog/1")).to_contain_text("waiting held by order/1")
+        expect(actors.get_by_role("row").filter(has_text="foodCatalog/1")).to_contain_text("waiting locked by order/1")
     expect(page.get_by_text("Nothing is stuck")).to_be_visible()
 
 
@@ -99,7 +99,7 @@ def test_open_items_are_written_off_with_a_reason(tmp_path, visit, check_accessi
         page = visit(system.gateway, "console?system")
         first = page.get_by_role("row").filter(has_text=ids[0])
         first.get_by_role("button", name="Resolve").click()
-        expect(page.locator(".notices")).to_contain_text("does not balance")
+        expect(page.locator(".notices")).to_contain_text("is violated")
         first.get_by_role("button", name="Write off…").click()
         check_accessibility(page)
         page.get_by_label("Reason").fill("Paid in cash")

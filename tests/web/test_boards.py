@@ -31,8 +31,8 @@ def new_drinks(node, count):
     return [drink_of(node, place(node, f"0100000{i:04}")) for i in range(count)]
 
 
-def card(page, number):
-    return page.get_by_role("button").filter(has_text=f"#{number},")
+def card(page, order_id):
+    return page.get_by_role("button").filter(has_text=f"#{order_id},")
 
 
 def middle_of(place_on_page):
@@ -115,11 +115,11 @@ def test_the_riders_board_loses_no_delivery(make_node, visit, touch):
 def test_a_double_tap_does_not_answer_the_question_that_it_brings(make_node, touch):
     node = make_node(BY_HAND, system="breakfast")
     customer = join(node)
-    number = order(node, supply(node, "Toast"), customer)
+    order_id = order(node, supply(node, "Toast"), customer)
     page = enter(touch(node, "my-orders"), customer)
     tap_twice(page, middle_of(page.get_by_role("button", name="Cancel order")), brings="[role=group] .danger")
     question = page.get_by_role("button", name="Cancel this order?")
     expect(question).to_be_enabled()
-    assert node.get(f"/orders/{number}").json()["status"] is None
+    assert node.get(f"/orders/{order_id}").json()["status"] is None
     question.tap()
     expect(page.get_by_text("Canceled").first).to_be_visible()

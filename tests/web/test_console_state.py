@@ -1,4 +1,4 @@
-"""The console's overview with its boxes, the books and the settings."""
+"""The console's overview with its boxes, the invariants and the settings."""
 
 import re
 
@@ -10,7 +10,7 @@ from playwright.sync_api import expect
 
 PAGES = {
     "console": "Overview",
-    "console/books": "Books",
+    "console/invariants": "Invariants",
     "console?context=payment": "Overview",
     "console?system": "Overview",
     "console/events?open=groups": "Events",
@@ -48,7 +48,7 @@ def test_accessible_and_as_wide_as_a_phone(node, visit, check_accessibility, pat
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
 
 
-def test_what_is_wrong_leads_to_where_it_is_mended(make_node, visit):
+def test_what_is_wrong_leads_to_where_it_is_repaired(make_node, visit):
     node = make_node()
     page = visit(node, "console")
     expect(page.get_by_text("All is well")).to_be_visible()
@@ -84,35 +84,35 @@ def test_charts_ask_only_for_new_points(node, visit):
     expect(page.get_by_role("img", name="Requests and events per second")).to_be_visible()
 
 
-def book(page, sentence):
+def invariant(page, sentence):
     return page.get_by_role("listitem").filter(has=page.get_by_role("heading", name=sentence))
 
 
-def test_books_are_counted_while_somebody_looks(make_node, visit):
+def test_invariants_are_counted_while_somebody_looks(make_node, visit):
     node = make_node()
-    page = visit(node, "console/books")
-    payments = book(page, "Each valid order has a payment.")
+    page = visit(node, "console/invariants")
+    payments = invariant(page, "Each valid order has a payment.")
     for count in (1, 2, 3):
         place(node)
         expect(payments).to_contain_text(re.compile(rf"{count}\s*orders\s*=\s*{count}\s*payments"))
-    expect(page.get_by_text("All books balance.")).to_be_visible()
+    expect(page.get_by_text("All invariants hold.")).to_be_visible()
 
 
 def test_a_difference_that_lasts_is_named(make_node, visit):
-    node = make_node({"books.pendingSeconds": 1})
+    node = make_node({"invariants.pendingSeconds": 1})
     node.context("drink").stop()
     order = place(node)
-    page = visit(node, "console/books")
-    drinks = book(page, "Each valid order has a drink.")
-    expect(page.get_by_text("Books that do not balance: 1 of")).to_be_visible()
+    page = visit(node, "console/invariants")
+    drinks = invariant(page, "Each valid order has a drink.")
+    expect(page.get_by_text("Violated invariants: 1 of")).to_be_visible()
     expect(drinks.get_by_role("link", name=f"order/{order}")).to_have_attribute("href", re.compile(rf"console/trace/order/{order}$"))
     node.context("drink").start()
-    expect(page.get_by_text("All books balance.")).to_be_visible()
+    expect(page.get_by_text("All invariants hold.")).to_be_visible()
     expect(drinks.get_by_role("table")).to_have_count(0)
 
 
-def test_books_in_korean(node, visit):
-    page = visit(node, "console/books", language="ko-KR")
+def test_invariants_in_korean(node, visit):
+    page = visit(node, "console/invariants", language="ko-KR")
     expect(page.get_by_role("heading", name="유효한 주문마다 결제가 있습니다.")).to_be_visible()
 
 
@@ -168,7 +168,7 @@ def test_a_lost_node_is_seen_and_the_lead_is_handed_over(tmp_path, visit):
 
         cluster.nodes[goes].kill9()
         condition(page, f"{goes} does not answer").get_by_role("link").click()
-        expect(process(page, goes)).to_contain_text("Start it again, or repair the network.")  # the node knows no command
+        expect(process(page, goes)).to_contain_text("Start the node again, or repair the network.")  # the node knows no command
         expect(process(page, goes).get_by_role("button", name="Remove permanently")).to_be_visible()
         cluster.nodes[goes].start()
         expect(process(page, goes)).to_contain_text("up for")

@@ -56,7 +56,7 @@ def test_a_row_is_changed_and_tells_what_happened(node, visit, phone, check_acce
     page = visit(node, f"console/data/drinks/{order_id}")
     made = page.get_by_role("button", name="Made")
     made.click()
-    expect(page.get_by_text("PaymentApproved").first).to_be_visible()  # refused, with the reason
+    expect(page.get_by_text("PaymentApproved").first).to_be_visible()  # rejected, with the reason
     page.get_by_role("button", name="Receipted").click()
     expect(page.get_by_role("link", name="Receipted")).to_be_visible()
     made.click()
@@ -65,7 +65,7 @@ def test_a_row_is_changed_and_tells_what_happened(node, visit, phone, check_acce
     check_accessibility(page)
 
 
-def test_what_is_refused_is_shown_at_its_field(node, visit, phone):
+def test_what_is_rejected_is_shown_at_its_field(node, visit, phone):
     page = visit(node, "console/data/orders/new")
     fill(page, {"phoneNumber": phone, "productName": "coffee", "qty": 2, "amt": 1000})
     page.get_by_label("qty").evaluate("e => e.removeAttribute('max')")
@@ -137,7 +137,7 @@ def test_a_long_list_scrolls_to_its_end_and_stays_up_to_date(make_node, visit, t
     node = make_node()
     wrk(tmp_path, node.base + "/orders", order_body(), 3)
     barrier(node)
-    last = place(node, phone)  # rejected orders may have left gaps in the numbers
+    last = place(node, phone)  # rejected orders may have left gaps in the ids
     page = visit(node, "console/data/orders")
     newest = page.get_by_role("link", name=str(last), exact=True)
     expect(newest).to_be_visible()

@@ -40,8 +40,8 @@ def test_filters_stand_in_the_address(node, visit, phone):
     order_id = place(node, phone)
     page = visit(node, "console/events")
     page.get_by_role("combobox", name="Event").select_option("Receipted")
-    page.get_by_label("Number").fill(str(order_id))
-    page.get_by_label("Number").press("Enter")
+    page.get_by_label("Id", exact=True).fill(str(order_id))
+    page.get_by_label("Id", exact=True).press("Enter")
     shared = visit(node, page.url.split("/ui/")[1])
     expect(shared.get_by_text("No recent events match")).to_be_visible()
     for one in (page, shared):

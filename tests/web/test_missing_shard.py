@@ -16,15 +16,15 @@ def test_the_other_shards_are_listed_and_their_drinks_are_served(tmp_path, visit
         assert "Crema-Missing-Shards" not in node.get("/orders", headers=partial).headers
         lost.kill9()
 
-        refused = node.get("/orders")
-        assert refused.status_code == 503 and refused.json()["detail"].startswith("Shard 0 is unavailable.")
+        rejected = node.get("/orders")
+        assert rejected.status_code == 503 and rejected.json()["detail"].startswith("Shard 0 is unavailable.")
         for path in ("/drinks?size=100", "/drinks/search/findByStatus?status=PaymentApproved"):
             for more in ({}, {"Crema-Read": "local"}, {"If-None-Match": "*"}):
                 found = answered(lambda: node.get(path, headers={**partial, **more}))
                 assert (found.headers["Crema-Missing-Shards"], found.headers["Cache-Control"]) == ("0", "no-store")
                 assert {id_of(row["_links"]["self"]["href"]) % 3 for row in embedded(found, "drinks")} == {1, 2}
-        books = run("books", "--url", node.base)
-        assert books.returncode == 1 and "orders" in books.stdout and "did not answer: 0." in books.stderr
+        invariants = run("invariants", "--url", node.base)
+        assert invariants.returncode == 1 and "orders" in invariants.stdout and "did not answer: 0." in invariants.stderr
 
         page = visit(node, "barista")
         notice = page.get_by_text("This page is incomplete. Unavailable: shard 0.")
@@ -50,8 +50,8 @@ def test_the_board_is_live_without_another_microservice_and_warns_only_without_i
         expect(events.get_by_text("customercenter. The missing events will follow.")).to_be_visible()
         board.reload()
         expect(board.get_by_role("heading", name="Barista")).to_be_visible()
-        number = place(door)
-        expect(board.get_by_text(f"#{number},")).to_be_visible(timeout=10_000)  # sooner than a poll
+        order_id = place(door)
+        expect(board.get_by_text(f"#{order_id},")).to_be_visible(timeout=10_000)  # sooner than a poll
         expect(events.get_by_role("button", name="DrinkOrdered")).to_be_visible()
         assert warning.count() == 0
 
@@ -59,8 +59,8 @@ def test_the_board_is_live_without_another_microservice_and_warns_only_without_i
         expect(warning).to_contain_text("This page is incomplete. Unavailable: drink.")
         menu = board.get_by_role("button", name="Pages").bounding_box()
         assert warning.bounding_box()["y"] >= menu["y"] + menu["height"]
-        number = place(door)
+        order_id = place(door)
         system.nodes["drink"].launch()
-        expect(board.get_by_text(f"#{number},")).to_be_visible()
+        expect(board.get_by_text(f"#{order_id},")).to_be_visible()
         expect(warning).to_have_count(0)
         expect(events.get_by_role("button", name="DrinkOrdered")).to_have_count(2)

@@ -60,8 +60,8 @@ def test_each_process_is_killed_in_turn(tmp_path, visit):
             assert [(probe.status_code, probe.json()["status"]) for probe in probes] == [(200, "DEGRADED")] * 5
 
             answer = door.post("/orders", json=order_body())
-            is_refused = name in NEEDED_BY_AN_ORDER
-            assert answer.status_code == (503 if is_refused else 201)
+            is_rejected = name in NEEDED_BY_AN_ORDER
+            assert answer.status_code == (503 if is_rejected else 201)
             if name == "drink":
                 assert agreed_conditions(system, [summary])[0]["waiting"]["messages"] == 1
                 assert run("outbox", "--url", door.base).stdout.startswith("drink is down")
@@ -71,9 +71,9 @@ def test_each_process_is_killed_in_turn(tmp_path, visit):
             if name == "drink":
                 expect(board.locator(".lost")).to_contain_text("Unavailable: drink.")
             else:
-                expect(board.get_by_text(f"#{first if is_refused else answer.headers['Location'].rsplit('/', 1)[1]},")).to_be_visible()
+                expect(board.get_by_text(f"#{first if is_rejected else answer.headers['Location'].rsplit('/', 1)[1]},")).to_be_visible()
                 assert board.locator(".lost").count() == 0
-            if is_refused:
+            if is_rejected:
                 wait_until(lambda: (found := services_of(collector, answer))[1] and name not in found[0], "the failed spans")
 
             victim.start()
@@ -81,7 +81,7 @@ def test_each_process_is_killed_in_turn(tmp_path, visit):
             prometheus.await_alerts("crema", [])
             expect(console.get_by_text(summary)).to_have_count(0)
             expect(board.locator(".lost")).to_have_count(0)
-            if not is_refused:  # the trace goes on in the process that is back
+            if not is_rejected:  # the trace goes on in the process that is back
                 wait_until(lambda: services_of(collector, answer)[0] == system.nodes.keys() - ({name} & {"gateway"}), "all spans")
             board.close()
             console.close()

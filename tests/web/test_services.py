@@ -40,7 +40,7 @@ def test_failing_calls_are_resolved_and_retried(paying_node, sandbox, visit, che
     expect(page.get_by_role("list", name="Tries").get_by_role("listitem")).to_contain_text(["503", "200"])
 
 
-def test_a_reconciliation_is_started_at_the_books(paying_node, visit):
-    page = visit(paying_node("stripe"), "console/books")
+def test_a_reconciliation_is_started_at_the_invariants(paying_node, visit):
+    page = visit(paying_node("stripe"), "console/invariants")
     page.get_by_role("button", name="Compare with the provider now").click()
     expect(page.get_by_text("Compared with the provider on")).to_be_visible()

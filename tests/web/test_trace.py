@@ -68,13 +68,13 @@ def test_it_marks_what_went_wrong(make_node, visit, check_accessibility):
     for target, kind in (("drink/1", "crash"), ("payment/2", "full")):
         assert node.post("/actuator/faults", json={"target": target, "kind": kind, "count": 2}, headers=node.as_manager).status_code == 201
     place(node)
-    refused = node.post("/orders", json=order_body()).json()
+    rejected = node.post("/orders", json=order_body()).json()
     barrier(node)
     page = visit(node, "console/trace/order/1")
     expect(page.get_by_role("row").filter(has=page.get_by_role("link", name="drink/1"))).to_contain_text("crashed 2 ×")
     check_accessibility(page)
-    page = visit(node, f"console/trace/{refused['traceId']}")
-    expect(page.get_by_role("row").filter(has=page.get_by_role("link", name="payment/2"))).to_contain_text("refused Too many requests")
+    page = visit(node, f"console/trace/{rejected['traceId']}")
+    expect(page.get_by_role("row").filter(has=page.get_by_role("link", name="payment/2"))).to_contain_text("rejected Too many requests")
     node.kill9()
     node.start()
     expect(visit(node, "console/trace/order/1").get_by_text("Failures may be missing")).to_be_visible()

@@ -92,7 +92,7 @@ def test_a_killed_node_comes_back_with_the_order(make_node, visit):
 def test_who_signs_in_with_a_token_comes_to_the_page_that_he_wanted(make_node, tmp_path, visit, check_accessibility):
     secrets = tmp_path / "secrets"
     token = run("token", secrets, "--role", "barista").stdout.strip()
-    page = visit(make_node({"security.keysFile": secrets / "tokens.json"}), "barista?signIn=refused")
+    page = visit(make_node({"security.keysFile": secrets / "tokens.json"}), "barista?signIn=rejected")
     expect(page.get_by_role("alert")).to_contain_text("You are not signed in")  # rejected by the issuer
     check_accessibility(page)
     page.get_by_label("Token").fill("eyNot.a.token")

@@ -9,7 +9,8 @@ find "$copy" -mindepth 1 -maxdepth 1 ! -name node_modules ! -name schema.d.ts -e
 tar -C "$kit" --exclude=./node_modules --exclude=./dist --exclude=./generic --mode=u+w -chf - . | tar -C "$copy" --no-same-owner -xf -
 cd "$copy"
 
-# Packages are fetched when the list of them has changed. It is kept where `npm ci` removes it first.
+# Packages are installed only when package-lock.json has changed. The copy of that file is kept in node_modules, which `npm ci` removes
+# first, so an interrupted installation is repeated.
 installed=node_modules/.installed.json
 if ! cmp -s package-lock.json "$installed"; then
   npm ci "${@:3}" --no-audit --no-fund --ignore-scripts --loglevel=error >npm-ci.log 2>&1 || { cat npm-ci.log >&2; exit 1; }

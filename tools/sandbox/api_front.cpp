@@ -6,12 +6,12 @@ using failure = provider_api::failure;
 
 void api_front::handle(const http_request& r, const callback& done) {
   const std::string key(r.method == "POST" ? r.header(rules_.header).value_or("") : "");
-  if (!api_.is_authorized(r) || faults_["refuseKeys"] == true) return done(api_.error_for(failure::unauthorized));
+  if (!api_.is_authorized(r) || faults_["rejectKeys"] == true) return done(api_.error_for(failure::unauthorized));
   if (key.size() > rules_.length_max) return done(api_.error_for(failure::key_too_long));
   if (faults_.fires("rateLimit")) return done(api_.error_for(failure::rate_limited));
   if (faults_.fires("fail")) return after_delay([this, done] { done(api_.error_for(failure::unavailable)); });
   if (key.empty()) return after_delay([this, r, done] { done(execute_with_faults(r, "")); });
-  if (!rules_.refuses_repeats && faults_.fires("conflict")) return done(api_.error_for(failure::key_in_use));
+  if (!rules_.rejects_repeats && faults_.fires("conflict")) return done(api_.error_for(failure::key_in_use));
   handle_with_key(r, rules_.is_per_path ? key + " " + r.target : key, done);
 }
 
@@ -34,7 +34,7 @@ std::optional<http_response> api_front::replay(const stored_response& stored, st
     ++forgotten_keys_;
     return std::nullopt;
   }
-  if (rules_.refuses_repeats) return api_.error_for(failure::key_in_use);
+  if (rules_.rejects_repeats) return api_.error_for(failure::key_in_use);
   if (stored.fingerprint != fingerprint) return api_.error_for(failure::key_reused);
   auto response = *stored.response;
   response.headers.push_back({"Idempotent-Replayed", "true"});

@@ -1,4 +1,4 @@
-// What happens to every request of one provider's API: authentication, the faults, and the idempotency rules.
+// Applies authentication, injected faults and the idempotency rules to every request to one provider's API, before executing the request.
 #pragma once
 
 #include <functional>
@@ -20,14 +20,14 @@ class api_front {
 
   /// Calls `done` once, now or after the fault delayMs.
   void handle(const http_request& r, const callback& done);
-  /// Requests that ran again because their key had expired.
+  /// How many requests were executed again because their idempotency key had expired.
   int forgotten_keys() const { return forgotten_keys_; }
 
  private:
   struct stored_response {
     timestamp at;
     std::size_t fingerprint = 0;
-    std::optional<http_response> response = {};  ///< nullopt: the first request still runs
+    std::optional<http_response> response = {};  ///< nullopt while the first request with this key is still running
   };
 
   void handle_with_key(const http_request& r, const std::string& key, const callback& done);

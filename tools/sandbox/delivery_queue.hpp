@@ -1,4 +1,4 @@
-// The requests that the sandbox has to send: webhooks, and the return of a customer's browser. Its owner does the I/O.
+// The queue of requests that the sandbox has to send: webhooks, and the return of a customer's browser. The server does the I/O.
 #pragma once
 
 #include <functional>
@@ -38,7 +38,7 @@ class delivery_queue {
     return std::pair(id, due_.at(id).make());
   }
 
-  /// Status 0: there was no response.
+  /// Records the result of an attempt, and schedules a retry if it failed. The status 0 means that there was no response.
   void complete(std::uint64_t id, unsigned status) {
     auto d = std::move(due_.at(id));
     due_.erase(id);

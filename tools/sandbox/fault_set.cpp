@@ -30,12 +30,12 @@ void fault_set::replace(const json& given) {
       {"delayMs", 0},
       {"shuffleWebhooksMs", 0},
       {"lateMs", 120'000},
-      {"refuseKeys", false},
+      {"rejectKeys", false},
       {"autoPay", false},
       {"keyLifetimeMs", 0},        // of idempotency keys; 0: as the provider documents it
       {"confirmTimeMs", 600'000},  // how long Toss waits for the confirmation
       {"exchangeRate", 0},         // set: Stripe's balance is in USD
-      {"refuseSessions", ""},      // an error code
+      {"rejectSessions", ""},      // an error code
       {"oldAccount", false},       // without Stripe's Managed Payments
       {"thinEvents", false},       // Stripe's webhooks have no object
       {"hideUnapproved", false},   // Toss shows only approved payments

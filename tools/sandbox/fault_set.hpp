@@ -16,10 +16,10 @@ class fault_set {
  public:
   fault_set() { replace(nlohmann::json::object()); }
 
-  /// Throws std::invalid_argument, and then changes nothing.
+  /// Replaces all faults. If `given` is invalid, throws std::invalid_argument and changes nothing.
   void replace(const nlohmann::json& given);
   const nlohmann::json& operator[](const char* name) const { return values_.at(name); }
-  /// Of a fault that is a share.
+  /// Draws whether a fault fires this time. `name` must be a fault whose value is a probability from 0 to 1.
   bool fires(const char* name);
   const std::map<std::string, int>& injected() const { return injected_; }
 

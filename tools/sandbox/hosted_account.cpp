@@ -23,7 +23,7 @@ hosted_account::hosted_account(std::string provider, scheduler& clock, fault_set
 
 void hosted_account::apply_faults() {
   auto& options = account->options;
-  options.refusal_code = faults_["refuseSessions"];
+  options.rejection_code = faults_["rejectSessions"];
   options.has_managed_payments = faults_["oldAccount"] == false;
   options.sends_thin_events = faults_["thinEvents"];
   options.hides_unapproved = faults_["hideUnapproved"];

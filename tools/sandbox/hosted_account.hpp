@@ -1,4 +1,5 @@
-// An account of the test kit in the sandbox. Here, the payment page and the faults decide what a simulation draws at random.
+// Hosts a fake provider account from the payments test kit in the sandbox. A simulation draws the outcomes of payments at random; here, the
+// payment page and the injected faults decide them.
 #pragma once
 
 #include <memory>
@@ -45,8 +46,10 @@ class hosted_account final : account_environment {
   scheduler& clock_;
   fault_set& faults_;
   delivery_queue& deliveries_;
-  std::unordered_map<std::string, std::string> outcomes_;  // of the payments that needed a confirmation
-  testing::rng balancer_{1};                               // separate from the faults, since a replay makes no attempts
+  // The customer's choice on the page, for each payment that needs the shop's confirmation.
+  std::unordered_map<std::string, std::string> outcomes_;
+  // Picks a webhook URL; separate from the faults' generator, because a replay of the state file sends nothing.
+  testing::rng balancer_{1};
 };
 
 }  // namespace crema::sim

@@ -8,7 +8,7 @@ namespace crema::sim {
 class kakao_api final : public provider_api {
  public:
   idempotency_rules idempotency() const override {
-    return {.header = "X-NC-API-IDEMPOTENCY-KEY", .lifetime = std::chrono::minutes(10), .is_per_path = true, .refuses_repeats = true};
+    return {.header = "X-NC-API-IDEMPOTENCY-KEY", .lifetime = std::chrono::minutes(10), .is_per_path = true, .rejects_repeats = true};
   }
   bool is_authorized(const http_request& r) const override { return r.header("X-Secret-Key") == "kakao_sandbox"; }
   http_response error_for(failure f) const override;

@@ -34,7 +34,8 @@ void server::run() {
   io_.run();
 }
 
-// A sandbox whose owner has died is stopped first. Returns false if one with the same state file serves a living owner there.
+// Checks for another sandbox at the address, and stops it if its owner process has exited. Returns false if a sandbox with the same state
+// file is still serving a running owner there.
 bool server::take_address() {
   const auto& address = options_.listen;
   const auto colon = address.rfind(':');
@@ -100,7 +101,7 @@ void server::send_due_requests() {
                               .is_repeatable = true,
                               .follows_redirects = false};
     for (const auto& [name, text] : r.headers) request.headers.push_back(name + ": " + text);
-    client_.send(std::move(request), [this, id = due->first](const outbound::answer& answer) {
+    client_.send(std::move(request), [this, id = due->first](const outbound::response& answer) {
       boost::asio::post(io_, [this, id, status = answer.status] {
         state_->complete_delivery(id, status);
         send_due_requests();

@@ -14,7 +14,7 @@ namespace crema::sim {
 
 class server {
  public:
-  /// main.cpp describes them.
+  /// The command-line options, which main.cpp describes.
   struct options {
     std::string listen = "127.0.0.1:8090", state_path;
     std::vector<std::string> stripe_webhooks, toss_webhooks;

@@ -67,7 +67,7 @@ void state_file::start(const json& run) {
   sandbox_.start(run);
 }
 
-// A GET of a provider's API is an input, too, because it draws faults.
+// A GET request to a provider's API is logged, too, because it consumes random numbers of the faults.
 void state_file::handle(const http_request& r, const reply::callback& done) {
   advance_to_now();
   if (file_.is_open() && !match_route(r, "GET /sandbox/*")) append("request", r);

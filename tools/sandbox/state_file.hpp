@@ -14,7 +14,7 @@ class state_file {
   /// Replays the file into a new sandbox, or creates the file. An empty path keeps nothing. Throws std::runtime_error.
   state_file(const std::string& path, sandbox& target);
 
-  /// Each logs an input, and then applies it to the sandbox at the present time.
+  /// Each of the following functions logs an input, and then applies that input to the sandbox at the current time.
   void start(const nlohmann::json& run);
   void handle(const http_request& r, const reply::callback& done);
   void complete_delivery(std::uint64_t id, unsigned status);

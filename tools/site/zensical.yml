@@ -33,10 +33,12 @@ markdown_extensions:
 nav:
   - Home:
       - README.md
+      - docs/README.md
       - Changelog: CHANGELOG.md
   - Getting started:
       - docs/tutorial.md
       - Examples:
+          - examples/README.md
           - /examples/*/README.md
           - /examples/*/docs/*.md
   - How-to guides:
@@ -116,7 +118,8 @@ nav:
       - docs/transactions.md
       - docs/ARCHITECTURE.md
       - docs/faults.md
-      - docs/budgets.md
+      - docs/quotas.md
+      - docs/alternatives.md
       - docs/originals.md
       - docs/performance.md
       - Internals:

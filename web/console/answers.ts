@@ -4,10 +4,10 @@ import type { components } from "../schema";
 
 type Schemas = components["schemas"];
 
-/** The books' current sums. */
-export type CountedBooks = Schemas["books"];
-export type Book = CountedBooks["books"][number];
-export type Difference = Book["differences"][number];
+/** The invariants' current sums. */
+export type CountedInvariants = Schemas["invariants"];
+export type Invariant = CountedInvariants["invariants"][number];
+export type Difference = Invariant["differences"][number];
 
 export type Conditions = Schemas["conditions"];
 export type Condition = Conditions["conditions"][number];
@@ -44,7 +44,7 @@ export type DeadLetter = Schemas["deadLetter"];
 export type BacklogOutcome = Schemas["backlogOutcome"];
 export type Losses = Schemas["losses"];
 export type Outbox = Schemas["outbox"];
-export type Holds = Schemas["holds"];
+export type Locks = Schemas["locks"];
 export type Calls = Schemas["calls"];
 export type Schedule = Schemas["schedule"];
 export type Spans = Schemas["spans"];

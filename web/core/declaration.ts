@@ -7,7 +7,7 @@ import type { Value } from "./edits";
 export interface Limits {
   readonly min?: number;
   readonly max?: number;
-  /** Numbers: "any" for decimals. */
+  /** For a number field: "any" allows decimals. */
   readonly step?: number | "any";
   readonly minLength?: number;
   readonly maxLength?: number;
@@ -38,7 +38,7 @@ export interface Command {
   readonly method: "POST" | "PATCH" | "PUT";
   /** The status that selects this command. */
   readonly status?: string;
-  /** For an action: its last path segment, and the link that a row has while it is possible. */
+  /** Set for an action: the last segment of its path. A row has a link of this name while the action is possible. */
   readonly action?: string;
   /** The command's other fields. */
   readonly fields: readonly FieldType[];
@@ -68,7 +68,7 @@ export interface Collection {
   readonly lists: readonly string[];
   readonly finders: readonly Finder[];
   readonly filters: readonly Filter[];
-  /** The fields that sort at any size. */
+  /** The indexed fields, by which the collection can be sorted however large it is. */
   readonly indexed: readonly string[];
   readonly commands: readonly Command[];
   readonly actions: readonly Command[];
@@ -88,7 +88,7 @@ interface Schema {
   readonly type?: string | readonly string[];
   readonly format?: string;
   readonly enum?: readonly Value[];
-  /** In responses: the values of this release, which the pages ship with. */
+  /** The values of an enum in a response. Later releases may add values, but the pages ship with this release. */
   readonly "x-extensible-enum"?: readonly string[];
   readonly title?: string;
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -100,7 +100,7 @@ interface Schema {
   readonly "x-money"?: MinorDigits;
   /** In a request: the status that selects its command. */
   readonly "x-crema-status"?: string;
-  /** In a request that several commands share: the schema of each. */
+  /** In a request body that several commands share: the schema of each command. */
   readonly "x-crema-commands"?: readonly Schema[];
   readonly readOnly?: boolean;
   readonly description?: string;
@@ -194,7 +194,7 @@ function fieldOf(name: string, described: Schema, required: boolean): FieldType 
 /** The schema of a response or request body. */
 const schemaIn = (content: Content | undefined) => Object.values(content ?? {})[0]?.schema;
 
-/** The name of the schema that one refers to. */
+/** The name of the schema to which a $ref refers. */
 const nameOf = (schema: Schema | undefined) => schema?.$ref?.split("/").at(-1);
 
 function commandOf(name: string, method: Command["method"], schema: Schema, order: readonly string[]): Command {
@@ -237,7 +237,7 @@ function listsIn({ items, properties = {} }: Schema, path: readonly string[] = [
   return Object.entries(properties).flatMap(([name, part]) => listsIn(part, [...path, name]));
 }
 
-// A collection has a paged list, and rows addressed by number.
+// A collection has a paged list, and rows addressed by id.
 function collectionAt(document: Document, path: string): Collection | undefined {
   const { paths } = document;
   const { schemas } = document.components;

@@ -4,7 +4,7 @@ import { Problem, read, request, versionOf } from "./node";
 
 export type Value = string | number | boolean | null;
 
-/** In a form, a record or a list is its JSON text. */
+/** Converts a field of a row to a form value. A form holds a record or a list as JSON text. */
 export const asValue = (value: unknown): Value =>
   typeof value === "object" && value !== null ? JSON.stringify(value) : ((value ?? null) as Value);
 
@@ -30,14 +30,14 @@ export class Conflict extends Error {
 interface Saving<R> {
   readonly path: string;
   readonly method?: "PATCH" | "PUT";
-  /** As it was read last. */
+  /** The row as it was last read from the node. */
   readonly row: R;
   readonly edits: readonly Edit[];
   /** Builds the body if it needs more than the edits. `now` is the current row. */
   readonly bodyOf?: (now: R) => object | undefined;
 }
 
-const TRIES = 10; // a food that sells well changes with each order
+const TRIES = 10; // a busy row changes often: for example, the stock of a popular food changes with each order
 
 export const changesOf = (edits: readonly Edit[]) => Object.fromEntries(edits.map(({ name, mine }) => [name, mine]));
 

@@ -1,11 +1,12 @@
 // The events of the node, past and live. Tabs of one browser share one connection: with HTTP/1.1, browsers allow six per site.
 //
-// The tab that holds a stream's lock reads it and broadcasts to the other tabs. When it closes, the next tab takes the lock and resumes
-// from its last position, so no event is missed. Without locks (plain HTTP from another machine), each tab has its own connection. A tab
-// that gets neither events nor heartbeats steals the lock and reconnects: a proxy may have stalled the stream, or the browser may have
-// frozen the reading tab.
+// The tab that holds a stream's Web Lock reads the stream and broadcasts the events to the other tabs. When that tab closes, the next tab
+// takes the lock and resumes from the last position, so no event is missed. Where the browser offers no locks (plain HTTP from another
+// machine), each tab has its own connection. A tab that gets neither events nor heartbeats steals the lock and reconnects: a proxy may have
+// stalled the stream, or the browser may have frozen the reading tab.
 //
-// Streams are partial (docs/adr/0153): they go on without an unavailable shard, whose events then come after some with higher offsets.
+// Streams are partial (docs/adr/0153): a stream continues while a shard is unavailable. The events of that shard arrive later, after events
+// with higher offsets.
 
 import { addSource, CONFIRMED_FOR_MS, type Source, updateFreshness } from "./freshness";
 import { ask, askFor, asProblem, missingShardsOf, Problem, sleep, withQuery } from "./node";
@@ -28,12 +29,12 @@ export interface Batch {
   readonly skipped: number;
 }
 
-/** `unavailable`: the node answers, but has none of the stream's shards. */
-export type StreamState = "connecting" | "open" | "unavailable" | "lost" | "refused";
+/** `unavailable` means that the node responds, but all shards of the stream are unavailable. */
+export type StreamState = "connecting" | "open" | "unavailable" | "lost" | "rejected";
 
 interface Listener {
   onBatch(batch: Batch): void;
-  /** `refused` reconnects only after a sign-in. Pages reload their data on `open`, and when the missing shards change. */
+  /** A `rejected` stream reconnects only after a sign-in. Pages reload their data on `open`, and when the missing shards change. */
   onState?(state: StreamState, missingShards: readonly number[]): void;
 }
 
@@ -73,7 +74,7 @@ async function* linesOf({ body }: Response): AsyncGenerator<string[]> {
   }
 }
 
-/** The events from an offset, oldest first: "/events?from=4711", "/orders/1/events". Reads no further than `most`. */
+/** Reads at most `most` past events, oldest first. Example paths: "/events?from=4711", "/orders/1/events". */
 export async function readPastEvents(path: string, most: number, signal: AbortSignal): Promise<NodeEvent[]> {
   const enough = new AbortController();
   const answer = await askFor(signal, path, { headers: NDJSON, signal: AbortSignal.any([signal, enough.signal]) });
@@ -86,8 +87,8 @@ export async function readPastEvents(path: string, most: number, signal: AbortSi
   return events.slice(0, most);
 }
 
-/** Asking again would not help. */
-const isRefusal = (why: unknown) => why instanceof Problem && [400, 401, 403, 404].includes(why.status);
+/** Whether the node has rejected the stream permanently, so that reconnecting would not help. */
+const isRejection = (why: unknown) => why instanceof Problem && [400, 401, 403, 404].includes(why.status);
 
 class Stream implements Source {
   private readonly listeners = new Set<Listener>();
@@ -99,33 +100,33 @@ class Stream implements Source {
   private reads = false;
   private state: StreamState = "connecting";
   private missing: readonly number[] = [];
-  private heardAt = Date.now();
+  private receivedAt = Date.now();
   private silences = 0; // consecutive connections abandoned without data or heartbeat
 
   constructor(private readonly path: string) {
     this.name = `crema ${prefix}${path}`;
     this.tabs = new BroadcastChannel(this.name);
-    this.tabs.onmessage = ({ data }: MessageEvent<Message>) => this.hear(data);
+    this.tabs.onmessage = ({ data }: MessageEvent<Message>) => this.receive(data);
     this.tabs.postMessage({ joined: true } satisfies Message);
     addSource(this, this.end.signal);
     this.read();
   }
 
-  // If the stream is refused, data is polled once per heartbeat instead (reading.ts).
+  // If the stream is rejected, data is polled once per heartbeat instead (reading.ts).
   isCurrent(): boolean {
     return this.state !== "lost";
   }
 
   tick(): void {
-    if (this.state === "refused" || Date.now() - this.heardAt < CONFIRMED_FOR_MS) return;
+    if (this.state === "rejected" || Date.now() - this.receivedAt < CONFIRMED_FOR_MS) return;
     ++this.silences;
-    this.hear(this.stateMessage("lost"));
+    this.receive(this.stateMessage("lost"));
     this.read({ steal: true });
   }
 
   /** Reconnects with the current user's permissions. */
   reopen(): void {
-    this.hear(this.stateMessage("connecting"));
+    this.receive(this.stateMessage("connecting"));
     this.read({ steal: true });
   }
 
@@ -144,26 +145,26 @@ class Stream implements Source {
     return true;
   }
 
-  private tell(message: Message): void {
+  private broadcast(message: Message): void {
     if (this.end.signal.aborted) return;
     this.tabs.postMessage(message);
-    this.hear(message);
+    this.receive(message);
   }
 
   private stateMessage(state: StreamState, missing = this.missing): Message {
     return { state, missing, place: this.place };
   }
 
-  private tellState(state: StreamState, missing = this.missing): void {
-    this.tell(this.stateMessage(state, missing));
+  private broadcastState(state: StreamState, missing = this.missing): void {
+    this.broadcast(this.stateMessage(state, missing));
   }
 
-  private hear(message: Message): void {
+  private receive(message: Message): void {
     if ("joined" in message) {
       if (this.reads) this.tabs.postMessage(this.stateMessage(this.state));
       return;
     }
-    this.heardAt = Date.now();
+    this.receivedAt = Date.now();
     if (!("state" in message)) this.silences = 0;
     if ("heartbeat" in message) return;
     this.place = message.place;
@@ -177,7 +178,7 @@ class Stream implements Source {
     }
   }
 
-  /** Ends the present connection, and reads as soon as this tab has the lock. */
+  /** Ends the current connection, and reads the stream again as soon as this tab holds the lock. */
   private read({ steal = false } = {}): void {
     this.turn.abort();
     this.turn = new AbortController();
@@ -186,7 +187,7 @@ class Stream implements Source {
     const readAlways = () => this.readAlways(signal);
     const locks = globalThis.navigator?.locks;
     if (!locks) return void readAlways();
-    // Where another tab has taken the lock, this one waits for it again.
+    // If another tab steals the lock, this tab waits for the lock again.
     locks.request(this.name, steal ? { steal } : { signal }, readAlways).catch(why => {
       if (!signal.aborted && why.name === "AbortError") this.read();
     });
@@ -198,53 +199,55 @@ class Stream implements Source {
     for (let waitMs = 250; !signal.aborted; waitMs = Math.min(waitMs * 2, 4000)) {
       const why = await this.readOnce(signal).catch((failure: unknown) => failure);
       if (signal.aborted) return;
-      if (isRefusal(why)) return this.tellState("refused");
+      if (isRejection(why)) return this.broadcastState("rejected");
       if (why === undefined) waitMs = 250;
       if (why instanceof Problem && why.status === 410) this.place = "end"; // the data was replaced, so the position is invalid
-      this.tellEnd(why);
+      this.broadcastEnd(why);
       if (this.state === "unavailable") waitMs = Math.min(waitMs, UNAVAILABLE_RETRY_MS);
       await sleep(waitMs);
     }
   }
 
-  // The node ends a stream whose shards are all missing, and then refuses it.
-  private tellEnd(why: unknown): void {
+  // Broadcasts why the connection ended. If all shards of a stream are missing, the node first ends the stream and then rejects the next
+  // connection. Both cases count as `unavailable`, not as `lost`.
+  private broadcastEnd(why: unknown): void {
     const missing = why === undefined ? this.missing : asProblem(why).missingShards;
-    this.tellState(missing.length > 0 ? "unavailable" : "lost", missing);
+    this.broadcastState(missing.length > 0 ? "unavailable" : "lost", missing);
   }
 
-  // Until the connection ends.
+  // Opens one connection, and reads it until it ends.
   private async readOnce(signal: AbortSignal): Promise<void> {
     const path = withQuery(this.path, `follow=true&from=${this.place}`);
     const answer = await ask(path, { headers: { ...NDJSON, Prefer: "partial" }, signal, cache: "no-store" });
     let missing = missingShardsOf(answer);
     // Without a position, events may have been missed. Tabs that consider the stream open must reload their data.
-    if (this.place === "end" && this.silences < 2) this.tellState("connecting");
+    if (this.place === "end" && this.silences < 2) this.broadcastState("connecting");
     this.place = answer.headers.get("Crema-From") ?? this.place;
-    if (this.silences < 2) this.tellState("open", missing); // a proxy may forward the headers and buffer the body
+    if (this.silences < 2) this.broadcastState("open", missing); // a proxy may forward the headers and buffer the body
     const waiting: string[] = [];
     let turn: ReturnType<typeof setTimeout> | undefined;
-    const tellWaiting = () => {
+    const broadcastWaiting = () => {
       turn = undefined;
       const lines = waiting.splice(0);
       const last = lines.at(-1);
-      const place: string = (last && JSON.parse(last)._next) ?? this.place; // a view's row has none
-      this.tell(last ? { batch: readLines(lines), place } : { heartbeat: true });
+      const place: string = (last && JSON.parse(last)._next) ?? this.place; // the row of a view has no _next
+      this.broadcast(last ? { batch: readLines(lines), place } : { heartbeat: true });
     };
     try {
       for await (const lines of linesOf(answer)) {
-        this.heardAt = Date.now();
+        this.receivedAt = Date.now();
         for (const line of lines) {
           if (isEvent(line)) waiting.push(line);
           else missing = JSON.parse(line).missingShards;
         }
-        if (this.state !== "open" || String(missing) !== String(this.missing)) this.tellState("open", missing);
-        // Pages are drawn a few times a second, however much happens. No interval: in a hidden tab, it may run only once a minute.
-        turn ??= setTimeout(tellWaiting, TURN_MS);
+        if (this.state !== "open" || String(missing) !== String(this.missing)) this.broadcastState("open", missing);
+        // Events are batched, so that pages are drawn only a few times a second under any load. This is a timeout and not an interval,
+        // because a hidden tab may run an interval only once a minute.
+        turn ??= setTimeout(broadcastWaiting, TURN_MS);
       }
     } finally {
       clearTimeout(turn);
-      if (!signal.aborted) tellWaiting();
+      if (!signal.aborted) broadcastWaiting();
     }
   }
 }

@@ -1,4 +1,4 @@
-// Within two heartbeats, a page is current or says that it is not (docs/adr/0086).
+// Detects stale data. Within two heartbeats, a page either shows current data or warns that its data is out of date (docs/adr/0086).
 //
 // All data on a page comes from a source: a stream or a read. A source is current only while the node keeps confirming it, so silent
 // failures are detected too. Times come from Date.now(), which keeps running while a device sleeps.
@@ -8,13 +8,16 @@ import { heartbeatMs } from "./site";
 
 export interface Source {
   isCurrent(): boolean;
-  /** The unavailable shards whose data it lacks. Not defined for streams: they also carry what the page does not show. */
+  /**
+   * The unavailable shards whose data this source lacks. Streams omit this method, because they also carry events that the page does not
+   * show.
+   */
   missingShards?(): readonly number[];
   /** Called several times per heartbeat, to start due work. */
   tick(): void;
 }
 
-/** A source without a confirmation for this long is not current. The rest of two heartbeats is left for the next tick. */
+/** A source that was not confirmed for this long is stale. The remaining half heartbeat leaves time for the next tick to notice that. */
 export const CONFIRMED_FOR_MS = 1.5 * heartbeatMs;
 const TICK_MS = Math.min(1000, heartbeatMs / 4);
 
@@ -42,7 +45,7 @@ export const isHidden = () => globalThis.document?.hidden === true;
 
 globalThis.document?.addEventListener("visibilitychange", tickSources);
 
-/** Counts the source until `end` is aborted. */
+/** Includes the source in the page's freshness until `end` is aborted. */
 export function addSource(source: Source, end: AbortSignal): void {
   sources.add(source);
   ticks ??= setInterval(tickSources, TICK_MS);

@@ -4,8 +4,8 @@ import { type Signal, signal } from "@preact/signals";
 import { useEffect, useMemo, useRef } from "preact/hooks";
 import { type Batch, follow, type NodeEvent, readPastEvents, type StreamState } from "./events";
 import { isHidden } from "./freshness";
-import { doneLate } from "./intents";
 import { managementToken, read } from "./node";
+import { doneLate } from "./pending_requests";
 import { LOADING, type Loaded, Reading } from "./reading";
 import { hasRole, signIns } from "./session";
 
@@ -18,14 +18,14 @@ export interface Options<T = unknown> {
   readonly after?: { readonly stream?: string; readonly when?: (event: NodeEvent) => boolean };
   /** The polling interval, for data that has no events. */
   readonly everyMs?: number;
-  /** It never changes, so it is read only once. */
+  /** The data never changes, so it is read only once. */
   readonly isConstant?: boolean;
 }
 
 /** A context's event stream, for users who may read all its rows. Managers share the stream that the frame already follows. */
 export const eventsOf = (context: string) => (hasRole("manager") ? "/events" : `/events?context=${context}`);
 
-/** For `after`: each event of a context. */
+/** A value for the option `after` that reloads the data after every event of a context. */
 export const anyEventOf = (context: string) => ({
   stream: eventsOf(context),
   when: (event: NodeEvent) => event.context === context,
@@ -53,7 +53,7 @@ export function useEvents(
  * function.
  */
 export function useLoaded<T>(path: string | undefined, options: Options<T> = {}): [Signal<Loaded<T>>, () => void] {
-  // A page for another path begins without data.
+  // When the path changes, the data of the previous path is discarded.
   const shown = useMemo(() => signal<Loaded<T>>(LOADING), [path]);
   const reading = useRef<Reading<T> | undefined>(undefined);
   const latest = useRef(options);
@@ -61,7 +61,7 @@ export function useLoaded<T>(path: string | undefined, options: Options<T> = {})
   const stream = path !== undefined && options.after ? (options.after.stream ?? "/events") : undefined;
   const following = useRef<{ stream?: string | undefined; state?: StreamState; missing?: string }>({});
   if (following.current.stream !== stream) following.current = { stream };
-  // A refused read is retried after the token is entered or a user signs in.
+  // A rejected read is retried after the token is entered or a user signs in.
   const token = path?.startsWith("/actuator/") ? managementToken.value : "";
   const signIn = signIns.value;
 
@@ -96,14 +96,15 @@ export function useLoaded<T>(path: string | undefined, options: Options<T> = {})
       const wasAway = following.current.state !== undefined && following.current.state !== "open";
       const { missing = String(missingShards) } = following.current;
       following.current = { stream, state, missing: String(missingShards) };
-      // Events may have been missed. And only a read shows whether this data is in a shard that has gone or returned.
+      // Reload after a reconnection, because events may have been missed. Also reload when a shard becomes unavailable or returns, because
+      // only a read shows whether this data is in that shard.
       if ((state === "open" && wasAway) || missing !== String(missingShards)) reading.current?.changed();
     },
   );
   return [shown, () => reading.current?.again()];
 }
 
-/** Past events, for a page. They never change. */
+/** Loads past events. They never change, so they are read only once. */
 export function usePastEvents(path: string | undefined, most: number): Loaded<readonly NodeEvent[]> {
   return useLoaded(path, { read: (from, end) => readPastEvents(from, most, end), isConstant: true })[0].value;
 }

@@ -1,4 +1,4 @@
-// Money as the API has it.
+// Amounts of money in the API's format, and their conversion from and to what users type.
 
 export interface Money {
   /** An integer in minor units. */
@@ -17,7 +17,7 @@ const notTwo: Readonly<Record<number, string>> = {
 export const minorUnitsOf = (currency: string): number =>
   10 ** Number(Object.entries(notTwo).find(([, codes]) => codes.split(" ").includes(currency))?.[0] ?? 2);
 
-/** People type 3.50, and the node counts cents. */
+/** Converts a typed amount, such as 3.50, to minor units, such as 350 cents. */
 export const fromMajor = (typed: unknown, currency: string): Money => ({
   amount: Math.round(Number(typed ?? 0) * minorUnitsOf(currency)),
   currency,

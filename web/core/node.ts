@@ -1,7 +1,7 @@
 // The HTTP client for the node's API. The only file that calls fetch().
 
 import { signal } from "@preact/signals";
-import { ANSWERED_WITHIN_MS, type Command, carryOut, resume } from "./intents";
+import { ANSWERED_WITHIN_MS, type Command, execute, resume } from "./pending_requests";
 import { asProblem, Problem } from "./problem";
 import { place } from "./router";
 import { prefix } from "./site";
@@ -24,9 +24,10 @@ interface Options {
 export const missingShardsOf = ({ headers }: Response): readonly number[] =>
   headers.get("Crema-Missing-Shards")?.split(",").map(Number) ?? [];
 
-// The node says "unknown" if it refuses a request before it has looked up its key. A page uses a key for one request only, so the refusal
-// holds for a proxy's earlier copy, too. The exception is a body that has not arrived intact.
-const refusesEveryCopy = (status: number, { outcome, field }: { outcome?: string; field?: string }) =>
+// The node reports the outcome "unknown" if it rejects a request before it has looked up the idempotency key, because an earlier request
+// with that key may have succeeded. A page uses each key for one request only, so any earlier copy (sent by a proxy, for example) was
+// identical and was rejected, too. The exception is a body that has not arrived intact.
+const rejectsEveryCopy = (status: number, { outcome, field }: { outcome?: string; field?: string }) =>
   outcome === "unknown" && status < 500 && (field ? field !== "Idempotency-Key" : status !== 400 && status !== 408);
 
 async function problemOf(answer: Response, method = "GET"): Promise<Problem> {
@@ -34,34 +35,37 @@ async function problemOf(answer: Response, method = "GET"): Promise<Problem> {
   const after = Number(answer.headers.get("Retry-After") ?? Number.NaN);
   const retryAfterMs = Number.isNaN(after) ? undefined : after * 1000;
   const message = said.detail ?? said.title ?? answer.statusText;
-  // A gateway may answer with problem documents of its own. The node's own have a path as their type.
+  // A proxy or API gateway may send problem documents of its own. The node's documents are recognized by their type, which is a path.
   const kind = String(said.type).match(/^(?:\/[^/]+)*\/problems\/([a-z-]+)$/)?.[1];
-  const isRefused = said.outcome === "not-done" || method === "GET" || refusesEveryCopy(answer.status, said);
-  const outcome = kind !== undefined && isRefused ? "not-done" : "unknown";
+  const isRejected = said.outcome === "not-done" || method === "GET" || rejectsEveryCopy(answer.status, said);
+  const outcome = kind !== undefined && isRejected ? "not-done" : "unknown";
   return new Problem(answer.status, message, said.field, retryAfterMs, kind, said, outcome, missingShardsOf(answer));
 }
 
 /**
- * The node's http.managementToken, which operators need on a node without sign-in. In memory only, so no other page and no extension finds
- * it in the browser's storage.
+ * The node's http.managementToken, which operators need on a node without sign-in. It is kept in memory only, so that no other page or
+ * extension can find it in the browser's storage.
  */
 export const managementToken = signal("");
 
-/** How many requests the node has refused with 401: the sign-in may have expired. */
+/** How many requests the node has rejected with 401: the sign-in may have expired. */
 export const unauthorized = signal(0);
 
 const isManagement = (path: string) => path.startsWith("/actuator/") && managementToken.peek() !== "";
 
 /**
- * Marks a path to be requested with a header, whose value consists of letters and digits. It can be used wherever a path can, so each value
- * has its own reads and streams.
+ * Encodes a request header in a path, for ask(). The header's value must consist of letters and digits. The result can be used wherever a
+ * path is expected, so each value gets its own reads and streams.
  */
 export const withHeader = (name: string, value: string, path: string) => `${name}:${value}${path}`;
 
 const randomHex = (bytes: number) =>
   Array.from(crypto.getRandomValues(new Uint8Array(bytes)), byte => byte.toString(16).padStart(2, "0")).join("");
 
-/** The console and the first page only observe the system. Their reads would push its requests out of the recent traces. */
+/**
+ * The console and the welcome page only observe the system. If their reads were traced, they would push real requests out of the recent
+ * traces.
+ */
 const onlyObserves = ({ method = "GET" }: RequestInit) =>
   method === "GET" && /^(console(\/|$)|$)/.test(place.peek().path);
 
@@ -90,12 +94,12 @@ const versions = new WeakMap<object, string>();
 /** The version of a row that a read or a change returned. View rows have none. */
 export const versionOf = (row: object): string | undefined => versions.get(row);
 
-// Extracts the version and history id. A compressing proxy makes the ETag weak, and a weak one never matches.
+// Extracts the version and timeline id. A compressing proxy makes the ETag weak, and a weak one never matches.
 const versionIn = (tag: string | null) => tag?.match(/^(?:W\/)?"(\d+(?:-[0-9a-f]{16})?)[-"]/)?.[1];
 
 interface PartialAnswers {
   count: number;
-  /** For each shard, `count` after the last answer that lacked it. */
+  /** For each shard, the value of `count` after the last response that lacked the shard's data. */
   readonly lacked: Map<number, number>;
 }
 
@@ -104,15 +108,15 @@ const partialAnswers = new WeakMap<AbortSignal, PartialAnswers>();
 /** How many of the reads with this signal lacked the part of an unavailable shard. */
 export const partialAnswersOf = (reader: AbortSignal): number => partialAnswers.get(reader)?.count ?? 0;
 
-/** The shards that its reads have lacked since partialAnswersOf() was `before`. */
+/** The shards whose data was missing from the reads with this signal, since partialAnswersOf() returned `before`. */
 export const shardsMissedSince = (reader: AbortSignal, before: number): readonly number[] =>
   [...(partialAnswers.get(reader)?.lacked ?? [])].filter(([, at]) => at > before).map(([shard]) => shard);
 
-/** Reads with this signal may be partial. The caller must show when they are. */
+/** Allows partial responses for reads with this signal. The caller must tell the user when a response is partial. */
 export const acceptPartial = (reader: AbortSignal): void =>
   void partialAnswers.set(reader, { count: 0, lacked: new Map() });
 
-/** As ask(). The answer may be partial if `reader` accepts that. */
+/** Like ask(), but accepts a partial response if acceptPartial() was called for `reader`. */
 export async function askFor(reader: AbortSignal | undefined, path: string, init: RequestInit): Promise<Response> {
   const partial = reader && partialAnswers.get(reader);
   if (!partial) return ask(path, init);
@@ -140,11 +144,11 @@ async function answerOf<T>(path: string, init: RequestInit, reader?: AbortSignal
 
 const accept = { Accept: "application/json" };
 
-/** The headers of a request that changes something. A page of another site cannot send them. */
+/** The headers of a write request. A page of another site cannot send them, which prevents CSRF. */
 export const changeHeaders = { ...accept, "Content-Type": "application/json", "Crema-Page": "1" };
 
 const carry = <T>(command: Command) =>
-  carryOut<T>(command, (key, signal) => {
+  execute<T>(command, (key, signal) => {
     const { method, path, body, ifMatch, waitS } = command;
     const headers = {
       ...changeHeaders,
@@ -156,7 +160,7 @@ const carry = <T>(command: Command) =>
   });
 
 // Reads with a timeout, because a dead connection can stay open for minutes. The caller retries.
-async function look<T>(path: string, given?: AbortSignal): Promise<T> {
+async function readWithTimeout<T>(path: string, given?: AbortSignal): Promise<T> {
   const limit = AbortSignal.timeout(ANSWERED_WITHIN_MS);
   const signal = given ? AbortSignal.any([given, limit]) : limit;
   return answerOf<T>(path, { headers: accept, signal }, given).catch(why => {
@@ -171,7 +175,7 @@ async function look<T>(path: string, given?: AbortSignal): Promise<T> {
 export async function request<T>(method: Method, path: string, options: Options = {}): Promise<T> {
   const { signal, ifMatch, isSecret, waitS, key } = options;
   const body = options.body === undefined ? undefined : JSON.stringify(options.body);
-  if (method === "GET") return look<T>(path, signal);
+  if (method === "GET") return readWithTimeout<T>(path, signal);
   if (/^\/(actuator|session)/.test(path))
     return answerOf<T>(path, { method, headers: changeHeaders, body: body ?? null });
   return carry<T>({ method, path, body, ifMatch, isSecret, waitS, key });

@@ -1,6 +1,6 @@
 // The error for a rejected or unanswered request.
 
-/** Whether a change was carried out. It is unknown unless the node has said which of the other two it is. */
+/** Whether a change took effect. The outcome is unknown unless the node has reported "done" or "not-done". */
 export type Outcome = "done" | "not-done" | "unknown";
 
 /** A problem document (RFC 9457). Status 0 means no response. */
@@ -20,11 +20,11 @@ export class Problem extends Error {
   ) {
     super(message);
   }
-  /** No response, or one from a proxy: a retry may succeed. */
+  /** Whether a retry may succeed: there was no response, a 503, or a server error that came from a proxy. */
   get isTransient(): boolean {
     return this.status === 0 || this.status === 503 || (this.status >= 500 && this.kind === undefined);
   }
 }
 
-/** Any other error counts as no response. */
+/** Converts any error to a Problem. An error of another type counts as a missing response. */
 export const asProblem = (why: unknown): Problem => (why instanceof Problem ? why : new Problem(0, String(why)));

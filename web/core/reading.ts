@@ -18,9 +18,9 @@ export const LOADING: Loaded<never> = { data: undefined, problem: undefined, loa
 
 const AT_MOST_EVERY_MS = 400; // however many events come
 const VIEWS_FOLLOW_MS = 1000; // views are built a moment after the events, so they are read once more
-const PARTIAL_EVERY_MS = 2000; // the return of a shard need not bring an event
+const PARTIAL_EVERY_MS = 2000; // a shard may return without causing an event, so partial data is polled
 
-/** It says nothing about the data, unlike "not found" or "forbidden". */
+/** Whether the read failed without saying anything about the data. "Not found" and "forbidden" are valid answers, not failures. */
 const isFailure = ({ status, isTransient }: Problem) => isTransient || status === 429 || status >= 500;
 
 export class Reading<T> implements Source {
@@ -29,7 +29,7 @@ export class Reading<T> implements Source {
   private answered = 0;
   private askedAt = Date.now();
   private confirmedAt = Date.now();
-  private hasChanged = false; // since the last periodic read, which covers views that lag longer
+  private hasChanged = false; // set by a change, and cleared by the next periodic read, which catches views that lag for longer
   private missing: readonly number[] = [];
   private retry: ReturnType<typeof setTimeout> | undefined;
   private late: ReturnType<typeof setTimeout> | undefined;
@@ -55,7 +55,7 @@ export class Reading<T> implements Source {
     if (!this.end.aborted) this.reads.call();
   }
 
-  /** Something has happened that may have changed the data. */
+  /** Reloads the data, because something has happened that may have changed it. */
   changed(): void {
     this.again();
     this.awaitViews();
@@ -81,8 +81,8 @@ export class Reading<T> implements Source {
 
   tick(): void {
     const { problem } = this.shown.peek();
-    const isRefused = problem?.status === 401 || problem?.status === 403; // until somebody signs in
-    if (this.answered < this.asked || isRefused) return;
+    const isRejected = problem?.status === 401 || problem?.status === 403; // polling stops until a user signs in
+    if (this.answered < this.asked || isRejected) return;
     const isPartial = this.missing.length > 0;
     const isFollowed = this.isFollowed() && !problem && !isPartial;
     const everyMs = isPartial ? Math.min(PARTIAL_EVERY_MS, heartbeatMs) : heartbeatMs;

@@ -4,7 +4,7 @@ import { signal } from "@preact/signals";
 import { prefix } from "./site";
 
 interface Place {
-  /** "console/trace/order/11": without slashes around it. */
+  /** The path below /ui/, without leading and trailing slashes: "console/trace/order/11". */
   readonly path: string;
   readonly query: URLSearchParams;
 }
@@ -18,7 +18,7 @@ function placeNow(): Place {
 
 export const place = signal(typeof location === "undefined" ? { path: "", query: new URLSearchParams() } : placeNow());
 
-/** The address of a page: href("console/books"). */
+/** The address of a page: href("console/invariants"). */
 export const href = (path: string) => root + path;
 
 /** Navigates to a page. `replace` replaces the current entry of the browser's history. */

@@ -1,39 +1,39 @@
-// Reads and creates rows. The node lists them in a plain array with numbers, or as HAL, where a row's number is in its link.
+// Reads and creates rows. The node lists them in a plain array with ids, or as HAL, where a row's id is in its link.
 
 import { read, request, withQuery } from "./node";
 
-export interface Numbered {
+export interface WithId {
   readonly id: number;
 }
 
 /** A row of a collection that the page knows only from its declaration. */
-export type AnyRow = Numbered & Readonly<Record<string, unknown>>;
+export type AnyRow = WithId & Readonly<Record<string, unknown>>;
 
 interface Linked {
   readonly _links?: { readonly self?: { readonly href?: string } };
 }
 
-/** A row with its number. */
-export function numbered<T extends object>(row: T): T & Numbered {
-  const own = (row as Partial<Numbered>).id;
+/** Returns the row with an `id`. A HAL row has no such field, so the id is taken from its self link. */
+export function withId<T extends object>(row: T): T & WithId {
+  const own = (row as Partial<WithId>).id;
   const link = (row as Linked)._links?.self?.href ?? "";
   return { ...row, id: own ?? Number(link.slice(link.lastIndexOf("/") + 1)) };
 }
 
-/** The rows of a collection's page or of a finder's answer, each with its number. */
-export function rowsOf<T extends Numbered>(answer: unknown): readonly T[] {
-  if (Array.isArray(answer)) return answer.map(numbered) as T[];
+/** The rows of a collection's page or of a finder's answer, each with its id. */
+export function rowsOf<T extends WithId>(answer: unknown): readonly T[] {
+  if (Array.isArray(answer)) return answer.map(withId) as T[];
   const embedded = (answer as { _embedded?: Readonly<Record<string, readonly object[]>> })._embedded ?? {};
-  return Object.values(embedded).flat().map(numbered) as unknown as T[];
+  return Object.values(embedded).flat().map(withId) as unknown as T[];
 }
 
 /** Creates a row in a collection: "/orders". */
 export const create = async <T extends object>(path: string, body: object, waitS?: number) =>
-  numbered(await request<T>("POST", path, { body, waitS }));
+  withId(await request<T>("POST", path, { body, waitS }));
 
 export interface Found<T> {
   readonly rows: readonly T[];
-  /** Includes rows that were not read. If the node gave no count, one more than were read. */
+  /** The number of matching rows, including those that were not read. If the node gave no count, the number of rows read plus one. */
   readonly total: number;
 }
 
@@ -50,7 +50,7 @@ export const positionOf = (answer: unknown, link: "next" | "prev"): string | und
   (answer as Paged)._links?.[link]?.href.match(/[?&]((?:cursor|page)=[^&]+)/)?.[1];
 
 /** Reads a list to its end, or up to `pagesMax` pages. */
-export async function readPages<T extends Numbered>(
+export async function readPages<T extends WithId>(
   path: string,
   signal: AbortSignal,
   pagesMax = Number.POSITIVE_INFINITY,
@@ -70,5 +70,5 @@ export async function readPages<T extends Numbered>(
 }
 
 /** Reads all rows. Only for collections that are inherently small. */
-export const readAll = async <T extends Numbered>(path: string, signal: AbortSignal): Promise<readonly T[]> =>
+export const readAll = async <T extends WithId>(path: string, signal: AbortSignal): Promise<readonly T[]> =>
   (await readPages<T>(path, signal)).rows;

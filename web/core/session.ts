@@ -2,8 +2,8 @@
 
 import { batch, signal } from "@preact/signals";
 import type { components } from "../schema";
-import { actAs, forgetIntents } from "./intents";
 import { read, request, sleep, unauthorized } from "./node";
+import { actAs, discardPendingRequests } from "./pending_requests";
 import { prefix } from "./site";
 
 type Session = components["schemas"]["session"];
@@ -19,7 +19,7 @@ export const signInNeeded = signal<Session | undefined>(undefined);
 /** Incremented on every sign-in, even by the same user. */
 export const signIns = signal(0);
 
-/** Equal for two tokens of one person with the same rights. */
+/** A text that identifies the user. It is equal for two tokens of one person with the same rights. */
 export const identityOf = (one: Session | undefined) => JSON.stringify([one?.asks, one?.name, one?.roles, one?.own]);
 
 let changes = 0; // invalidates responses requested before a sign-in or sign-out
@@ -32,7 +32,7 @@ function take(next: Session, hasSignedOut = false): void {
     if (!isNobody && before && (isOther || signInNeeded.peek())) signIns.value = signIns.peek() + 1;
     signInNeeded.value = isNobody ? next : undefined;
     if (!isOther || (isNobody && before?.signedIn && !hasSignedOut)) return;
-    if (before?.signedIn) forgetIntents(); // never resend another user's requests
+    if (before?.signedIn) discardPendingRequests(); // never resend another user's requests
     actAs(identityOf(next));
     session.value = next;
   });
@@ -50,7 +50,7 @@ export async function loadSession(): Promise<Session> {
   return answer;
 }
 
-/** Asks until the node answers. */
+/** Loads the session, and retries each second until the node responds. */
 export async function awaitSession(): Promise<void> {
   while (!(await loadSession().catch(() => undefined))) await sleep(1000);
 }
@@ -68,17 +68,17 @@ export async function signOut(): Promise<void> {
   tabs().postMessage(next);
 }
 
-/** Tabs sign in and out together, and a request that is refused with 401 makes the page ask who is signed in. */
+/** Keeps the session current: all tabs sign in and out together, and a response with 401 causes the session to be reloaded. */
 export function watchSession(): void {
   tabs().onmessage = ({ data }: MessageEvent<Session>) => change(data, !data.signedIn);
   unauthorized.subscribe(() => {
-    if (session.peek()?.asks && !signInNeeded.peek()) loadSession().catch(() => undefined); // the frame asks again
+    if (session.peek()?.asks && !signInNeeded.peek()) loadSession().catch(() => undefined); // the frame's polling retries
   });
-  // A sign-in at the issuer ends with a page load, in any tab.
+  // A sign-in at the identity provider ends with a page load, which may be in any tab. That tab notifies the others.
   void awaitSession().then(() => session.peek()?.signedIn && tabs().postMessage(session.peek()));
 }
 
-/** Whether a page for one of these roles is worth showing. Managers may do everything with the data, operators everything with the node. */
+/** Whether the user has one of these roles. Always true on a node without sign-in. Pages use it to hide what the node would reject. */
 export function hasRole(...roles: readonly string[]): boolean {
   const now = session.value;
   return now?.asks === false || roles.some(role => now?.roles?.includes(role));

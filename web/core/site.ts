@@ -14,14 +14,14 @@ export const systemName = written.system ?? "";
 /** The modules that the program has. */
 export const moduleNames = written.modules?.split(" ") ?? [];
 
-/** By shard. A shard that belongs to no microservice has no name. */
+/** The name of each shard's microservice, indexed by shard. A shard that belongs to no microservice has no name. */
 export const microserviceNames = written.microservices?.split(",") ?? [];
 
-/** The codes that the node takes as a currency. */
+/** The currency codes that the node accepts. */
 export const currencyCodes = written.currencies?.split(" ") ?? [];
 
 /** Days and months follow the node's time zone, not the user's. */
 export const nodeTimeZone = written.timeZone || "UTC";
 
-/** The constant http.sseHeartbeatMs. */
+/** The value of http.sseHeartbeatMs. */
 export const heartbeatMs = Number(written.heartbeatMs || 15_000);

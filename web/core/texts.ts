@@ -15,7 +15,7 @@ export function texts<Name extends string>(all: Readonly<Record<Name, readonly [
 }
 
 /**
- * Korean for English texts of the system's declaration. pages.ts fills it. The console does not import pages.ts, because the systems'
- * styles would then be bundled before its own, and could not override them.
+ * The Korean translations of the English texts in the system's declaration. pages.ts fills this object. The console cannot import pages.ts
+ * instead, because the systems' styles would then be bundled before the console's styles, and could not override them.
  */
 export const declaredInKorean: Record<string, string> = {};

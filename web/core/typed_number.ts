@@ -2,7 +2,7 @@
 
 const withGroups = (mark: string) => `[1-9]\\d{0,2}(?:${mark}\\d{3})+`;
 
-// The whole part, and the digits after the decimal mark.
+// The accepted ways to write a number. Each pattern captures the whole part, and the digits after the decimal mark.
 const spellings = [
   /^(\d*)(?:[.,](\d*))?$/,
   new RegExp(`^(${withGroups(",")})(?:\\.(\\d+))?$`),
@@ -10,12 +10,12 @@ const spellings = [
   new RegExp(`^(${withGroups(" ")})(?:[.,](\\d+))?$`),
 ];
 
-/** "unclear": it may be thousands or a fraction. "tooExact": it has too many digits after the decimal mark. */
+/** Why a number was rejected. "unclear": its comma may separate thousands or decimals. "tooExact": it has too many decimal places. */
 export type Misspelling = "notANumber" | "unclear" | "tooExact";
 
 /**
- * A point or a comma is the decimal mark: "3.50", "3,50". Thousands may be grouped: "1,234.50", "1.234,50". "4,500" is 4500 where only whole
- * numbers are taken; elsewhere it is not guessed.
+ * A point or a comma is the decimal mark: "3.50", "3,50". Thousands may be grouped: "1,234.50", "1.234,50". "4,500" means 4500 in a field
+ * for whole numbers. In a field with decimals it is ambiguous, and is rejected as "unclear".
  */
 export function parseNumber(typed: string, decimalsMax: number): number | Misspelling {
   const [, sign = "", text = ""] =

@@ -8,7 +8,7 @@ import { AIMED_MS } from "./places";
 import { say } from "./texts";
 
 const SEEN_MS = 800; // the time to see a result and press again; a slow double click takes 500
-let pressedAt = Number.NEGATIVE_INFINITY; // or when its result was shown
+let pressedAt = Number.NEGATIVE_INFINITY; // the time of the last press of any button, or of its result once that is shown
 
 const restMs = () => SEEN_MS - (performance.now() - pressedAt);
 
@@ -20,7 +20,7 @@ interface Once {
   readonly run: (act: () => Promise<unknown>) => Promise<void>;
 }
 
-/** One press is one intent. A second press is ignored until the user could have seen the first result. */
+/** Runs an action once for each press. A second press is ignored until the user could have seen the result of the first. */
 export function useOnce(): Once {
   // A button that appears right after a press may be under the pointer, so it is briefly inactive too.
   const [state, setState] = useState<"ready" | "busy" | "done">(() => (restMs() > 0 ? "done" : "ready"));
@@ -87,7 +87,7 @@ export function Act({ children, onAct, done, kind, disabled = false, title }: Ac
 interface SureProps extends Omit<ActProps, "kind" | "title"> {
   /** "Drop 3 for good?" */
   readonly question: string;
-  /** The safe answer, where "Cancel" could be taken for the act: "Keep it". */
+  /** The label of the button that declines, such as "Keep it". Use it where "Cancel" could be mistaken for the action itself. */
   readonly keep?: string;
   /** The consequences, in one sentence. */
   readonly costs?: string;
@@ -103,7 +103,7 @@ export function Sure({ children, question, keep, costs, kind = "danger", onAct, 
   useEffect(() => {
     if (!asks) return;
     cancel.current?.focus(); // the safe answer: pressing Enter twice does no harm
-    const seen = setTimeout(setWasSeen, AIMED_MS, true); // nor does a double tap that lands on the confirmation
+    const seen = setTimeout(setWasSeen, AIMED_MS, true); // a double tap that lands on the confirmation does no harm either
     return () => {
       clearTimeout(seen);
       setWasSeen(false);
@@ -133,7 +133,7 @@ export function Sure({ children, question, keep, costs, kind = "danger", onAct, 
   );
 }
 
-const BYTE_ORDER_MARK = "\ufeff"; // without it Excel reads UTF-8 as something else
+const BYTE_ORDER_MARK = "\ufeff"; // without this mark, Excel reads UTF-8 in another encoding
 
 // A spreadsheet follows the user's locale, also where the pages are not translated into its language.
 const decimalSign = () => ((0.5).toLocaleString(navigator.language).includes(",") ? "comma" : "point");
@@ -142,7 +142,7 @@ interface CsvFile {
   /** "/orders", or a finder with its values, without page and size. */
   readonly path: string;
   readonly name: string;
-  /** A list of the rows, such as "lines": the file has one line for each of its items. */
+  /** The name of a list field, such as "lines". If set, the file has one line for each item of that list, instead of one for each row. */
   readonly items?: string;
 }
 

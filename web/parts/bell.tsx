@@ -25,7 +25,7 @@ function switchBell(): void {
   localStorage.setItem("crema.bell", isBellOn.value ? "on" : "off");
 }
 
-/** To be called when the page is touched. */
+/** Enables sound. Call it from a user gesture, because browsers reject it otherwise. */
 async function allowBell(): Promise<void> {
   audio ??= new AudioContext();
   await audio.resume();
@@ -48,11 +48,11 @@ function ring(sound: Sound): void {
   for (const [i, hertz] of sounds[sound].entries()) strike(audio, hertz, audio.currentTime + 0.25 * i);
 }
 
-/** `ordered`, `canceled`: types of the context's events. */
+/** `ordered` and `canceled` name the event types of the context that ring the two sounds. */
 interface Props extends Readonly<Record<Sound, string>> {
   readonly title: string;
   readonly context: string;
-  /** The number on a card, where that is not the row's. */
+  /** Returns the number that a card shows, if that differs from the row's id. */
   readonly numberOf?: (id: unknown) => number | undefined;
   /** Whether an `ordered` event puts a card on the board. By default, each does. */
   readonly isWork?: (event: NodeEvent) => boolean;

@@ -1,5 +1,5 @@
-// A work board with one column per status; one tap advances a card. A narrow screen shows one column at a time. Cards do not move under a finger
-// (places.ts): one that has left a column leaves a blank placeholder for a moment.
+// A work board with one column per status; one tap advances a card. A narrow screen shows one column at a time. Cards do not shift while
+// the user is tapping (places.ts): a card that has left a column leaves a placeholder for a moment.
 
 import type { Signal } from "@preact/signals";
 import type { ComponentChildren, RefObject } from "preact";
@@ -7,14 +7,14 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { number } from "../core/format";
 import { anyEventOf, type Loaded, useLoaded } from "../core/live";
 import { request } from "../core/node";
-import { type Found, type Numbered, numbered, readPages } from "../core/rows";
+import { type Found, readPages, type WithId, withId } from "../core/rows";
 import { Act } from "./act";
 import { held, inOrder, isFirm, isInOrder, mayMove, type Place, type Touch } from "./places";
 import { Empty, Shown } from "./shown";
 import { say } from "./texts";
 import "./board.css";
 
-interface Work extends Numbered {
+interface Work extends WithId {
   readonly status: string;
 }
 
@@ -23,13 +23,13 @@ export function withMoved<T extends Work>(status: string, { rows, total }: Found
   const isElsewhere = (id: number) => moved.some(row => row.id === id && row.status !== status);
   const stay = rows.filter(({ id }) => !isElsewhere(id));
   const come = moved.filter(row => row.status === status && !rows.some(({ id }) => id === row.id));
-  // The node sorts by time. Until the next load, a moved row is positioned by its number.
+  // The node sorts by time. Until the next load, a moved row is positioned by its id.
   const all = [...stay];
   for (const row of come) all.splice(all.map(({ id }) => id < row.id).lastIndexOf(true) + 1, 0, row);
   return { rows: all, total: total - (rows.length - stay.length) + come.length };
 }
 
-/** Each status has its own request, so a row that moves meanwhile may be in two answers. It stays in the later status. */
+/** Each status is loaded by its own request, so a row that moves meanwhile may be in two responses. The row is kept in the later status. */
 export const withoutDuplicates = <T extends Work>(columns: readonly Found<T>[]): Found<T>[] =>
   columns.map(({ rows, total }, at) => {
     const later = new Set(columns.slice(at + 1).flatMap(column => column.rows.map(({ id }) => id)));
@@ -43,7 +43,7 @@ export interface BoardRows<T extends Work> {
   readonly readAgain: () => void;
   /** Returns a function that moves a row to this status. */
   readonly moveTo: (status: T["status"]) => (row: T) => Promise<void>;
-  /** Likewise, by one of the row's actions. */
+  /** Returns a function that moves a row by calling this action of the row. */
   readonly moveBy: (action: string) => (row: T) => Promise<void>;
   /** Reads further rows of each status. */
   readonly readMore: () => void;
@@ -70,7 +70,7 @@ export function useBoardRows<T extends Work>(
   const { data } = loaded.value;
   const ahead = moved.filter(({ at }) => !data || at > data.askedAt).map(({ row }) => row);
   const noteMoved = (answer: T) => {
-    const row = numbered(answer);
+    const row = withId(answer);
     const at = performance.now();
     setMoved(now => [...now.filter(other => other.row.id !== row.id && at - other.at < 60_000), { row, at }]);
     readAgain();
@@ -115,7 +115,7 @@ export interface Column<T> extends Found<T> {
 
 const TICK_MS = 200;
 
-/** When the board was touched last. */
+/** Tracks when the board was last touched, and whether a finger is still down. */
 function useTouch(board: RefObject<HTMLElement | null>): RefObject<Touch> {
   const touch = useRef<Touch>({ at: Number.NEGATIVE_INFINITY, isDown: false });
   useEffect(() => {
@@ -134,7 +134,7 @@ function useTouch(board: RefObject<HTMLElement | null>): RefObject<Touch> {
   return touch;
 }
 
-function usePlaces<T extends Numbered>(
+function usePlaces<T extends WithId>(
   rows: readonly T[],
   isOwn: (id: number) => boolean,
   touch: RefObject<Touch>,
@@ -156,19 +156,19 @@ function usePlaces<T extends Numbered>(
 
 interface CardProps<T> extends Pick<Column<T>, "move" | "back"> {
   readonly place: Place<T>;
-  /** Its last step was made here. */
+  /** True if the card was last moved by the user of this page, and not from another device. */
   readonly isOwn: boolean;
   readonly setOwn: (own: boolean) => void;
   readonly children: (row: T) => ComponentChildren;
 }
 
-function Card<T extends Numbered>({ place, move, back, isOwn, setOwn, children }: CardProps<T>) {
+function Card<T extends WithId>({ place, move, back, isOwn, setOwn, children }: CardProps<T>) {
   const { row, leftAt } = place;
   const what = <span class="what">{children(row)}</span>;
   const disabled = !isFirm(place, performance.now());
   if (!move) return <div class="ended">{what}</div>;
   const go = () => {
-    setOwn(true); // before the card disappears, since keyboard use does not hold it in place
+    setOwn(true); // set before the card disappears, because keyboard use does not keep the card in place as a touch does
     return move.act(row);
   };
   return (
@@ -199,7 +199,7 @@ interface CardsProps<T> extends Column<T> {
   readonly children: (row: T) => ComponentChildren;
 }
 
-function Cards<T extends Numbered>({ rows, total, empty, move, back, touch, onMore, children }: CardsProps<T>) {
+function Cards<T extends WithId>({ rows, total, empty, move, back, touch, onMore, children }: CardsProps<T>) {
   const [movedHere, setMovedHere] = useState<ReadonlySet<number>>(new Set());
   const isOwn = (id: number) => movedHere.has(id);
   const setOwn = (id: number) => (own: boolean) =>

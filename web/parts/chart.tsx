@@ -1,4 +1,4 @@
-// A time series chart. uPlot draws them on a canvas, which is fast even with many points.
+// A time series chart. uPlot draws it on a canvas, which is fast even with many points.
 
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";

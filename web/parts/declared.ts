@@ -1,4 +1,4 @@
-// The declaration of the system that the node serves, for pages that are made from it.
+// Loads the declaration of the system that the node serves, for pages that are generated from the declaration.
 
 import { type Declaration, type Document, readDeclaration } from "../core/declaration";
 import { type Loaded, useLoaded } from "../core/live";

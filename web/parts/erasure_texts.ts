@@ -3,7 +3,7 @@ import { texts } from "../core/texts";
 export const say = texts({
   title: ["Forget a person", "개인정보 삭제"],
   about: [
-    "Enter only what identifies this person: everybody who matches any field is erased. Amounts stay.",
+    "Enter only values that identify this person. The personal data of everybody who matches any field is erased. Amounts of money are kept.",
     "이 사람만 가리키는 정보를 입력하세요. 하나라도 일치하는 사람의 개인정보는 모두 삭제되고 금액은 남습니다.",
   ],
   noFields: ["This system declares no personal data.", "이 시스템에는 개인정보로 선언된 필드가 없습니다."],

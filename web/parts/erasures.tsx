@@ -1,4 +1,4 @@
-// A manager has a person forgotten, and follows the progress.
+// The form in which a manager requests the erasure of a person's data, and the list that shows the progress of each erasure.
 
 import { useState } from "preact/hooks";
 import { exactTime, parseTime } from "../core/format";

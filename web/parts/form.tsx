@@ -1,5 +1,5 @@
-// A form whose fields are declared: by a page, or by a JSON Schema of the node (core/declaration/declaration.ts). Limits are checked first; local and
-// server errors are shown at their fields.
+// A form whose fields are declared by a page, or by a JSON Schema of the node (core/declaration.ts). The form checks the fields' limits
+// before it sends anything. Its own errors and those of the node are shown at their fields.
 //
 // When editing a row, untouched fields follow its live values, so `value` may change at any time.
 
@@ -21,10 +21,13 @@ export interface Field extends Limits {
   readonly required?: boolean;
   readonly value?: Value | undefined;
   readonly choices?: readonly { readonly value: string; readonly label: string }[] | undefined;
-  /** Texts to choose from; others may be typed, too. */
+  /** Texts that the input suggests. The user may type any other text, too. */
   readonly suggestions?: readonly string[];
   readonly hint?: string | undefined;
-  /** In place of the usual input. It has a hidden input of this name, which gets the event "put" when the form sets its value. */
+  /**
+   * A component that replaces the usual input. It must contain a hidden input with the field's name, which receives the event "put" when
+   * the form sets the value.
+   */
   readonly control?: ComponentChildren;
   /** Formats a control's value for display. */
   readonly inWords?: (value: Value) => string;
@@ -35,7 +38,7 @@ export type Values = Record<string, string | number | boolean>;
 interface Props {
   readonly fields: readonly Field[];
   readonly send: string;
-  /** `edits`: what was changed since the form showed it. A Conflict is shown at its fields. */
+  /** `edits` lists the fields that the user has changed. If the function throws a Conflict, the form shows the conflict at its fields. */
   readonly onSend: (values: Values, edits: readonly Edit[]) => Promise<unknown>;
   readonly children?: ComponentChildren;
   /** Empties the form after it was sent. */
@@ -46,7 +49,7 @@ const DECIMALS_MAX = 6; // the node's precision
 
 const decimalsOf = ({ step = 1 }: Limits) => (step === "any" ? DECIMALS_MAX : Math.round(-Math.log10(step)));
 
-/** The number that was typed, or what is wrong with it. */
+/** Returns the number that was typed, or an error message if the text is not a valid number within the limits. */
 export function numberIn(typed: string, limits: Limits): number | string {
   const { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY } = limits;
   const decimals = decimalsOf(limits);
@@ -58,10 +61,10 @@ export function numberIn(typed: string, limits: Limits): number | string {
   return value > max ? say("atMost", { max: number(max, decimals) }) : value;
 }
 
-/** A touch keypad for numbers has no minus sign. */
+/** Chooses the touch keyboard. Numeric keypads have no minus sign, so a field that may be negative gets the text keyboard. */
 const keysFor = (field: Field) => ((field.min ?? -1) < 0 ? "text" : decimalsOf(field) > 0 ? "decimal" : "numeric");
 
-/** An invalid number is represented by its error message. */
+/** Reads the values of the form. An invalid number is represented by its error message. */
 function valuesOf(form: HTMLFormElement, fields: readonly Field[]): Values {
   const values: Values = {};
   for (const field of fields) {
@@ -82,13 +85,13 @@ const inputTypes: Partial<Record<Field["kind"], string>> = {
   dateTime: "datetime-local",
 };
 
-function Input({ field, id, refused }: { field: Field; id: string; refused: string | undefined }) {
-  const about = refused || field.hint ? `${id}-about` : undefined;
+function Input({ field, id, rejected }: { field: Field; id: string; rejected: string | undefined }) {
+  const about = rejected || field.hint ? `${id}-about` : undefined;
   const common = {
     id,
     name: field.name,
     required: field.required,
-    "aria-invalid": refused !== undefined,
+    "aria-invalid": rejected !== undefined,
     "aria-describedby": about,
   };
   if (field.kind === "choice")
@@ -177,7 +180,7 @@ function useEdited(fields: readonly Field[]) {
   };
 }
 
-/** "lines" of "lines[2].qty". */
+/** The first segment of a field's path: "lines" for "lines[2].qty". */
 const outermost = (path = "") => path.replace(/[.[].*/, "");
 
 interface MeanwhileProps {
@@ -188,7 +191,7 @@ interface MeanwhileProps {
 
 /** Shows both values of a conflicting field, and how to resolve it. */
 const Meanwhile = ({ found: { theirs, mine }, text = value => String(value ?? "–"), onTake }: MeanwhileProps) => (
-  <p class="refused" role="alert">
+  <p class="rejected" role="alert">
     {say("meanwhile", { theirs: text(theirs), mine: text(mine) })}{" "}
     <button type="button" onClick={onTake}>
       {say("takeTheirs", { theirs: text(theirs) })}
@@ -200,16 +203,16 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
   const id = useId();
   const { isBusy, isReady, run } = useOnce();
   const edited = useEdited(fields);
-  const [refusal, setRefusal] = useState<{ field: string; reason: string }>();
+  const [rejection, setRejection] = useState<{ field: string; reason: string }>();
   const [meanwhile, setMeanwhile] = useState<readonly Both[]>([]);
   // On a narrow screen, the field may be far above the button.
   useLayoutEffect(() => {
-    edited.form.current?.querySelector(".refused")?.parentElement?.scrollIntoView({ block: "nearest" });
-  }, [refusal, meanwhile]);
+    edited.form.current?.querySelector(".rejected")?.parentElement?.scrollIntoView({ block: "nearest" });
+  }, [rejection, meanwhile]);
   const sendOnce = async (form: HTMLFormElement) => {
     const values = valuesOf(form, fields);
     const wrong = fields.find(({ name, kind }) => kind === "number" && typeof values[name] === "string");
-    setRefusal(wrong && { field: wrong.name, reason: String(values[wrong.name]) });
+    setRejection(wrong && { field: wrong.name, reason: String(values[wrong.name]) });
     setMeanwhile([]);
     if (wrong) return;
     try {
@@ -221,7 +224,7 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
         edited.see(why);
         setMeanwhile(why.fields);
       } else if (why instanceof Problem && fields.some(field => field.name === outermost(why.field)))
-        setRefusal({ field: outermost(why.field), reason: reasonOf(why) });
+        setRejection({ field: outermost(why.field), reason: reasonOf(why) });
       else notifyFailure(why);
     }
   };
@@ -237,16 +240,16 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
   return (
     <form ref={edited.form} onSubmit={submit} onInput={edited.onInput}>
       {fields.map(field => {
-        const refused = refusal?.field === field.name ? refusal.reason : undefined;
+        const rejected = rejection?.field === field.name ? rejection.reason : undefined;
         const found = meanwhile.find(({ name }) => name === field.name);
         const inputId = `${id}-${field.name}`;
         return (
           <div class={field.kind === "yesNo" ? "field yesNo" : "field"} key={field.name}>
             {field.control ? <span aria-hidden="true">{field.label}</span> : <label for={inputId}>{field.label}</label>}
-            {field.control ?? <Input field={field} id={inputId} refused={refused} />}
-            {(refused || field.hint) && (
-              <small id={`${inputId}-about`} class={refused ? "refused" : ""}>
-                {refused ?? field.hint}
+            {field.control ?? <Input field={field} id={inputId} rejected={rejected} />}
+            {(rejected || field.hint) && (
+              <small id={`${inputId}-about`} class={rejected ? "rejected" : ""}>
+                {rejected ?? field.hint}
               </small>
             )}
             {found && <Meanwhile found={found} text={field.inWords} onTake={() => takeTheirs(field, found)} />}
@@ -270,7 +273,7 @@ interface EditProps<R> {
   readonly method?: "PATCH" | "PUT";
   /** Builds the body if it needs more than the edits. */
   readonly bodyOf?: (edits: readonly Edit[], now: R, values: Values) => object;
-  /** A status transition, which is sent even without edits. */
+  /** True if the form makes a status transition, which is sent even if no field was edited. */
   readonly isStep?: boolean;
   readonly onSaved?: () => void;
 }

@@ -78,7 +78,7 @@ function Choices({ children }: { children?: ComponentChildren }) {
   );
 }
 
-// The frame has a source of its own, so that a page without data also learns that the node is gone or the sign-in has expired.
+// The frame watches the session, so that even a page without data notices that the node is unreachable or the sign-in has expired.
 function OutOfDate({ hasPage }: { hasPage: boolean }) {
   const isSignedIn = !signInNeeded.value;
   const after = isSignedIn && hasRole("manager") ? { after: { when: () => false } } : {};
@@ -94,7 +94,7 @@ function OutOfDate({ hasPage }: { hasPage: boolean }) {
 
 interface NavigationProps {
   readonly brand: string;
-  /** The system's, then the console's. None while no page is shown. */
+  /** The system's menu, followed by the console's menu. Empty while no page is shown. */
   readonly menus: readonly Menu[];
 }
 
@@ -183,7 +183,7 @@ interface Props extends NavigationProps {
 }
 
 export function Frame({ kind, children, ...navigation }: Props) {
-  // The link leaves the address as it is: the fragment may be a key.
+  // The skip link must not change the address, because the URL fragment may hold a key that the page needs.
   const skip = (event: Event) => {
     event.preventDefault();
     document.querySelector("main")?.focus();

@@ -6,7 +6,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/ho
 import type { NodeEvent } from "../core/events";
 import { type Loaded, type Options, useLoaded } from "../core/live";
 import { read, withQuery } from "../core/node";
-import { type Numbered, rowsOf } from "../core/rows";
+import { rowsOf, type WithId } from "../core/rows";
 import { hasRole } from "../core/session";
 import { Act } from "./act";
 import { Empty, Shown } from "./shown";
@@ -16,9 +16,9 @@ const PAGE_SIZE = 50;
 
 /**
  * Merges a reloaded first page. Older rows stay if there is no gap. Optimistically added rows stay until the node returns them. The node's
- * order is kept: with shards, a higher number may be older.
+ * order is kept: with shards, a higher id may be older.
  */
-export function withNewest<T extends Numbered>(
+export function withNewest<T extends WithId>(
   known: readonly T[],
   newest: readonly T[],
   ahead: ReadonlySet<number> = new Set(),
@@ -35,7 +35,7 @@ export function withNewest<T extends Numbered>(
 
 export interface Rows<T> {
   readonly rows: readonly T[];
-  /** The newest page: whether it loads or failed. */
+  /** The state of the newest page, which tells whether that page is loading or has failed. */
   readonly newest: Signal<Loaded<unknown>>;
   readonly isComplete: boolean;
   readonly readMore: () => Promise<void>;
@@ -44,10 +44,10 @@ export interface Rows<T> {
   readonly reload: () => void;
 }
 
-/** The rows of a collection or finder; `path` undefined: none yet. */
-export function useRows<T extends Numbered>(path: string | undefined, options: Options = {}): Rows<T> {
+/** Loads the rows of a collection or finder. Nothing is loaded while `path` is undefined. */
+export function useRows<T extends WithId>(path: string | undefined, options: Options = {}): Rows<T> {
   const pages = path && withQuery(path, `sort=created,desc&size=${PAGE_SIZE}`);
-  const [newest, reload] = useLoaded<unknown>(pages && `${pages}&page=0`, options); // a numbered page is never short
+  const [newest, reload] = useLoaded<unknown>(pages && `${pages}&page=0`, options); // with `page`, only the last page is short
   const known = useMemo(() => signal<readonly T[]>([]), [path]);
   const oldest = useMemo(() => signal<number | undefined>(undefined), [path]);
   const ahead = useRef<ReadonlySet<number>>(new Set());
@@ -62,7 +62,7 @@ export function useRows<T extends Numbered>(path: string | undefined, options: O
     if (rows.length < PAGE_SIZE) oldest.value = rows.at(-1)?.id;
   }, [data, known, oldest]);
 
-  // Rows below the newest page change, too, but seldom: they are read once a heartbeat.
+  // Rows beyond the newest page change only seldom, so they are reloaded once per heartbeat, and not after each event.
   const readOlder = async (all: string, end: AbortSignal) => {
     const older = new Set(
       known
@@ -132,8 +132,8 @@ interface Follow<T> {
 }
 
 /**
- * A user who may not read all events follows the newest row in progress. Its events omit the effects in other contexts, so the rows are
- * also polled until none is in progress.
+ * A user who may not read all events follows the stream of the newest row in progress. That stream omits the effects in other contexts, so
+ * the rows are also polled until no row is in progress.
  */
 function optionsOf<T>({ when }: Follow<T>, open: string | undefined): Omit<Options, "read"> {
   if (hasRole("manager")) return { after: { when } };
@@ -146,14 +146,14 @@ function useOpen<T>({ underWay }: Follow<T>, rows: readonly T[], setOpen: (path:
 }
 
 /** A user's own rows, kept current even without access to the full event stream. */
-export function useOwnRows<T extends Numbered>(path: string | undefined, follow: Follow<T>): Rows<T> {
+export function useOwnRows<T extends WithId>(path: string | undefined, follow: Follow<T>): Rows<T> {
   const [open, setOpen] = useState<string>();
   const all = useRows<T>(path, optionsOf(follow, open));
   useOpen(follow, all.rows, setOpen);
   return all;
 }
 
-/** One of them: "/wallets/12". */
+/** Like useOwnRows(), for a single row such as "/wallets/12". */
 export function useOwnRow<T>(path: string, follow: Follow<T>): [Signal<Loaded<T>>, () => void] {
   const [open, setOpen] = useState<string>();
   const [loaded, readAgain] = useLoaded<T>(path, optionsOf(follow, open));
@@ -188,12 +188,12 @@ interface CardsProps<T> {
   readonly of: Rows<T>;
   /** The text for an empty list. */
   readonly empty: string;
-  /** A link to where the first row is made. */
+  /** A link to the page on which the user can create the first row. It is shown while the list is empty. */
   readonly next?: ComponentChildren;
   readonly children: (row: T) => ComponentChildren;
 }
 
-export function Cards<T extends Numbered>({ of, empty, next, children }: CardsProps<T>) {
+export function Cards<T extends WithId>({ of, empty, next, children }: CardsProps<T>) {
   return (
     <List of={of} empty={<Empty>{next ? [empty, " ", next] : empty}</Empty>}>
       <ul class="cards">

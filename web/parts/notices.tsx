@@ -1,15 +1,15 @@
-// Toast messages for successes and errors, in the user's language (the node speaks English only). Screen readers read them out.
+// Toast messages for successes and errors, in the user's language (the node's own messages are in English). Screen readers read them out.
 
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { doneLate, waiting } from "../core/intents";
 import { changesWithPendingShards, Problem, resumeChanges } from "../core/node";
+import { doneLate, waiting } from "../core/pending_requests";
 import { language } from "../core/preferences";
 import type { Outcome } from "../core/problem";
 import { microserviceNames } from "../core/site";
-import { refusedInKorean, say } from "./texts";
+import { rejectedInKorean, say } from "./texts";
 
-// The messages for intents with an unknown outcome (core/intents.ts).
+// The messages for requests that are no longer retried although their outcome is unknown (core/pending_requests.ts).
 const openEnds: Readonly<Record<string, "letGo" | "givenUp" | "interrupted">> = {
   "let-go": "letGo",
   "given-up": "givenUp",
@@ -25,11 +25,11 @@ export function reasonOf({ kind = "", message, missingShards }: Problem): string
   if (missingShards.length > 0) return say("unavailable", { names: namesOfShards(missingShards) });
   const end = openEnds[kind];
   if (end) return say(end);
-  const own = language.value === "ko" ? refusedInKorean[kind] : undefined;
+  const own = language.value === "ko" ? rejectedInKorean[kind] : undefined;
   return own ? `${own} (${message})` : message || say("noAnswer");
 }
 
-/** A change that did not succeed, in a page's own words. */
+/** An error for a change that did not succeed, with a message that the page has written itself. */
 export class Unsuccessful extends Error {
   constructor(
     message: string,
@@ -48,7 +48,9 @@ export function failureOf(why: unknown): { text: string; outcome: Outcome } {
   return { text: isBare ? `${say("outcomeUnknown")} (${message || status})` : reasonOf(why), outcome };
 }
 
-/** Awaits a request. `reasons` maps problem kinds to messages: {conflict: "Somebody was faster."}. */
+/**
+ * Awaits a request, and replaces the message of a rejection. `reasons` maps problem kinds to messages: {conflict: "The seat is taken."}.
+ */
 export async function explained<T>(asked: Promise<T>, reasons: Readonly<Record<string, string>>): Promise<T> {
   try {
     return await asked;
@@ -83,7 +85,7 @@ export function notifyFailure(why: unknown): void {
   notify(text, outcome);
 }
 
-/** `hasPage`: the user is signed in, or need not be. */
+/** Shows the toasts. `hasPage` is true once the user is signed in, or if no sign-in is required. */
 export function Notices({ hasPage }: { hasPage: boolean }) {
   return (
     <div class="notices" role="status" aria-live="polite">

@@ -1,7 +1,7 @@
 // Keeps a live list stable while it is being tapped. A removed row leaves a placeholder, and new rows are appended. The list is sorted
 // again after a short time without touches.
 
-import type { Numbered } from "../core/rows";
+import type { WithId } from "../core/rows";
 
 export interface Place<T> {
   readonly row: T;
@@ -20,10 +20,10 @@ export interface Touch {
   readonly isDown: boolean;
 }
 
-const idOf = <T extends Numbered>({ row }: Place<T>) => row.id;
+const idOf = <T extends WithId>({ row }: Place<T>) => row.id;
 
 /** Updates the rows without changing their positions. */
-export function held<T extends Numbered>(
+export function held<T extends WithId>(
   before: readonly Place<T>[],
   rows: readonly T[],
   now: number,
@@ -39,7 +39,7 @@ export function held<T extends Numbered>(
 }
 
 /** The rows in order, without placeholders. */
-export function inOrder<T extends Numbered>(
+export function inOrder<T extends WithId>(
   before: readonly Place<T>[],
   rows: readonly T[],
   now: number,
@@ -52,11 +52,11 @@ export function inOrder<T extends Numbered>(
   });
 }
 
-export const isInOrder = <T extends Numbered>(places: readonly Place<T>[], rows: readonly T[]): boolean =>
+export const isInOrder = <T extends WithId>(places: readonly Place<T>[], rows: readonly T[]): boolean =>
   places.length === rows.length && places.every(({ row, leftAt }, i) => leftAt === undefined && row.id === rows[i]?.id);
 
-/** `isOwn`: the rows whose last step was made here. */
-export function mayMove<T extends Numbered>(
+/** Whether the list may be reordered now. `isOwn` tells whether the user of this page has moved a row. */
+export function mayMove<T extends WithId>(
   places: readonly Place<T>[],
   isOwn: (id: number) => boolean,
   touch: Touch,

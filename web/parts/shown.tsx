@@ -25,7 +25,7 @@ function AskManagementToken() {
   );
 }
 
-/** What went wrong, and what to do next. */
+/** Shows why a read failed, and offers a retry. */
 export function Failure({ problem, onRetry }: { problem: Problem; onRetry?: (() => void) | undefined }) {
   if (problem.status === 401 && session.value?.asks === false) return <AskManagementToken />;
   const words: Record<number, string> = { 0: say("nobodyAnswers"), 401: say("notYours"), 404: say("notFound") };

@@ -4,14 +4,17 @@ import type { ComponentType } from "preact";
 
 /** The properties that each slot passes. */
 export interface SlotProps {
-  /** Above the books. */
-  readonly books: { readonly names: readonly string[] };
-  /** Below the ways to read as a consumer group. */
+  /** Above the invariants. */
+  readonly invariants: { readonly names: readonly string[] };
+  /** Below the instructions for reading as a consumer group. */
   readonly consumers: object;
-  /** For a manager: open items, disputes and payouts. `orderPath`: the page of an order. `onlyIfOpen`: empty without open items. */
-  readonly providerBook: {
+  /**
+   * Shows a manager the open items, disputes and payouts. `orderPath` returns the path of an order's page. With `onlyIfOpen`, the slot
+   * stays empty unless there are open items.
+   */
+  readonly providerLedger: {
     readonly timeZone?: string;
-    readonly orderPath?: (number: number) => string;
+    readonly orderPath?: (id: number) => string;
     readonly onlyIfOpen?: boolean;
   };
   /** Among the ways to sign in. `isOnlyWay`: the node accepts no tokens, and the page has no other content. */
@@ -20,7 +23,7 @@ export interface SlotProps {
 
 export type Slots = { readonly [Name in keyof SlotProps]?: ComponentType<SlotProps[Name]> };
 
-/** pages.ts fills it, as it does declaredInKorean. */
+/** The components that modules provide for slots. pages.ts fills this list, for the reason given at declaredInKorean (core/texts.ts). */
 export const filledSlots: Slots[] = [];
 
 export function Slot<Name extends keyof SlotProps>({ name, props }: { name: Name; props: SlotProps[Name] }) {

@@ -18,7 +18,7 @@ interface Heading {
   readonly class?: string;
 }
 
-/** For a table that draws its rows itself. */
+/** The header row, for a table that renders its other rows itself. */
 export function Head({ of }: { of: readonly (Heading | string)[] }) {
   const headings = of.map((one): Heading => (typeof one === "string" ? { title: one } : one));
   return (

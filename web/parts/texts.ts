@@ -107,8 +107,8 @@ export const say = texts({
   open: ["Open", "열기"],
 });
 
-/** Why a request was refused, by the kind of problem. The node itself says it in English, and with details. */
-export const refusedInKorean: Readonly<Record<string, string>> = {
+/** The Korean message for each kind of problem. The node's own message, which is in English and has the details, is appended. */
+export const rejectedInKorean: Readonly<Record<string, string>> = {
   "malformed-body": "요청을 읽을 수 없습니다.",
   "bad-parameter": "검색 조건이 올바르지 않습니다.",
   unauthorized: "로그인이 필요합니다.",
@@ -120,7 +120,7 @@ export const refusedInKorean: Readonly<Record<string, string>> = {
   "invalid-field": "값이 올바르지 않습니다.",
   "too-many-requests": "요청이 너무 많습니다. 잠시 후 다시 시도하세요.",
   internal: "서버에 문제가 생겼습니다.",
-  "partner-failed": "처리 중 일부가 실패하여 모두 되돌렸습니다. 다시 시도하세요.",
+  "participant-failed": "처리 중 일부가 실패하여 모두 되돌렸습니다. 다시 시도하세요.",
   overloaded: "지금은 너무 바쁩니다. 잠시 후 다시 시도하세요.",
   stopped: "이 기능은 지금 중지되어 있습니다. 나중에 다시 시도하세요.",
   "being-built": "데이터를 준비하고 있습니다. 잠시 후 다시 시도하세요.",

@@ -8,12 +8,12 @@ import { say } from "./texts";
 
 export type Tone = "good" | "busy" | "bad" | "plain";
 
-/** A state in one word, with a colour that is never the only sign of it. */
+/** Shows a state as one word. The colour only supports the word, so no information depends on colour alone. */
 export function Badge({ tone = "plain", children }: { tone?: Tone; children: string | number }) {
   return <span class={`badge ${tone}`}>{children}</span>;
 }
 
-/** The time, in steps of ten seconds. */
+/** The current time, updated every ten seconds while the tab is visible. */
 export const now = signal(new Date());
 const go = () => {
   if (!document.hidden) now.value = new Date();
@@ -59,7 +59,7 @@ export function Copied({ text }: { text: string }) {
 
 export type Fact = readonly [name: string, value: ComponentChildren];
 
-/** Values by their names. One without a value is left out. */
+/** A list of named values. Entries without a value are omitted. */
 export function Facts({ of, class: kind }: { of: readonly Fact[]; class?: string }) {
   const known = of.filter(([, value]) => value);
   return (

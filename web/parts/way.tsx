@@ -5,7 +5,7 @@ import { say } from "./texts";
 
 export interface Step {
   readonly label: string;
-  /** "off": it ended here, and goes no further. */
+  /** "off" means that the workflow ended at this step, for example because it was canceled. */
   readonly state: "done" | "now" | "next" | "off";
 }
 

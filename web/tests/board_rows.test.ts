@@ -18,7 +18,7 @@ test("a row that the node tells of already does not count twice", () => {
   assert.deepEqual([ids(found.rows), found.total], [[2], 1]);
 });
 
-test("a new row with a low number stays behind older ones", () =>
+test("a new row with a low id stays behind older ones", () =>
   assert.deepEqual(ids(withMoved("new", { rows: [row(90, "new"), row(1, "new")], total: 2 }, []).rows), [90, 1]));
 
 test("a row that moved between two requests is in one column", () => {

@@ -16,7 +16,7 @@ test("a condition leads to the box or the page of its subject, also where a node
       condition("DiskFull", "drink"),
       condition("DiskFull"),
       condition("NoLeader", "shard 2"),
-      condition("BookBroken", "drinks"),
+      condition("InvariantViolated", "drinks"),
       condition("OfALaterVersion", "drink"),
     ].map(one => linkOf(one)?.[0]),
     [
@@ -24,7 +24,7 @@ test("a condition leads to the box or the page of its subject, also where a node
       "/ui/console?node=drink",
       "/ui/console?system",
       "/ui/console?system",
-      "/ui/console/books",
+      "/ui/console/invariants",
       undefined,
     ],
   ));

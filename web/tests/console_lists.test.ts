@@ -22,9 +22,9 @@ test("events stand newest first, each once, and not too many", () => {
   window.add({ events: [event(5), event(6)], skipped: 0 }, 0);
   window.add({ events: [event(6), event(7)], skipped: 0 }, 100);
   window.addPast([event(3), event(4), event(5)]);
-  assert.deepEqual(offsets(window.look(200).events), [7, 6, 5, 4, 3]);
+  assert.deepEqual(offsets(window.snapshot(200).events), [7, 6, 5, 4, 3]);
   window.add({ events: Array.from({ length: 1000 }, (_, i) => event(8 + i)), skipped: 0 }, 200);
-  const { events } = window.look(200);
+  const { events } = window.snapshot(200);
   assert.equal(events.length, 150);
   assert.equal(events[0]?.offset, 1007);
 });
@@ -35,24 +35,24 @@ test("while it is paused it stands still, and counts what is missed", () => {
   window.pause();
   window.add({ events: [event(90)], skipped: 88 }, 100);
   window.pause(); // somebody opens an event meanwhile
-  assert.deepEqual([offsets(window.look(100).events), window.look(100).missed], [[1], 89]);
+  assert.deepEqual([offsets(window.snapshot(100).events), window.snapshot(100).missed], [[1], 89]);
   window.goOn();
-  assert.deepEqual(offsets(window.look(100).events), [90, 1]);
+  assert.deepEqual(offsets(window.snapshot(100).events), [90, 1]);
 });
 
 test("it is a sample only while events were left out lately", () => {
   const window = new EventWindow();
   window.add({ events: [event(1)], skipped: 29 }, 0);
-  assert.deepEqual([window.look(100).isSample, window.look(100).perSecond], [true, 10]);
-  assert.deepEqual([window.look(4000).isSample, window.look(4000).perSecond], [false, 0]);
+  assert.deepEqual([window.snapshot(100).isSample, window.snapshot(100).perSecond], [true, 10]);
+  assert.deepEqual([window.snapshot(4000).isSample, window.snapshot(4000).perSecond], [false, 0]);
 });
 
 test("of a flood only the newest are shown, and all of them again while it is paused", () => {
   const window = new EventWindow();
   window.add({ events: Array.from({ length: 100 }, (_, i) => event(1 + i)), skipped: 900 }, 0);
-  assert.deepEqual([window.look(100).events.length, window.look(100).events[0]?.offset], [30, 100]);
+  assert.deepEqual([window.snapshot(100).events.length, window.snapshot(100).events[0]?.offset], [30, 100]);
   window.pause();
-  assert.equal(window.look(100).events.length, 100);
+  assert.equal(window.snapshot(100).events.length, 100);
 });
 
 test("a history tells what each event changed", () => {

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Conflict, save } from "../core/edits";
 import { read } from "../core/node";
-import { type Answer, answering, refusal } from "./fake_node";
+import { type Answer, answering, rejection } from "./fake_node";
 
 const toast = (stock: number, price: number, version: number) => ({ status: 200, version, body: { stock, price } });
-const stale = refusal(412, "stale");
+const stale = rejection(412, "stale");
 
 async function change(price: number, ...answers: Answer[]) {
   answering(toast(100, 5, 1));

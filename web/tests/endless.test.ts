@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { numbered, rowsOf } from "../core/rows";
+import { rowsOf, withId } from "../core/rows";
 import { isInView, withNewest } from "../parts/lists";
 
 const rows = (...ids: number[]) => ids.map(id => ({ id, text: "old" }));
@@ -13,7 +13,7 @@ test("the newest page replaces its rows, and older ones stay", () => {
   assert.deepEqual(now.map(({ text }) => text).join(" "), "new new new old old old");
 });
 
-test("the order is the node's, whatever the numbers are", () =>
+test("the order is the node's, whatever the ids are", () =>
   assert.deepEqual(idsOf(withNewest(rows(4, 90, 1, 87), fresh(7, 4, 90), new Set(), 3)), [7, 4, 90, 1, 87]));
 
 test("a row that went is gone", () =>
@@ -32,9 +32,9 @@ test("what came into view while the browser was busy is in view", () => {
   assert.ok(!isInView([{ isIntersecting: true }, { isIntersecting: false }]));
 });
 
-test("a row's number is its own, or that of its link", () => {
+test("a row's id is its own, or that of its link", () => {
   const linked = { qty: 2, _links: { self: { href: "http://127.0.0.1:8080/cafeteria/orders/17" } } };
-  assert.equal(numbered(linked).id, 17);
+  assert.equal(withId(linked).id, 17);
   assert.deepEqual(idsOf(rowsOf({ _embedded: { orders: [linked] } })), [17]);
   assert.deepEqual(idsOf(rowsOf([{ id: 3 }, { id: 2 }])), [3, 2]);
   assert.deepEqual(rowsOf({}), []);

@@ -7,7 +7,7 @@ const batch = (first: number, count: number) =>
   readLines(Array.from({ length: count }, (_, i) => JSON.stringify({ offset: first + i })));
 
 function look(window: EventWindow, now: number) {
-  const { events, isSample } = window.look(now);
+  const { events, isSample } = window.snapshot(now);
   return { newest: events[0]?.offset, rows: events.length, isSample };
 }
 
@@ -21,7 +21,7 @@ test("batches of 100 events are read whole, and the newest 150 are shown", () =>
 test("a larger batch is shown as a sample of its newest events for three seconds, and all of them are counted", () => {
   const window = new EventWindow();
   window.add(batch(1, 101), 0);
-  assert.equal(window.look(0).perSecond, 101 / 3);
+  assert.equal(window.snapshot(0).perSecond, 101 / 3);
   assert.deepEqual(look(window, 2999), { newest: 101, rows: 30, isSample: true });
   assert.deepEqual(look(window, 3000), { newest: 101, rows: 100, isSample: false });
 });

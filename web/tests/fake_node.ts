@@ -37,7 +37,7 @@ export function answering(...answers: readonly Answer[]): readonly Asked[] {
   return asked;
 }
 
-export const refusal = (status: number, kind: string, outcome = "not-done") => ({
+export const rejection = (status: number, kind: string, outcome = "not-done") => ({
   status,
   body: { type: `/problems/${kind}`, detail: kind, outcome },
 });

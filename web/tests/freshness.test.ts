@@ -7,7 +7,7 @@ import { Problem, read } from "../core/node";
 import { LOADING, type Loaded, Reading } from "../core/reading";
 import { loadSession, session, signInNeeded, signIns, signInWithToken } from "../core/session";
 import { heartbeatMs } from "../core/site";
-import { answering, refusal } from "./fake_node";
+import { answering, rejection } from "./fake_node";
 
 async function until(holds: () => boolean): Promise<void> {
   for (const deadline = performance.now() + 10_000; !holds(); await new Promise(resolve => setTimeout(resolve, 5)))
@@ -85,10 +85,10 @@ test("a silent stream is opened anew at its place; if it stays silent, the page 
   assert.equal(node.asked.length, 3);
 });
 
-test("a stream that was refused is opened again after a sign-in", async t => {
+test("a stream that was rejected is opened again after a sign-in", async t => {
   const node = streaming(401);
   const states = following(t);
-  await until(() => states.at(-1) === "refused");
+  await until(() => states.at(-1) === "rejected");
   node.status = 200;
   ++signIns.value;
   await until(() => states.at(-1) === "open");
@@ -136,7 +136,7 @@ test("an expired sign-in keeps the page's person until somebody signs in", async
   const kim = { asks: true, signedIn: true, name: "kim", roles: ["barista"] };
   answering(
     { status: 200, body: kim },
-    refusal(401, "unauthorized"),
+    rejection(401, "unauthorized"),
     { status: 200, body: { asks: true, signedIn: false } },
     { status: 200, body: kim },
   );

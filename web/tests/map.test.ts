@@ -60,7 +60,7 @@ test("asks have no rate after a restart, or when a shard comes back", () => {
   const counts = (atMs: number, passed: number, isPartial = false): AskCounts => ({
     atMs,
     isPartial,
-    circuitBreakers: { sale: { total: { passed, refused: 1 } } as Bulkhead },
+    circuitBreakers: { sale: { total: { passed, rejected: 1 } } as Bulkhead },
   });
   assert.deepEqual(askRates(counts(1000, 10), counts(3000, 16)), { sale: 3 });
   assert.deepEqual(askRates(counts(1000, 10), counts(3000, 2)), {});

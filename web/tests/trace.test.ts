@@ -42,7 +42,7 @@ test("each step stands behind its cause, at a place that stays", () => {
   assert.deepEqual(periodOf([]), { from: 0, to: 0 });
 });
 
-test("partners answer before their caller decides, and others are told afterwards", () => {
+test("participants answer before their caller decides, and others are told afterwards", () => {
   const { participants, lines } = sequenceOf(steps);
   assert.deepEqual(participants, ["", "order", "payment", "drink", "customercenter"]);
   const name = (at: number) => participants[at];

@@ -17,7 +17,7 @@ test("thousands may be grouped", () => {
   check(0, { "4,500": 4500, "4 500": 4500, "4500": 4500 });
 });
 
-test("what can be read in two ways, or in none, is refused", () => {
+test("what can be read in two ways, or in none, is rejected", () => {
   check(2, {
     "4,500": "unclear",
     "4.500": "tooExact",

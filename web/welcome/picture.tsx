@@ -1,7 +1,7 @@
 // An animated causal tree of the actors that an order involved.
 
 import { useEffect, useState } from "preact/hooks";
-import { contextOf, numberOf, type Placed, type Step, type Tree, withAllThatFollowed } from "../console/trace/steps";
+import { contextOf, idOf, type Placed, type Step, type Tree, withAllThatFollowed } from "../console/trace/steps";
 import { duration } from "../core/format";
 import { say } from "./texts";
 import "./picture.css";
@@ -16,11 +16,11 @@ interface Scene {
 
 const causeOf = (place: string) => place.slice(0, place.lastIndexOf("."));
 
-/** `steps` are in causal order. The actors of one chain become durable in one commit, after its last ask. */
+/** `steps` are in causal order. The actors of one transaction become durable in one commit, after its last ask. */
 export function scenesOf(steps: readonly Placed[]): ReadonlyMap<string, Scene> {
   const at = new Map<string, Step>(steps.map(({ place, step }) => [place, step]));
-  const askers = new Map<string, string>(); // position → the root of its chain of asks
-  const last = new Map<string, number>(); // the last that was asked in that chain
+  const askers = new Map<string, string>(); // position → the coordinator of its transaction
+  const last = new Map<string, number>(); // the last that was asked in that transaction
   steps.forEach(({ step, place }, i) => {
     const asker = step.cause === "ask" ? (askers.get(causeOf(place)) ?? place) : place;
     askers.set(place, asker);
@@ -62,7 +62,7 @@ function Actor({ step, place, scenes }: { step: Step; place: string; scenes: Rea
       <div class={`actor ${step.state}`}>
         <small class="how">{say(step.cause)}</small>
         <strong>
-          {contextOf(step.aggregate)} {numberOf(step.aggregate) && <small>#{numberOf(step.aggregate)}</small>}
+          {contextOf(step.aggregate)} {idOf(step.aggregate) && <small>#{idOf(step.aggregate)}</small>}
         </strong>
         {hasMark("crash") && hasMark("restart") && <small class="bad">{say("restarted")}</small>}
         {step.events?.map(name => (

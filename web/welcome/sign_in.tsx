@@ -17,7 +17,7 @@ async function signIn({ token }: Values): Promise<void> {
     await signInWithToken(String(token).trim());
   } catch (why) {
     if (!(why instanceof Problem) || why.isTransient) throw why;
-    throw new Problem(why.status, say("tokenRefused", { why: why.message }), "token");
+    throw new Problem(why.status, say("tokenRejected", { why: why.message }), "token");
   }
 }
 
@@ -30,7 +30,7 @@ export function SignIn() {
     );
   const { path, query: asked } = place.value; // return to this page after the sign-in
   const query = new URLSearchParams(asked);
-  const wasRefused = query.get("signIn") === "refused";
+  const wasRejected = query.get("signIn") === "rejected";
   query.delete("signIn");
   const here = `/ui/${path}${query.size > 0 ? `?${query}` : ""}`;
   const hasIssuer = signInNeeded.value?.issuer === true;
@@ -39,9 +39,9 @@ export function SignIn() {
     <div class="sign-in card">
       <h1>{say(hasExpired ? "expired" : "signIn")}</h1>
       <p role={hasExpired ? "alert" : undefined}>{say(hasExpired ? "expiredWhy" : "signInWhy")}</p>
-      {wasRefused && (
+      {wasRejected && (
         <p class="bad" role="alert">
-          {say("signInRefused")}
+          {say("signInRejected")}
         </p>
       )}
       {hasIssuer && (

@@ -12,7 +12,7 @@ export const say = texts({
     "이 시스템은 실제 주문을 받도록 설정되어 있어, 이 페이지에서는 예시 주문을 하지 않습니다.",
   ],
 
-  made: ["Done. It has the number {id}.", "완료되었습니다. 번호는 {id}번입니다."],
+  made: ["Done. It has the id {id}.", "완료되었습니다. 번호는 {id}번입니다."],
   happened: ["Behind the scenes", "그 뒤에서 일어난 일"],
   happenedSoon: [
     "The messages between the actors, and when each step reached the disk, will appear here.",
@@ -78,8 +78,8 @@ export const say = texts({
     "This page gets no new data. Sign in again to continue.",
     "이 페이지는 새 데이터를 받지 못합니다. 계속하려면 다시 로그인하세요.",
   ],
-  signInRefused: [
-    "You are not signed in: it took longer than ten minutes, or access was denied. Try again.",
+  signInRejected: [
+    "You are not signed in: the sign-in took longer than ten minutes, or access was denied. Try again.",
     "로그인하지 못했습니다. 10분이 넘게 걸렸거나 들어올 권한이 없습니다. 다시 시도하세요.",
   ],
   signInAt: ["Sign in", "로그인"],
@@ -92,5 +92,5 @@ export const say = texts({
     "On the machine where the node runs, in the directory with its keys:",
     "노드가 실행 중인 컴퓨터의 키가 있는 폴더에서 실행하세요.",
   ],
-  tokenRefused: ["This token was rejected: {why}", "이 토큰은 사용할 수 없습니다: {why}"],
+  tokenRejected: ["This token was rejected: {why}", "이 토큰은 사용할 수 없습니다: {why}"],
 });

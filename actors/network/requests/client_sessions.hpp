@@ -1,7 +1,10 @@
-// A node's replies to the requests of one kind that other nodes have sent. Used to deduplicate these requests.
+// Deduplicates the requests of one kind that other nodes send to this node, by remembering this node's replies.
 //
-// An idempotency key covers only what was carried out. Without this table, the second copy of a refused command could be carried out after
-// its refusal. Source: Ongaro, "Consensus: Bridging Theory and Practice", section 6.3. Pure; the owner locks.
+// An idempotency key is not enough for that, because a key is stored only with a command that was executed. Without this table, a second
+// copy of a rejected command could be executed after the client has seen the rejection. Source: Ongaro, "Consensus: Bridging Theory and
+// Practice", section 6.3.
+//
+// The class does no I/O, and is not thread-safe: its owner, the shard_route, holds a lock.
 #pragma once
 
 #include <algorithm>
@@ -18,10 +21,12 @@ class client_sessions {
  public:
   struct arrival {
     bool is_new = false;
-    std::optional<request_envelope> reply;  ///< to a duplicate; none: it is being handled, or its sender no longer waits for it
+    /// The stored reply, if the request is a duplicate. A duplicate has no reply if the request is still being handled, or if its sender no
+    /// longer waits for it.
+    std::optional<request_envelope> reply;
   };
 
-  /// Also drops the replies that the sender no longer waits for.
+  /// Registers an arriving request, and returns whether it is new. Also drops the stored replies that the sender no longer waits for.
   arrival receive(const request_origin& request) {
     auto& s = sessions_[request.session];
     s.oldest_open = std::max(s.oldest_open, request.oldest_open);
@@ -34,7 +39,8 @@ class client_sessions {
     return {true, std::nullopt};
   }
 
-  /// Keeps the reply for duplicates. A read is executed again instead, because its response may be large.
+  /// Stores the reply, so that duplicates of the request get it too. The reply to a read is not stored, because it may be large; a
+  /// duplicate of a read is executed again.
   void complete(const request_envelope& reply) {
     const auto s = sessions_.find(reply.header.session);
     if (s == sessions_.end()) return;
@@ -55,7 +61,8 @@ class client_sessions {
     return all;
   }
 
-  /// No leader takes a keyed request of an earlier term, so its reply is not needed any more.
+  /// Call this when a new Raft term begins. Forgets the requests of earlier terms that rely on an idempotency key (repetition::keyed). No
+  /// leader accepts a request of an earlier term, so their stored replies are no longer needed.
   void begin_term(std::uint64_t term) {
     for (auto& [id, s] : sessions_)
       std::erase_if(s.requests,
@@ -64,12 +71,12 @@ class client_sessions {
 
  private:
   struct known_request {
-    request_origin latest;  // attempt
+    request_origin latest;  // the latest attempt of the request
     std::optional<request_envelope> reply;
   };
   struct session {
     std::uint64_t oldest_open = 0;
-    std::map<std::uint64_t, known_request> requests;  // by number
+    std::map<std::uint64_t, known_request> requests;  // by the request's number
   };
   std::map<std::uint64_t, session> sessions_;
 };

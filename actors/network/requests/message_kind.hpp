@@ -1,6 +1,6 @@
-// The kinds of message in the request layer, and what a message type declares.
+// The kinds of message in the request layer.
 //
-// Each kind has exactly one type:
+// Each kind has exactly one C++ type, which declares these members:
 //
 //   struct watermark_request {
 //     static constexpr auto kind = message_kind::watermark;
@@ -10,8 +10,8 @@
 //     static watermark_request decode(std::string_view bytes);  // throws decode_error
 //   };
 //
-// A request may also have `response decode_response(std::string_view) const`, if decoding needs more than the bytes, and
-// `bool is_abandoned() const`, if its caller can go away while it waits for a leader.
+// A request type may also declare `response decode_response(std::string_view) const`, if decoding the response needs more than the bytes.
+// It may declare `bool is_abandoned() const`, if its caller can stop waiting while the shard has no leader.
 #pragma once
 
 #include <cstddef>
@@ -19,9 +19,9 @@
 
 namespace crema::actors {
 
-/// FROZEN: docs/formats/peer-protocol.md.
+/// The values are FROZEN, because they are sent between nodes: see docs/formats/peer-protocol.md.
 enum class message_kind : std::uint8_t {
-  // From a node
+  // Sent by a node
   command,
   operator_read,
   operator_change,
@@ -29,8 +29,8 @@ enum class message_kind : std::uint8_t {
   read_index,
   watermark,
   fault,
-  stop_notice,
-  // From the actors of a shard
+  shutdown_notice,
+  // Sent by the actors of a shard
   deliver_messages,
   asks,
   ask_replies,
@@ -43,19 +43,20 @@ enum class message_kind : std::uint8_t {
   share_erasure,
   greet,
   read_lost_records,
-  count  ///< not a kind
+  count  ///< the number of kinds; not a kind itself
 };
 inline constexpr auto message_kind_count = static_cast<std::size_t>(message_kind::count);
 
-/// What the layer must do so that a request may be sent again (docs/adr/0082). FROZEN.
+/// What the request layer must do to make it safe to send a request again (docs/adr/0082). The values are FROZEN.
 enum class repetition : std::uint8_t {
-  /// Nothing. Every copy reaches the handler, which may also ignore a request.
+  /// Repeating the request is harmless. Every copy reaches the handler, and the handler may also ignore a request.
   idempotent,
-  /// The request only reads, but at a cost. Copies are dropped until the handler has responded or declined.
+  /// The request only reads, but is expensive. Further copies are dropped until the handler has responded or declined.
   single_flight,
-  /// The request changes state. The leader of one term handles it once. A later leader gets it again, and recognizes it by a key.
+  /// The request changes state. The leader of one term handles the request once. A later leader gets the request again, and recognizes it
+  /// by its idempotency key.
   keyed,
-  /// The request changes state, and has no key. It goes to another process only if it is proven not to be executed.
+  /// The request changes state, and has no idempotency key. It is sent to another process only if it has certainly not been executed.
   at_most_once,
 };
 

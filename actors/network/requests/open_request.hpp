@@ -1,4 +1,4 @@
-// A request from the moment it is made until its response or its failure, and the options that its caller has.
+// The state of a request from the moment when it is made until it gets a response or fails, and the options that its caller can set.
 #pragma once
 
 #include <chrono>
@@ -16,14 +16,14 @@
 
 namespace crema::actors {
 
-/// Who is to handle a request. A shard's number converts to its leader.
+/// The node that is to handle a request. A shard id converts implicitly to a destination, and then means the leader of that shard.
 struct destination {
   enum class role : std::uint8_t { leader, replica, node };
 
   destination(shard_id of) : shard(of) {}  // NOLINT(google-explicit-constructor): the usual destination
-  /// This node while it has a replica, and otherwise the leader.
+  /// Addresses this node if it has a replica of the shard, and otherwise the shard's leader.
   static destination replica_of(shard_id shard) { return {shard, role::replica, {}}; }
-  /// That node's handler for the shard. A call fails as soon as the node cannot be reached.
+  /// Addresses the named node's handler for the shard. A call to this destination fails as soon as the node cannot be reached.
   static destination on_node(shard_id shard, std::string name) { return {shard, role::node, std::move(name)}; }
 
   shard_id shard = 0;
@@ -34,52 +34,63 @@ struct destination {
   destination(shard_id of, role r, std::string name) : shard(of), as(r), node(std::move(name)) {}
 };
 
-/// What a read has left at least, when the restart of its shard's leader ends or is no longer awaited.
+/// While a shard's leader restarts, the deadline of a call with the option `follows_availability` keeps being extended. The call then has
+/// at least this much time left when the wait for the restart ends.
 inline constexpr std::chrono::milliseconds answer_after_restart_within{1000};
 
 struct call_options {
-  /// It does not end a change that a handler in this process has taken, because that handler will respond.
+  /// The time after which the call fails. There is one exception: a request that changes state does not time out while a handler in this
+  /// process is working on it, because that handler will certainly respond.
   std::chrono::milliseconds time_limit{0};
-  /// A shorter limit that applies while no node has the request.
+  /// An optional shorter limit, which applies while the request has not been sent to any node, for example because there is no leader.
   std::optional<std::chrono::milliseconds> leader_wait_max = {};
-  /// The call fails as soon as the shard is down, and does not expire while the shard restarts (docs/adr/0156).
+  /// If true, the call fails at once if the shard is known to be down. During a planned restart of the shard, the call waits, and does not
+  /// time out (docs/adr/0156).
   bool follows_availability = false;
-  /// Nagle's algorithm: while another node has such a call, later ones wait for its response or the next tick, and then leave together.
+  /// If true, calls are batched as in Nagle's algorithm: while one batched call to another node is unanswered, later calls wait for its
+  /// response or for the next tick, and are then sent together.
   bool is_batched = false;
-  /// Of a keyed request: the message has a key of its own, so it can be repeated after an attempt in this process, too.
+  /// Applies only to requests with repetition::keyed. True if the message already has an idempotency key, so that it can safely be sent
+  /// again even after a handler in this process has attempted it.
   bool has_key = false;
 };
 
-/// Why a call has no response.
+/// Why a call got no response.
 struct call_failure {
   enum class reason : std::uint8_t {
     timed_out,
     unavailable,  ///< the shard is down, or the caller's endpoint is closed
-    lost,         ///< the node cannot be reached or has given the request up, and no other node may get it
-    abandoned     ///< its caller has gone
+    /// The node cannot be reached or has declined the request, and the request must not be sent to another node.
+    lost,
+    abandoned  ///< the caller has stopped waiting
   };
   reason why = reason::unavailable;
-  completion progress = completion::not_done;  ///< of all attempts together
-  std::string node = {};                       ///< that had the request at the end; empty: none had it
+  completion progress = completion::not_done;  ///< whether any attempt may have executed the request
+  std::string node = {};                       ///< the node that had the request when the call failed; empty if no node had it
 };
 
 template <class Response>
-struct call_result {
-  Response* response = nullptr;  ///< valid during the callback, which may move from it; null: see `failure`
+struct request_result {
+  /// Null if the call failed; `failure` then says why. The pointer is valid only during the callback, which may move from it.
+  Response* response = nullptr;
   call_failure failure = {};
-  completion earlier = completion::not_done;  ///< of the copies of the request before the last one
+  completion earlier = completion::not_done;  ///< whether an earlier copy of the request may have been executed
 };
 
-/// Lets the actors of a shard mark each message that they transmit, and check the mark of each that they receive. That covers requests,
-/// their copies and their responses, also within one process. Both functions run on any thread, and may use the layer.
+/// Lets a shard attach a stamp (a few bytes, such as the shard's epoch) to each message that it sends, and check the stamp of each message
+/// that it receives. This applies to requests and responses, even within one process. Both functions may run on any thread, and may use the
+/// request layer.
 struct stamp_guard {
-  /// Nothing: the message is not transmitted now. A request stays open.
+  /// Returns the stamp (the bytes that the receiver checks) for an outgoing message. If it returns nullopt, the message is not sent now; a
+  /// request stays open, and is tried again.
   std::function<std::optional<std::string>(shard_id to, message_kind)> stamp;
-  /// False: the message is dropped. A request stays open.
+  /// Checks the stamp (the bytes that the sending shard has attached) of an incoming message. If it returns false, the message is dropped;
+  /// a request stays open, and is tried again.
   std::function<bool(shard_id from, message_kind, std::string_view stamp)> admit;
 };
 
-/// The part of a request_endpoint that its requests, handlers and responders share. They work only from inside `gate`.
+/// The part of a request_endpoint that its requests, handlers and responders share. Each of them must enter `gate` before it does any work,
+/// so that closing the endpoint can wait for them.
 struct endpoint_state {
   endpoint_state(shard_id of, stamp_guard g) : shard(of), guard(std::move(g)) {}
 
@@ -88,20 +99,22 @@ struct endpoint_state {
   process::lifetime_guard gate;
 };
 
-/// request_endpoint derives the typed request from it. Once it is open, the lock of its shard_route protects its fields.
+/// The base class of the typed requests in request_endpoint. Once the request is open, the mutex of its shard_route protects its fields.
 struct open_request {
   static constexpr auto never = std::numeric_limits<std::int64_t>::max();
 
   struct attempt {
-    std::uint64_t number = 0;  ///< 0: there has been none
-    bool is_open = false;      ///< the node may still reply
+    std::uint64_t number = 0;  ///< counts the attempts from 1; 0 before the first attempt
+    bool is_open = false;      ///< true while the node may still reply
     bool is_local = false;
     std::string node = {};
     std::uint64_t term = 0;
-    std::uint64_t session = 0;  ///< of that node; 0: not known yet, and it declines an at_most_once request
-    std::uint64_t copies = 0;   ///< that may have arrived
-    std::int64_t sent_ms = 0;   ///< the last copy
-    bool is_lost = false;       ///< the next tick sends another copy
+    /// The session id of the receiving node, which changes at each start of that node. It is 0 while the id is not known. The node then
+    /// declines a request with repetition::at_most_once, and reports its id.
+    std::uint64_t session = 0;
+    std::uint64_t copies = 0;  ///< how many transmissions of this attempt may have reached the node
+    std::int64_t sent_ms = 0;  ///< when the last copy was sent
+    bool is_lost = false;      ///< true if the connection has failed, so that the next tick must send the request again
   };
 
   open_request(std::shared_ptr<endpoint_state> by, destination where, message_kind k, repetition r)
@@ -114,7 +127,7 @@ struct open_request {
   /// Throws decode_error.
   virtual std::shared_ptr<void> decode_response(std::string_view bytes) const = 0;
 
-  // Whoever removes the request from its route calls one of these three. Each destroys the callback.
+  // The code that removes the request from its route must call exactly one of the next three functions. Each of them destroys the callback.
   virtual void complete(void* response) = 0;
   virtual void fail(call_failure failure) = 0;
   virtual void drop() noexcept = 0;
@@ -123,14 +136,16 @@ struct open_request {
   const destination to;
   const message_kind kind;
   const repetition repeats;
-  std::optional<call_options> call;  ///< nothing: it is repeated until it is answered
+  /// Empty if the request has no time limit, and is repeated until it is answered.
+  std::optional<call_options> call;
   bool is_poll = false;
   std::string purpose;
 
   std::uint64_t number = 0;
-  std::int64_t since_ms = 0;  ///< of a poll, in the future at first
+  /// When the request was made. A poll is sent only after a pause, so for a poll this is the time at which the pause ends.
+  std::int64_t since_ms = 0;
   std::int64_t deadline_ms = never;
-  completion progress = completion::not_done;  ///< of the attempts that have ended
+  completion progress = completion::not_done;  ///< whether an attempt that has ended may have executed the request
   bool needs_key = false;
   attempt latest;
 };

@@ -1,9 +1,10 @@
-// A user's access to the request layer. It owns the user's handlers and open requests, which end with it.
+// The interface through which a component uses the request layer. The endpoint owns the component's handlers and open requests, and ends
+// them when it is closed or destroyed.
 //
-// Handlers and callbacks run on any thread: the caller's, the transport's or the host's. They must not block or throw. They may run before
-// the call that causes them has returned, so a caller must not hold a lock that they take.
+// Handlers and callbacks may run on any thread: that of the caller, of the transport or of the shard's host. They must not block or throw.
+// They may run before the call that causes them has returned, so a caller must not hold a lock that a handler or callback takes.
 //
-// Thread-safe, except that one thread registers the handlers and closes the endpoint. The layer must outlive it.
+// Thread-safe, except that a single thread must register the handlers and close the endpoint. The request layer must outlive the endpoint.
 #pragma once
 
 #include <memory>
@@ -22,16 +23,16 @@ namespace crema::actors {
 
 class request_endpoint {
  public:
-  /// `shard`: the shard for which it handles requests, and which the receivers of its own requests see as their sender.
+  /// `shard` is the shard whose requests this endpoint handles. The receivers of this endpoint's requests see that shard as the sender.
   request_endpoint(request_layer& layer, shard_id shard, stamp_guard guard = {})
       : layer_(layer), state_(std::make_shared<endpoint_state>(shard, std::move(guard))) {}
   request_endpoint(const request_endpoint&) = delete;
   request_endpoint& operator=(const request_endpoint&) = delete;
-  /// As close(), but open calls end without their callbacks.
+  /// Like close(), but the callbacks of open calls are not called.
   ~request_endpoint() { end(false); }
 
-  /// Sends a message once, and wants no response. It is dropped if the shard has no leader or no handler. Messages of one thread to one
-  /// shard arrive in order, unless some are lost.
+  /// Sends a one-way message, once. The message is dropped if the shard has no leader or no handler. Messages from one thread to one shard
+  /// may be lost, but those that arrive are in order.
   template <class Message>
   void send(const destination& to, const Message& message) const {
     static_assert(repetition_of<Message>() == repetition::idempotent);
@@ -39,24 +40,25 @@ class request_endpoint {
     if (const auto inside = state_->gate.enter()) layer_.route(to.shard).send(*state_, to, Message::kind, &message, encode);
   }
 
-  /// Repeats a request until it has a response, however long the shard is away. Then it calls `on_response(Message::response)`, once.
-  /// `purpose` appears in waits().
+  /// Repeats a request until it gets a response, however long the shard is unavailable, and then calls `on_response(Message::response)`
+  /// once. `purpose` identifies the request in the result of waits().
   template <class Message, class OnResponse>
   request_handle request(destination to, Message message, std::string purpose, OnResponse on_response) const {
     return repeat(std::move(to), std::move(message), std::move(purpose), std::move(on_response), false);
   }
-  /// As request(), but the first copy leaves only after shard_route::resend_interval. For asking again after "nothing new".
+  /// Like request(), but the first copy is sent only after shard_route::resend_interval. Use it to ask again after the shard has responded
+  /// that it has nothing new.
   template <class Message, class OnResponse>
   request_handle poll(destination to, Message message, std::string purpose, OnResponse on_response) const {
     return repeat(std::move(to), std::move(message), std::move(purpose), std::move(on_response), true);
   }
 
-  /// Repeats a request until it has a response or fails, as its `repetition` allows. Then it calls
-  /// `done(call_result<Message::response>)`, once.
+  /// Sends a request with a time limit, and repeats it as far as its `repetition` allows. When the request gets a response or fails, calls
+  /// `done(request_result<Message::response>)` once.
   template <class Message, class Done>
   void call(destination to, Message message, const call_options& options, Done done) const {
     const auto inside = state_->gate.enter();
-    if (!inside) return done(call_result<typename Message::response>{});
+    if (!inside) return done(request_result<typename Message::response>{});
     auto& route = layer_.route(to.shard);
     const std::shared_ptr<open_request> r =
         std::make_shared<typed_request<Message, Done>>(state_, std::move(to), std::move(message), std::move(done));
@@ -64,8 +66,9 @@ class request_endpoint {
     route.open(r);
   }
 
-  /// Registers this shard's handler for a kind: `handler(shard_id from, const Message&, responder<Message::response>)`, without the
-  /// responder if the response is void. Requests of this node that wait for it are handled at once. `decode` throws decode_error.
+  /// Registers this shard's handler for one kind of message. The handler is called as `handler(shard_id from, const Message&,
+  /// responder<Message::response>)`, without the responder if the response type is void. Requests from this node that were waiting for the
+  /// handler are handled at once. `decode` must throw decode_error for malformed bytes.
   template <class Message, class Handler, class Decode>
   void handle(Handler handler, Decode decode) {
     auto& route = layer_.route(state_->shard);
@@ -85,13 +88,14 @@ class request_endpoint {
     handle<Message>(std::move(handler), &Message::decode);
   }
 
-  /// Its handlers get no further requests. Those that they have may still be answered.
+  /// Stops passing requests to this endpoint's handlers. The handlers may still respond to the requests that they have already received.
   void stop_handling();
   /// Removes the handlers, and declines their unanswered requests with an unknown outcome. Cancels the open requests, and fails the open
-  /// calls. Waits for running handlers and callbacks, so none of them may call it. None runs or exists afterwards.
+  /// calls. This function waits for running handlers and callbacks, so it must not be called from a handler or callback. Afterwards, all
+  /// handlers and callbacks have been destroyed.
   void close() { end(true); }
 
-  /// Its requests that have no response yet.
+  /// The requests of this endpoint that have no response yet.
   std::vector<request_wait> waits() const;
   bool is_down(shard_id shard) const { return layer_.route(shard).is_down(); }
   bool is_restarting(shard_id shard) const { return layer_.route(shard).is_restarting(); }
@@ -126,7 +130,7 @@ class request_endpoint {
     void drop() noexcept override { done_.reset(); }
 
    private:
-    void finish(call_result<response>&& outcome) {
+    void finish(request_result<response>&& outcome) {
       (*done_)(std::move(outcome));
       drop();
     }
@@ -140,7 +144,7 @@ class request_endpoint {
     static_assert(!changes_state(repetition_of<Message>()), "a change can fail, so it needs call()");
     const auto inside = state_->gate.enter();
     if (!inside) return {};
-    auto done = [on_response = std::move(on_response)](call_result<typename Message::response> outcome) mutable {
+    auto done = [on_response = std::move(on_response)](request_result<typename Message::response> outcome) mutable {
       if (outcome.response != nullptr) on_response(std::move(*outcome.response));
     };
     auto& route = layer_.route(to.shard);

@@ -16,7 +16,7 @@ Enum read_enum(wire::reader& in, Enum last) {
 }  // namespace
 
 std::string request_envelope::encode() const {
-  constexpr std::size_t header_bytes = 48;  // as a rule
+  constexpr std::size_t header_bytes = 48;  // the usual size, to reserve memory
   std::string out;
   out.reserve(header_bytes + stamp.size() + payload.size());
   const auto put = [&out](auto... numbers) { (wire::put_varint(out, static_cast<std::uint64_t>(numbers)), ...); };

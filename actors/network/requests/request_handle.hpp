@@ -8,8 +8,8 @@
 
 namespace crema::actors {
 
-/// Keeps a request open. Destroying or replacing the handle cancels the request: it is not sent again, and a later response is dropped.
-/// A callback that has already begun on another thread is not waited for. The handle may outlive its endpoint.
+/// Keeps a request open. Destroying or replacing the handle cancels the request: the request is not sent again, and a later response is
+/// dropped. Cancelling does not wait for a callback that is already running on another thread. The handle may outlive its endpoint.
 class [[nodiscard]] request_handle {
  public:
   request_handle() = default;
@@ -27,9 +27,9 @@ class [[nodiscard]] request_handle {
     if (const auto inside = enter()) route_->cancel(kind_, number_);
   }
 
-  /// Whether it was given a request, which may have its response by now.
+  /// Whether the handle refers to a request. That request may already have its response.
   explicit operator bool() const noexcept { return sender_ != nullptr; }
-  /// How long the request has been without a response. 0 once it has one, and before a poll is due.
+  /// How long the request has been waiting for a response. Returns 0 once the response has arrived, and for a poll that is not due yet.
   std::int64_t waited_ms() const {
     const auto inside = enter();
     return inside ? route_->waited_ms(kind_, number_) : 0;

@@ -3,11 +3,11 @@
 //   request_endpoint ──▶ shard_route ──▶ shard_link ── peer connection ──▶ shard_route ──▶ the handler of a request_endpoint
 //                             └─────────── in the same process, without encoding ──────────▶
 //
-// It alone tracks leaders, holds requests while there is none, resends them, drops duplicates, applies deadlines, and knows who waits for
-// whom. Its users declare typed messages (message_kind.hpp), and send and handle them through a request_endpoint. Each shard's host
-// drives that shard's route.
+// Only this layer tracks the leaders of shards, holds requests while a shard has no leader, resends requests, drops duplicates, applies
+// deadlines, and knows which component waits for which shard. A component declares typed messages (message_kind.hpp), and sends and handles
+// them through a request_endpoint. The host of each shard drives that shard's route, by reporting leader changes and calling tick().
 //
-// Thread-safe. It has no thread, socket or clock of its own, so tests run it in virtual time.
+// Thread-safe. The layer has no thread, socket or clock of its own, so tests can run it in virtual time.
 #pragma once
 
 #include <cstdint>
@@ -21,11 +21,13 @@ namespace crema::actors {
 class request_layer {
  public:
   struct parts {
-    std::string node;  ///< this one's name; not empty
+    std::string node;  ///< the name of this node; must not be empty
     shard_id shards = 1;
     const clock& time;
-    std::uint64_t seed = 0;   ///< must differ for each start of each node, so that no reply to an earlier run matches
-    bool loops_back = false;  ///< for tests: messages within this node are encoded and pass the link, too
+    /// Must differ for each start of each node, so that a reply to an earlier process never matches a new request.
+    std::uint64_t seed = 0;
+    /// For tests: if true, messages within this node are also encoded and sent through the shard_link.
+    bool loops_back = false;
   };
 
   explicit request_layer(const parts& p) : node_(p.node) {
@@ -35,7 +37,7 @@ class request_layer {
 
   const std::string& node() const noexcept { return node_; }
   shard_id shards() const noexcept { return static_cast<shard_id>(routes_.size()); }
-  /// Throws std::out_of_range.
+  /// Returns the route to a shard. Throws std::out_of_range if there is no such shard.
   shard_route& route(shard_id to) { return routes_.at(to); }
 
  private:

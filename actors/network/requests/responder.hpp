@@ -14,7 +14,8 @@ class responder_base {
       : server_(std::move(server)), route_(&route), origin_(std::move(origin)) {}
 
   const request_origin& origin() const noexcept { return origin_; }
-  /// This node has no response, for example because it no longer leads. The sender's layer tries again soon, if `progress` allows that.
+  /// Tells the sender that this node will not respond, for example because it is no longer the leader. `progress` says whether the request
+  /// may have been executed. If repeating the request is safe, the sender's request layer tries again soon.
   void decline(completion progress = completion::not_done) const {
     if (const auto inside = server_->gate.enter()) route_->decline(origin_, progress);
   }
@@ -30,8 +31,8 @@ class responder_base {
   request_origin origin_;
 };
 
-/// Replies to one request. It may be copied, kept, and used later on any thread. It does nothing once its endpoint is closed.
-/// The handler of an idempotent request need not reply. Any other handler must respond or decline, once.
+/// Sends the response to one request. A responder may be copied, stored, and used later on any thread. It does nothing once its endpoint is
+/// closed. The handler of an idempotent request need not respond. Any other handler must respond or decline exactly once.
 template <class Response>
 class responder : public responder_base {
  public:

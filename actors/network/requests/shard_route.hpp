@@ -1,11 +1,13 @@
-// The request layer's work for one shard on one node: the requests that this node makes to the shard, and those that it serves for it.
-// The shard's host drives it through the first group of methods. Everybody else uses a request_endpoint.
+// The request layer's state for one shard on one node: the requests that this node sends to the shard, and the requests that this node
+// serves for the shard. Only the shard's host calls the route directly, through the first group of methods. All other code uses a
+// request_endpoint.
 //
-// A request has *attempts*, and an attempt has *copies*. All copies of an attempt go to one node and name one term. That node handles an
-// attempt of a change once, and repeats its reply to further copies. A new attempt begins when the leader changes, or after the node has
-// declined. Only the latest attempt's response to a change counts, so a refusal holds for all attempts (docs/adr/0082).
+// A request consists of *attempts*, and an attempt is sent as one or more *copies*. All copies of an attempt go to the same node, and carry
+// the same term. If the request changes state, that node executes the attempt once, and sends the same reply to further copies. A new
+// attempt begins when the leader changes, or after the node has declined. For a change, only the response to the latest attempt is
+// accepted, so a rejection is valid for all attempts (docs/adr/0082).
 //
-// Thread-safe. Runs no callbacks under its lock, except is_abandoned().
+// Thread-safe. The route runs no callback while it holds its mutex, except is_abandoned().
 #pragma once
 
 #include <array>
@@ -28,65 +30,71 @@ namespace crema::actors {
 /// A shard's leader, as far as this node knows.
 struct shard_leader {
   std::uint64_t term = 0;
-  std::string node;  ///< empty: none is known. It may be this node, also before its actors have registered their handlers
+  /// Empty if no leader is known. The leader may be this node, even before its actors have registered their handlers.
+  std::string node;
   friend bool operator==(const shard_leader&, const shard_leader&) = default;
 };
 
 enum class availability : std::uint8_t {
-  up,          ///< as far as is known; it may lack a leader for a moment
-  restarting,  ///< its leader has stopped on purpose, and is expected back
-  down         ///< too few of its microservice's nodes are up to elect a leader
+  up,          ///< not known to be down; the shard may still lack a leader for a moment
+  restarting,  ///< the shard's leader has stopped on purpose, and is expected back
+  down         ///< too few nodes of the shard's microservice are up to elect a leader
 };
 
-/// What a route needs of the shard's host.
+/// The functions that the shard's host provides to the route.
 struct shard_link {
-  /// Returns false if the envelope was certainly dropped. Its receiver passes it to the route of `header.to`.
+  /// Sends an envelope to another node, which must pass it to the route of the shard `header.to`. Returns false if the envelope was
+  /// certainly dropped.
   std::function<bool(const std::string& node, const request_envelope&)> send = [](const auto&, const auto&) { return false; };
-  const std::atomic<bool>* has_replica = nullptr;  ///< for destination::replica_of(); null: this node has none
-  /// For a host that does not tick all the time: called for the first request after tick() has returned false, or ever.
+  /// Whether this node has a replica of the shard, for destination::replica_of(). Null means that it has no replica.
+  const std::atomic<bool>* has_replica = nullptr;
+  /// Asks the shard's host to begin calling tick() periodically. The route calls this when a request is made while no ticks are needed: at
+  /// the very first request, and after tick() has returned false.
   std::function<void()> start_ticks = {};
-  /// The host's clock, by which it also times Raft and reads. It says when a message to another node is lost. Not set: the layer's clock.
+  /// The clock with which the host also times Raft and reads. The route uses it to decide when a message to another node counts as lost. If
+  /// it is not set, the route uses the clock of the request layer.
   std::function<std::int64_t()> now_ms = {};
 };
 
-/// A request without a response so far.
+/// Describes a request that has no response yet, for reports.
 struct request_wait {
   shard_id shard = 0;
-  std::string node;  ///< empty: it is for the shard's leader
+  std::string node;  ///< empty if the request is addressed to the shard's leader
   message_kind kind{};
-  std::string purpose;  ///< as the caller has given it
+  std::string purpose;  ///< the purpose that the caller gave for the request
   std::int64_t waited_ms = 0;
 };
 
 class shard_route {
  public:
-  /// Resends and deadlines are as punctual as the ticks.
+  /// How often the host should call tick(). Resends and deadlines are only as precise as this interval.
   static constexpr std::chrono::milliseconds tick_interval{100};
   /// The time after which a request without a reply is sent again. An idempotent request gets its second copy in half that time.
   static constexpr std::chrono::milliseconds resend_interval{500};
 
-  /// `session`: random, and never 0. `loops_back`: see request_layer::parts.
+  /// `session` must be random and not 0. For `loops_back`, see request_layer::parts.
   shard_route(shard_id shard, std::string node, const clock& time, std::uint64_t session, bool loops_back)
       : shard_(shard), node_(std::move(node)), time_(time), session_(session), loops_back_(loops_back) {}
 
-  /// Call it before any other thread uses the route.
+  /// Connects the route to the shard's host. Call this before any other thread uses the route.
   void connect(shard_link link) { link_ = std::move(link); }
   /// Sends the waiting requests to a new leader at once.
   void set_leader(shard_leader now);
   void set_availability(availability now) noexcept { availability_ = now; }
-  /// The connection to `node` has failed, so its requests and replies may be lost.
-  void lose(const std::string& node);
-  /// Handles an envelope from another node. One that cannot be decoded is logged and dropped.
+  /// Call this when the connection to `node` has failed, so that requests to that node and its replies may be lost.
+  void on_connection_lost(const std::string& node);
+  /// Handles an envelope from another node. If its content cannot be decoded, the envelope is logged and dropped.
   void receive(const std::string& node, const request_envelope& envelope);
   /// Expires overdue requests, and resends those that may be lost. Returns false if no request is open.
   bool tick();
 
   shard_leader leader() const;
-  /// When a known leader last ceased to be the leader, on the steady clock.
+  /// The last time at which the known leader stopped being the leader, on the steady clock. Empty if that has never happened.
   std::optional<std::int64_t> leader_lost_ms() const;
   bool is_down() const noexcept { return availability_ == availability::down; }
   bool is_restarting() const noexcept { return availability_ == availability::restarting; }
-  /// Whether a handler in this process works on a keyed request that has no key, and so cannot go on to the next leader.
+  /// Whether a handler in this process is working on a request that changes state (repetition::keyed), but has not been given an
+  /// idempotency key. If the leader changed now, that request could not safely be sent to the new leader.
   bool has_unrepeatable_request() const;
 
  private:
@@ -99,34 +107,36 @@ class shard_route {
     std::function<std::shared_ptr<void>(std::string_view)> decode;
     std::function<void(const void* message, request_origin&&)> handle;
   };
-  /// Keeps the handler's endpoint from closing.
+  /// A handler that is in use. Closing the handler's endpoint blocks until this object is destroyed.
   struct entered_handler {
     std::shared_ptr<void> inside;
-    std::shared_ptr<const handler> what;  // null: there is none
+    std::shared_ptr<const handler> what;  // null if no handler is registered
   };
   using request_ptr = std::shared_ptr<open_request>;
-  /// What belongs to one kind of message. Kinds differ in how long they take, so none may delay another.
-  struct lane {
-    std::map<std::uint64_t, request_ptr> open;  // by number
-    std::int64_t last_reply_ms = 0;             // from another node
-    std::int64_t replied_up_to_ms = 0;          // the latest sent_ms of a request that got a reply
-    std::uint64_t batch_end = 0;                // the last batched request that was sent
-    std::vector<std::uint64_t> batch;           // such requests, until that one is answered
+  /// The state for one kind of message. Kinds are kept apart because some take much longer than others, and one kind must not delay
+  /// another.
+  struct kind_state {
+    std::map<std::uint64_t, request_ptr> open;  // the open requests, by their number
+    std::int64_t last_reply_ms = 0;             // when another node last replied
+    std::int64_t replied_up_to_ms = 0;          // the latest time at which a request was sent that has since got a reply
+    std::uint64_t batch_end = 0;                // the number of the last batched request that was sent
+    std::vector<std::uint64_t> batch;           // the batched requests that wait until the request batch_end is answered
     std::shared_ptr<const handler> served_by;
     client_sessions served;
     bool has_logged_undecodable = false;
   };
-  /// A decision that was made under the lock, and is carried out after it: to transmit a copy of the request, or to fail it.
+  /// An action that is chosen while the mutex is held, and executed after the mutex is released: to send a copy of a request, or to fail
+  /// the request.
   struct action {
-    std::shared_ptr<void> inside;  // the sender's gate
-    request_ptr request;           // null: there is nothing to do
-    request_origin origin;         // `node` is the receiver
+    std::shared_ptr<void> inside;  // keeps the sender's endpoint from closing
+    request_ptr request;           // null if there is nothing to do
+    request_origin origin;         // the request's header; `origin.node` names the receiving node, not the sender
     entered_handler local;
     std::optional<call_failure> failure;
   };
   using encode_function = std::string (*)(const void*);
 
-  // For request_endpoint, from inside its gate
+  // request_endpoint calls the following functions only while it is open. Closing the endpoint waits for them to return.
   std::uint64_t open(const request_ptr& r);
   void send(const endpoint_state& sender, const destination& to, message_kind kind, const void* message, encode_function encode);
   void cancel(message_kind kind, std::uint64_t number);
@@ -135,13 +145,13 @@ class shard_route {
   void set_handler(message_kind kind, std::shared_ptr<const handler> h);
   void respond(const endpoint_state& server, const request_origin& to, void* response, encode_function encode);
   void decline(const request_origin& to, completion progress);
-  // For request_endpoint, once its gate is closed
+  // request_endpoint calls the following functions after it has closed.
   void decline_unanswered(message_kind kind);
   std::vector<action> remove_requests_of(const endpoint_state& sender);
 
-  // Asking
-  lane& lane_of(message_kind kind) REQUIRES(mutex_) { return lanes_[static_cast<std::size_t>(kind)]; }
-  const std::string& addressee(const destination& to) const REQUIRES(mutex_);
+  // Sending requests
+  kind_state& kind_state_of(message_kind kind) REQUIRES(mutex_) { return kind_states_[static_cast<std::size_t>(kind)]; }
+  const std::string& target_node(const destination& to) const REQUIRES(mutex_);
   std::uint64_t term_for(const destination& to) const REQUIRES(mutex_) { return to.as == destination::role::leader ? leader_.term : 0; }
   bool is_local(const std::string& node) const noexcept { return !loops_back_ && node == node_; }
   std::int64_t link_ms() const { return link_.now_ms ? link_.now_ms() : time_.steady_ms(); }
@@ -152,14 +162,14 @@ class shard_route {
   action plan_failure(request_ptr r, call_failure::reason why) REQUIRES(mutex_);
   std::vector<request_ptr> open_requests() const REQUIRES(mutex_);
   request_ptr find(const request_header& replied_to) REQUIRES(mutex_);
-  void carry_out(action&& a);
-  void take_unsent(const request_header& copy, bool is_unreachable);
-  void take_response(const request_header& h, std::string_view stamp, void* response, std::string_view encoded);
-  void take_decline(const request_header& h, completion progress);
+  void execute(action&& a);
+  void handle_unsent(const request_header& copy, bool is_unreachable);
+  void handle_response(const request_header& h, std::string_view stamp, void* response, std::string_view encoded);
+  void handle_decline(const request_header& h, completion progress);
   void note_reply(const open_request& r) REQUIRES(mutex_);
   void release_batch(message_kind kind);
 
-  // Serving
+  // Serving requests
   entered_handler enter_handler(message_kind kind) REQUIRES(mutex_);
   void serve(const std::string& node, const request_envelope& request);
   void reply(const std::string& node, request_envelope envelope);
@@ -175,10 +185,11 @@ class shard_route {
   mutable mutex mutex_;
   shard_leader leader_ GUARDED_BY(mutex_);
   std::optional<std::int64_t> leader_lost_ms_ GUARDED_BY(mutex_);
-  std::map<std::string, std::uint64_t> sessions_ GUARDED_BY(mutex_);  // of other nodes, as last heard
+  // The last known session id of each other node; a node gets a new id at each start.
+  std::map<std::string, std::uint64_t> sessions_ GUARDED_BY(mutex_);
   std::uint64_t last_number_ GUARDED_BY(mutex_) = 0;
   bool needs_ticks_ GUARDED_BY(mutex_) = false;
-  std::array<lane, message_kind_count> lanes_ GUARDED_BY(mutex_);
+  std::array<kind_state, message_kind_count> kind_states_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::actors

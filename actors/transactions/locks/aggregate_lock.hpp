@@ -11,19 +11,23 @@
 
 namespace crema::actors {
 
-struct chain;
+struct transaction;
 struct intent;
 struct read_lock;
 
-/// An aggregate that can take part in the transactions of others, or is cached. While this exists, it has the aggregate's state, because
-/// any actor may commit a transaction. It lasts while an entity, an intent, a read lock, a record that is not durable or the lock_cache
-/// refers to it. Only transaction_manager uses the members that are neither constant nor atomic.
+/// The lock table's entry for one aggregate: its intents, its readers and its state. An aggregate has this entry if it can take part in the
+/// transactions of other aggregates, or if it is cached. The entry holds the authoritative state, because the actor that commits a
+/// transaction is usually not the participant's own entity.
+///
+/// The entry exists as long as an entity, an intent, a read lock, a record that is not durable yet, or the lock_cache refers to it. Only
+/// the transaction_manager may access the members that are neither constant nor atomic.
 struct aggregate_lock {
-  /// What its entity has last said about the commands that wait for it, for reports.
+  /// A summary of the commands that wait for this aggregate. The aggregate's entity publishes it for reports.
   struct queue {
     std::size_t size = 0;
-    std::shared_ptr<chain> oldest = {};    ///< of the asks among them
-    std::shared_ptr<chain> deciding = {};  ///< set: the entity waits for its own participants in this transaction
+    std::shared_ptr<transaction> oldest = {};  ///< the transaction of the oldest waiting ask
+    /// The transaction for which the aggregate's entity has made asks and is awaiting the replies; null if the entity awaits no reply.
+    std::shared_ptr<transaction> deciding = {};
   };
 
   enum class cache_state : std::uint8_t { absent, present, used_again };
@@ -33,11 +37,12 @@ struct aggregate_lock {
   std::atomic<bool> is_loaded{false};  ///< whether `committed` is set
   std::atomic<cache_state> in_cache{cache_state::absent};
   aggregate_state committed = {};
-  aggregate_state pending = {};  ///< with all intents applied; not loaded if that must be computed again
+  /// The state with all intents applied. It is empty if it must be computed again.
+  aggregate_state pending = {};
   std::vector<intent*> intents = {};
-  std::size_t exclusive = 0;  ///< how many of the intents may not overlap
-  std::uint64_t added = 0;    ///< intents, ever
-  std::uint64_t resets = 0;   ///< of `pending`
+  std::size_t exclusive = 0;  ///< how many of the intents cannot share the aggregate with other transactions
+  std::uint64_t added = 0;    ///< the number of intents that have ever been added
+  std::uint64_t resets = 0;   ///< how often `pending` has been reset
   std::vector<std::shared_ptr<const read_lock>> readers = {};
   queue waiting = {};
 
@@ -48,13 +53,14 @@ struct aggregate_lock {
 };
 using lock_ptr = std::shared_ptr<aggregate_lock>;
 
-/// A lock at one moment, as a transaction sees it. Only the holder of the latch adds intents and readers, so they can only become fewer
-/// while that entity decides.
+/// A snapshot of an aggregate's lock, from the viewpoint of one transaction. The entity that takes the snapshot is the only one that may
+/// add intents and read locks (see decision_latch). While it decides a command, intents and read locks may therefore disappear, but no new
+/// ones appear.
 struct lock_view {
-  bool has_own = false;       ///< intents of that transaction
-  bool has_others = false;    ///< intents of other transactions
-  bool is_exclusive = false;  ///< an intent of another transaction may not overlap
-  bool has_readers = false;   ///< of any transaction
+  bool has_own = false;       ///< the transaction itself has intents here
+  bool has_others = false;    ///< other transactions have intents here
+  bool is_exclusive = false;  ///< another transaction has an intent here that cannot share the aggregate
+  bool has_readers = false;   ///< some transaction has a read lock here
   std::uint64_t added = 0;
 };
 

@@ -2,25 +2,29 @@
 
 #include <algorithm>
 
-#include "actors/transactions/chain.hpp"
+#include "actors/transactions/transaction.hpp"
 
 namespace crema::actors {
 
 namespace {
 
-// A transaction whose coordinator is down is probed for as long as that lasts. Forgetting a search only lets it pass once more.
+// The maximum number of deadlock searches that a transaction remembers. The limit is needed because searches repeat for as long as the
+// transaction's coordinator is down. Forgetting a search is harmless: that search can then visit the transaction once more.
 constexpr std::size_t remembered_searches_max = 4096;
 
-bool is_distributed(const chain& c, shard_id here) { return c.shards != 0 || c.id.shard != here; }
+bool is_distributed(const transaction& c, shard_id here) { return c.shards != 0 || c.id.shard != here; }
 
-// Only a transaction with several shards can meet a search again after another one.
-bool is_first_visit(chain& c, std::uint64_t search, shard_id here) {
+// Returns true if this deadlock search has not visited the transaction yet. For a transaction within one shard, remembering the last search
+// is enough, because local searches do not interleave. A transaction that spans shards needs a set of searches, because a search can return
+// from another shard after other searches have run.
+bool is_first_visit(transaction& c, std::uint64_t search, shard_id here) {
   if (std::exchange(c.last_search, search) == search) return false;
   if (c.searches.size() == remembered_searches_max) c.searches.clear();
   return !is_distributed(c, here) || c.searches.insert(search).second;
 }
 
-// `path` ends with the decision to continue from. Returns true once it ends with a decision that it has passed before.
+// A depth-first search that continues from the last decision of `path`. Returns true as soon as `path` ends with a decision that it already
+// contains.
 bool extend_to_cycle(const decision_waits& waits, std::vector<decision_id>& path, std::set<decision_id>& visited) {
   const auto from = path.back();
   if (std::ranges::count(path, from) > 1) return true;
@@ -35,10 +39,10 @@ bool extend_to_cycle(const decision_waits& waits, std::vector<decision_id>& path
 
 }  // namespace
 
-deadlock_search_result search_deadlock(chain& from, const deadlock_probe& probe, shard_id here) {
+deadlock_search_result search_deadlock(transaction& from, const deadlock_probe& probe, shard_id here) {
   struct visit {
-    chain* at;
-    chain* youngest;  // null: that of the probe
+    transaction* at;
+    transaction* youngest;  // null if the youngest transaction is still the one that the probe names
   };
   deadlock_search_result found;
   for (std::vector<visit> open{{&from, nullptr}}; !open.empty();) {
@@ -46,18 +50,19 @@ deadlock_search_result search_deadlock(chain& from, const deadlock_probe& probe,
     open.pop_back();
     if (!is_first_visit(*c, probe.search, here)) continue;
     if (c->age >= (youngest != nullptr ? youngest->age : probe.youngest_age)) youngest = c;
-    const auto so_far = youngest != nullptr ? deadlock_probe{probe.search, probe.origin, youngest->id, youngest->age} : probe;
+    const auto extended_probe = youngest != nullptr ? deadlock_probe{probe.search, probe.origin, youngest->id, youngest->age} : probe;
     for (const auto& weak : c->waits) {
       const auto wait = weak.lock();
       if (!wait) continue;
       for (const auto& blocker : *wait->blockers) {
         if (blocker.get() == c || !blocker->is_open()) continue;
-        if (blocker->id == probe.origin) return {so_far.youngest, youngest, {}};
-        if (blocker->must_repeat) continue;         // it is about to abort
-        open.push_back({blocker.get(), youngest});  // an open transaction is kept alive by its coordinator, or by the manager
+        if (blocker->id == probe.origin) return {extended_probe.youngest, youngest, {}};
+        if (blocker->must_repeat) continue;  // the blocker is about to abort, which will release its locks
+        // The raw pointer is safe, because an open transaction is kept alive by its coordinator or by the transaction_manager.
+        open.push_back({blocker.get(), youngest});
       }
     }
-    if (is_distributed(*c, here)) found.elsewhere.push_back({c, so_far});
+    if (is_distributed(*c, here)) found.elsewhere.push_back({c, extended_probe});
   }
   return found;
 }

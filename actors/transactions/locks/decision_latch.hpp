@@ -4,9 +4,10 @@
 
 namespace crema::actors {
 
-/// Names the one entity that may add intents and read locks to an aggregate's lock. Nobody waits for it. The aggregate's own entity takes
-/// it from any holder, and keeps it while it has work. The entity of a batch gets it only if it is free. An entity that has lost the latch
-/// finds that out when it adds its intent or read lock, and discards its decision. Thread-safe.
+/// Says which entity may add intents and read locks to an aggregate's lock. Two entities can compete for that right: the aggregate's own
+/// entity, and an entity that decides a batch of asks. Neither ever waits. The own entity always takes the latch, and keeps it while it has
+/// work. The entity of a batch gets the latch only if it is free. An entity that has lost the latch notices this when it tries to add its
+/// intent or read lock, and discards its decision. Thread-safe.
 class decision_latch {
  public:
   using holder = const void*;

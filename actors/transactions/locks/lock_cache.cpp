@@ -6,7 +6,8 @@ namespace crema::actors {
 
 using cache_state = aggregate_lock::cache_state;
 
-// A lock that leaves the cache is destroyed after the mutex is released, here and below.
+// Here and in drop_if(), the variable that receives the removed locks is declared before the guard, so that those locks are destroyed after
+// the mutex is released.
 void lock_cache::keep(const lock_ptr& lock, std::size_t capacity) {
   if (!was_used_.load(std::memory_order_relaxed)) was_used_ = true;
   auto seen = lock->in_cache.load(std::memory_order_relaxed);

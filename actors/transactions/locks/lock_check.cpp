@@ -4,17 +4,17 @@
 
 namespace crema::actors {
 
-lock_check::lock_check(transaction_manager& transactions, const step_builder& rules, const surroundings& at, const delivery& command,
-                       const chain* own, aggregate_state& state)
+lock_check::lock_check(transaction_manager& transactions, const step_builder& rules, const aggregate_status& at, const delivery& command,
+                       const transaction* own, aggregate_state& state)
     : transactions_(transactions), rules_(rules), at_(at), command_(command), own_(own) {
-  if (at.lock != nullptr) seen_ = transactions.look(*at.lock, own, state);
+  if (at.lock != nullptr) seen_ = transactions.snapshot(*at.lock, own, state);
   committed_.version = state.version;
   committed_.archived = state.archived;
-  if (seen_.has_own && !seen_.has_others) state = transactions.pending_state(*at.lock);
+  if (at.lock != nullptr && seen_.has_own && !seen_.has_others) state = transactions.pending_state(*at.lock);
   if (at.decision != nullptr)
     request_.open_decision = at.decision->is_shrinking() ? open_decision_is::validating : open_decision_is::asking;
-  request_.meets_overlapping_steps = seen_.has_others && !seen_.is_exclusive;
-  request_.meets_exclusive_step = seen_.is_exclusive;
+  request_.others_have_overlapping_steps = seen_.has_others && !seen_.is_exclusive;
+  request_.others_have_exclusive_step = seen_.is_exclusive;
   request_.has_own_steps = seen_.has_own;
 }
 
@@ -28,17 +28,21 @@ bool lock_check::may_run(lock_mode mode) {
   return may_run();
 }
 
-// A pending step may have committed in another shard already, so a reader cannot simply be ordered before it.
+// A reader must wait for an intent unless it gets the same answer with and without that intent. It cannot simply use the committed state,
+// because the intent's transaction may already have committed in another shard.
 void lock_check::compare_with_pending_states(const read_lock& read) {
   for (const auto& [state, after] : transactions_.pending_states(*at_.lock)) {
     if (read.holds_on(state, rules_)) continue;
     request_.depends_on_steps = true;
-    if (after && !seen_.has_own) blockers_ = {after};  // an edge to a step that leaves the answer unchanged could close a false cycle
+    // Wait only for the transaction that changes the answer. An edge to any other transaction could make the deadlock search find a false
+    // cycle.
+    if (after && !seen_.has_own) blockers_ = {after};
     return;
   }
 }
 
-// The events may differ in their running totals, because the step is decided again when it commits.
+// The decisions with and without the other transactions' intents need only be of the same kind, for example both rejections. Their events
+// may differ, as a running total would, because the step is decided again when it commits.
 void lock_check::compare_with_pending_decision(const result<outcome>& on_committed, const result<outcome>& on_pending, bool has_looked_up) {
   const auto are_same_kind = [&] {
     if (!on_committed || !on_pending) return !on_committed && !on_pending;
@@ -51,7 +55,7 @@ void lock_check::compare_with_pending_decision(const result<outcome>& on_committ
 void lock_check::check_step(const aggregate_state& before, const aggregate_state& after) {
   if (request_.changes_read) return;
   if (seen_.has_readers) {
-    std::vector<chain_ptr> readers;
+    std::vector<transaction_ptr> readers;
     for (const auto& read : transactions_.readers_of(*at_.lock, own_))
       if (!read->holds_on(after, rules_)) readers.push_back(read->owner);
     request_.changes_read = !readers.empty();
@@ -65,7 +69,7 @@ void lock_check::check_step(const aggregate_state& before, const aggregate_state
 }
 
 void lock_check::lock_collection() {
-  blockers_ = transactions_.lock_collection(command_.chain(), rules_.context().index);
+  blockers_ = transactions_.lock_collection(command_.transaction(), rules_.context().index);
   request_.needs_locked_collection = !blockers_.empty();
 }
 
@@ -73,14 +77,14 @@ blocked_attempt lock_check::blocked(bool may_overlap) {
   const auto reason = rule_on(request_).reason;
   if (reason == lock_reason::earlier_waiter) return {request_, ahead_->attempt.blockers, may_overlap};
   request_.is_behind_waiter = false;
-  if (reason == lock_reason::pending_steps && blockers_.empty()) blockers_ = transactions_.writers_of(*at_.lock, own_);
+  if (reason == lock_reason::intents && blockers_.empty()) blockers_ = transactions_.writers_of(*at_.lock, own_);
   if (reason == lock_reason::open_decision) {
     const auto& holder = *at_.decision;
-    blockers_ = {holder.chain};
-    if (holder.chain.get() == own_)
-      transactions_.await_own_decision(holder.chain, waits_of(*command_.as<delivery::ask>().asker, holder.path->last));
+    blockers_ = {holder.transaction};
+    if (holder.transaction.get() == own_)
+      transactions_.await_own_decision(holder.transaction, waits_of(*command_.as<delivery::ask>().asker, holder.path->last));
   }
-  return {request_, std::make_shared<const std::vector<chain_ptr>>(std::move(blockers_)), may_overlap};
+  return {request_, std::make_shared<const std::vector<transaction_ptr>>(std::move(blockers_)), may_overlap};
 }
 
 }  // namespace crema::actors

@@ -8,52 +8,56 @@
 
 namespace crema::actors {
 
-/// Gathers the facts for rule_on() during one attempt to decide a command, and names the blockers if the command must wait. All arguments
-/// outlive it. Its methods propagate what the author's code throws.
+/// Finds the lock conflicts of one attempt to decide a command, and passes them to rule_on(), which says whether the command runs, waits or
+/// aborts. If the command must wait, this class also finds the transactions that block it. All constructor arguments must outlive this
+/// object. Its methods pass on any exception from the application's code.
 class lock_check {
  public:
-  /// What is at the aggregate, apart from the command itself. Each may be null.
-  struct surroundings {
+  /// The aggregate's lock, its decision that is waiting for replies, and its queue of waiting commands. Each pointer may be null.
+  struct aggregate_status {
     aggregate_lock* lock = nullptr;
     const open_decision* decision = nullptr;
     const wait_queue* queue = nullptr;
   };
 
-  /// `own`: the command's transaction, or null. Sets `state` to the state to decide on: the committed one, with the intents of `own` unless
-  /// other transactions have intents, too.
-  lock_check(transaction_manager& transactions, const step_builder& rules, const surroundings& at, const delivery& command,
-             const chain* own, aggregate_state& state);
+  /// `own` is the command's transaction, or null if it has none. The constructor sets `state` to the state on which the command must be
+  /// decided. That is the committed state, with the intents of `own` applied if no other transaction has intents here.
+  lock_check(transaction_manager& transactions, const step_builder& rules, const aggregate_status& at, const delivery& command,
+             const transaction* own, aggregate_state& state);
 
   const lock_view& seen() const noexcept { return seen_; }
-  /// Whether the command may run in this mode, as far as is known.
+  /// Whether the command may run with this lock mode, according to the conflicts that have been checked so far.
   bool may_run(lock_mode mode);
   bool may_run() const noexcept { return rule_on(request_).action == lock_action::run; }
 
-  /// For a shared lock: compares the answer with those on the states that the pending steps lead to.
+  /// For a shared lock: checks whether the reader would get the same answer after each of the aggregate's intents.
   void compare_with_pending_states(const read_lock& read);
-  /// For an overlapping command: compares its decision on the committed state with its decision on the pending state.
+  /// For a command that may overlap with other transactions: checks that the command is decided in the same way whether or not their
+  /// intents commit. `on_pending` is the decision on the state that includes those intents.
   void compare_with_pending_decision(const result<outcome>& on_committed, const result<outcome>& on_pending, bool has_looked_up);
-  /// Whether check_step() could find a conflict.
+  /// Whether the aggregate has read locks, or its collection is locked. If not, the caller can skip check_step().
   bool has_observers() const noexcept { return seen_.has_readers || transactions_.is_collection_locked(rules_.context().index); }
-  /// Finds the readers and lookups that would notice this step.
+  /// Finds the read locks whose answer the step from `before` to `after` would change, and any lock on the collection that the step would
+  /// violate.
   void check_step(const aggregate_state& before, const aggregate_state& after);
-  /// For lock_collection.
+  /// Tries to lock the context's collection, for the command `lock_collection`.
   void lock_collection();
 
-  /// Requires that the command may not run. Reports a wait for its own transaction to the transaction manager.
+  /// Returns why the command must wait, and which transactions block it. Call this only if may_run() is false. If the command waits for its
+  /// own transaction, this reports the wait to the transaction_manager, which checks for a cycle.
   blocked_attempt blocked(bool may_overlap);
 
  private:
   transaction_manager& transactions_;
   const step_builder& rules_;
-  const surroundings at_;
+  const aggregate_status at_;
   const delivery& command_;
-  const chain* const own_;
+  const transaction* const own_;
   lock_view seen_;
-  aggregate_state committed_;  // without its fields
+  aggregate_state committed_;  // only the version and the archived flag are set
   lock_request request_;
   const lock_waiter* ahead_ = nullptr;
-  std::vector<chain_ptr> blockers_;
+  std::vector<transaction_ptr> blockers_;
 };
 
 }  // namespace crema::actors

@@ -1,5 +1,5 @@
-// Decides whether a command runs, waits or aborts (docs/adr/0001). Every command passes through rule_on(), which is pure.
-// tests/actors/lock_rules_test.cpp has its table.
+// The rules that say whether a command runs, waits or aborts (docs/adr/0001). Every command is checked by rule_on(), which is a pure
+// function. tests/actors/lock_rules_test.cpp lists its results as a table.
 #pragma once
 
 #include <cstdint>
@@ -7,34 +7,42 @@
 
 namespace crema::actors {
 
-/// The lock that a command needs on its aggregate. It follows from the rule's decision.
+/// The lock that a command needs on its aggregate. The mode depends on what the command's rule decides.
 enum class lock_mode : std::uint8_t {
   shared,       ///< an ask that records nothing, or is rejected
-  overlapping,  ///< a command that its author has declared to commute with the other overlapping commands
+  overlapping,  ///< a command that is declared to commute with other such commands, such as a credit to an account
   exclusive,    ///< any other command, and every decision that asks participants
 };
 
-/// The decision that waits at the aggregate for its participants, if there is one. It holds an update lock: it admits only readers.
+/// Whether the aggregate has an open decision, which is a decision that waits for the replies of its participants. An open decision holds
+/// an update lock, which lets only readers run.
 enum class open_decision_is : std::uint8_t {
   absent,
   asking,
-  validating,  ///< its transaction is releasing its shared locks, so it must not have to wait for a further reader
+  /// The decision's transaction is validating its reads before it commits, and can no longer wait for anything. All other commands must
+  /// wait, even readers.
+  validating,
 };
 
-/// A command at its aggregate, and what the other transactions hold there. A fact that is not known yet keeps its default, which is no
-/// obstacle. So the rules can be applied before the author's rule has run, and again afterwards.
+/// The input of rule_on(): what a command needs, and which locks other transactions hold at its aggregate. A member that is not known yet
+/// keeps its default value, which never causes a conflict. rule_on() can therefore be called before the application's rule has run, and
+/// again afterwards.
 struct lock_request {
   static constexpr std::int64_t no_deadline = std::numeric_limits<std::int64_t>::max();
 
   lock_mode mode = lock_mode::exclusive;
-  open_decision_is open_decision = open_decision_is::absent;  ///< also one of its own transaction, whose asks take turns
-  bool meets_overlapping_steps = false;                       ///< other transactions have intents, and all of them may overlap
-  bool meets_exclusive_step = false;
-  bool has_own_steps = false;            ///< its own transaction has intents here
-  bool depends_on_steps = false;         ///< its result would differ if the intents of the others committed
-  bool changes_read = false;             ///< its step would change the answer that a reader has got
-  bool needs_locked_collection = false;  ///< it changes or locks a collection that another transaction has locked or changed
-  bool is_behind_waiter = false;         ///< an older command waits, and would wait longer if this one passed it
+  /// Whether the aggregate is in the middle of a decision that waits for replies. That decision blocks the command even if both belong to
+  /// the same transaction, because the asks of one transaction to one aggregate run one after the other.
+  open_decision_is open_decision = open_decision_is::absent;
+  bool others_have_overlapping_steps = false;  ///< other transactions have intents here, and all of those intents commute with each other
+  bool others_have_exclusive_step = false;
+  bool has_own_steps = false;     ///< the command's own transaction has intents here
+  bool depends_on_steps = false;  ///< the command's result would differ if the other transactions committed
+  bool changes_read = false;      ///< the command's step would change the answer that a reader has received
+  /// True in two cases: the command would change a collection that another transaction has locked, or it would lock a collection that
+  /// another transaction has locked or changed.
+  bool needs_locked_collection = false;
+  bool is_behind_waiter = false;  ///< an older command is waiting, and would wait longer if this command ran first
   bool transaction_has_ended = false;
   std::int64_t time_left_ms = no_deadline;
   std::int64_t expected_wait_ms = 0;
@@ -44,13 +52,13 @@ enum class lock_action : std::uint8_t { run, wait, abort };
 
 enum class lock_reason : std::uint8_t {
   none,
-  // To wait
+  // Reasons to wait
   open_decision,
   earlier_waiter,
-  pending_steps,
+  intents,
   readers,
   locked_collection,
-  // To abort
+  // Reasons to abort
   transaction_ended,
   deadline,
   overload,
@@ -65,11 +73,12 @@ struct lock_ruling {
 namespace lock_rules {
 
 constexpr bool conflicts_with_steps(const lock_request& r) noexcept {
-  if (!r.meets_overlapping_steps && !r.meets_exclusive_step) return false;
+  if (!r.others_have_overlapping_steps && !r.others_have_exclusive_step) return false;
   switch (r.mode) {
-    // No stored state has only the reader's own steps, so its answer cannot be compared.
+    // If the reader's own transaction also has intents here, the reader must wait. It would have to read a state with its own intents but
+    // without the others, and that state is not computed.
     case lock_mode::shared: return r.depends_on_steps || r.has_own_steps;
-    case lock_mode::overlapping: return r.depends_on_steps || r.meets_exclusive_step;
+    case lock_mode::overlapping: return r.depends_on_steps || r.others_have_exclusive_step;
     case lock_mode::exclusive: break;
   }
   return true;
@@ -80,14 +89,15 @@ constexpr lock_reason conflict_of(const lock_request& r) noexcept {
       r.open_decision == open_decision_is::absent || (r.open_decision == open_decision_is::asking && r.mode == lock_mode::shared);
   if (!passes_decision) return lock_reason::open_decision;
   if (r.is_behind_waiter) return lock_reason::earlier_waiter;
-  if (conflicts_with_steps(r)) return lock_reason::pending_steps;
+  if (conflicts_with_steps(r)) return lock_reason::intents;
   if (r.changes_read) return lock_reason::readers;
   return r.needs_locked_collection ? lock_reason::locked_collection : lock_reason::none;
 }
 
 }  // namespace lock_rules
 
-/// A conflict never aborts by itself. A deadlock ends the transaction of its victim, whose commands then abort here.
+/// Decides whether a command runs, waits or aborts. A conflict alone only makes a command wait. A deadlock is resolved elsewhere, by ending
+/// one of its transactions; the commands of that transaction then abort here.
 constexpr lock_ruling rule_on(const lock_request& r) noexcept {
   if (r.time_left_ms <= 0) return {lock_action::abort, lock_reason::deadline};
   if (r.transaction_has_ended) return {lock_action::abort, lock_reason::transaction_ended};

@@ -5,18 +5,21 @@
 
 namespace crema::actors {
 
-struct chain;
+struct transaction;
 
-/// The transactions that must end before a command can run. Immutable, so all commands behind one waiter share its list.
-using blocker_list = std::shared_ptr<const std::vector<std::shared_ptr<chain>>>;
+/// The transactions that must end before a command can run. The list is immutable, so the commands that are queued behind a waiter can
+/// share that waiter's list.
+using blocker_list = std::shared_ptr<const std::vector<std::shared_ptr<transaction>>>;
 
-/// The edges of the wait-for graph that begin at one waiting command. They exist for as long as its wait_queue keeps this.
+/// The edges of the wait-for graph that begin at one waiting command. The edges exist for as long as the command's wait_queue keeps this
+/// object.
 struct lock_wait {
-  const std::shared_ptr<chain> waiter;  ///< null: the command has begun no transaction, so it holds nothing
-  blocker_list blockers = {};           ///< written by transaction_manager::await()
+  /// The waiting transaction. Null if the command has not begun a transaction, and therefore holds no locks.
+  const std::shared_ptr<transaction> waiter;
+  blocker_list blockers = {};  ///< written by transaction_manager::await()
 };
 
-/// A wait that is new, or has other blockers than before.
+/// A wait that is new, or whose list of blocking transactions has changed.
 struct changed_wait {
   std::shared_ptr<lock_wait> wait;
   blocker_list blockers;

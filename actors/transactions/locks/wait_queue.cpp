@@ -16,15 +16,17 @@ void update_time(lock_waiter& w, std::int64_t now_ms) {
   request.expected_wait_ms = 0;
 }
 
-// An outage may last as long again as it has lasted so far.
+// Predicts how much longer the coordinators of the blocking transactions will be unreachable. The estimate is simple: an outage that has
+// lasted 5 seconds will last another 5 seconds. A planned restart does not count as an outage.
 std::int64_t expected_outage_ms(const blocker_list& blockers) {
   std::int64_t longest = 0;
   for (const auto& b : *blockers)
-    if (!b->coordinator_restarts) longest = std::max(longest, b->silence().count());
+    if (!b->coordinator_restarts) longest = std::max(longest, b->unresponsive_for().count());
   return longest;
 }
 
-// Blockers that have ended add no edge to the wait-for graph.
+// Whether two lists of blockers give the same edges in the wait-for graph. A transaction that has ended adds no edge, so it may be missing
+// from the new list.
 bool has_same_edges(const blocker_list& before, const blocker_list& now) {
   if (before == now) return true;
   auto at = now->begin();
@@ -38,25 +40,27 @@ bool has_same_edges(const blocker_list& before, const blocker_list& now) {
 
 }  // namespace
 
-bool lock_waiter::holds_back(const chain* other, lock_mode mode) const {
-  // It would not run any sooner, and the outage of one shard would spread to all who come after it.
-  if (!attempt.blockers || waits_for_silent_shard) return false;
-  // An overlapping ask waits only for the steps that it would contradict, which may keep coming.
+bool lock_waiter::blocks(const actors::transaction* other, lock_mode mode) const {
+  // A waiter that is blocked by an in-doubt transaction (one whose coordinator does not answer) lets other commands overtake it. Holding
+  // them back would not help the waiter, and would spread the outage of one shard to all of them.
+  if (!attempt.blockers || waits_for_in_doubt_transaction) return false;
+  // An ask that commutes with other commands (`may_overlap`) waits only for the steps that would change its decision, so other commuting
+  // commands may overtake it.
   const bool admits_overlap = attempt.may_overlap && command->is<delivery::ask>();
-  const bool is_delayed = mode == lock_mode::exclusive || (mode == lock_mode::shared ? has_met_readers : !admits_overlap);
+  const bool is_delayed = mode == lock_mode::exclusive || (mode == lock_mode::shared ? was_blocked_by_readers : !admits_overlap);
   if (!is_delayed && (other == nullptr || other != transaction.get())) return false;  // the asks of one transaction keep their order
-  return std::ranges::none_of(*attempt.blockers, [other](const chain_ptr& b) { return b.get() == other; });
+  return std::ranges::none_of(*attempt.blockers, [other](const transaction_ptr& b) { return b.get() == other; });
 }
 
-chain_ptr wait_queue::oldest_transaction() const {
+transaction_ptr wait_queue::oldest_transaction() const {
   const auto found = std::ranges::find_if(waiters_, [](const lock_waiter& w) { return w.transaction && !w.is_decision; });
   return found == waiters_.end() ? nullptr : found->transaction;
 }
 
-const lock_waiter* wait_queue::waiter_before(const chain* transaction, std::optional<chain_age> age, lock_mode mode) const {
+const lock_waiter* wait_queue::waiter_before(const transaction* own, std::optional<transaction_age> age, lock_mode mode) const {
   for (auto at = waiters_.begin(); at != waiters_.end() && at != tried_before_; ++at) {
     if (!at->is_decision && age && at->age > *age) break;
-    if (at->holds_back(transaction, mode)) return &*at;
+    if (at->blocks(own, mode)) return &*at;
   }
   return nullptr;
 }
@@ -83,8 +87,9 @@ bool wait_queue::add(lock_waiter& waiter, std::int64_t now_ms) {
   return true;
 }
 
-void wait_queue::put_back(lock_waiter waiter) {
-  if (is_message(waiter) && has_message_) {  // the numbers of the ages follow the order of arrival, even if the clock is set back
+void wait_queue::requeue(lock_waiter waiter) {
+  // The ages are compared by their numbers, which follow the order of arrival even if the clock is set back.
+  if (is_message(waiter) && has_message_) {
     const auto queued = std::ranges::find_if(waiters_, is_message);
     if (queued->age.number < waiter.age.number) return later_messages_.push_front(std::move(waiter));
     queued->attempt = {};
@@ -101,8 +106,8 @@ void wait_queue::remove_decision() {
 void wait_queue::note_blockers(lock_waiter& waiter) {
   const auto& blockers = waiter.attempt.blockers;
   if (!waiter.attempt.request.is_behind_waiter) {
-    waiter.has_met_readers = waiter.has_met_readers || waiter.attempt.request.changes_read;
-    waiter.waits_for_silent_shard = std::ranges::any_of(*blockers, &chain::is_in_doubt);
+    waiter.was_blocked_by_readers = waiter.was_blocked_by_readers || waiter.attempt.request.changes_read;
+    waiter.waits_for_in_doubt_transaction = std::ranges::any_of(*blockers, &transaction::is_in_doubt);
   }
   if (!waiter.wait) waiter.wait = std::make_shared<lock_wait>(lock_wait{waiter.transaction});
   if (!waiter.wait->blockers || !has_same_edges(waiter.wait->blockers, blockers)) changed_.emplace_back(waiter.wait, blockers);
@@ -120,7 +125,8 @@ bool wait_queue::serve(const server& by, std::int64_t now_ms) {
   std::int64_t ahead = 0, turn_ms = turns_.expected_ms();
   for (auto at = waiters_.begin(); at != waiters_.end();) {
     if (!by.is_ready()) return false;
-    std::list<lock_waiter> taken;  // it must not be seen in the queue if its step is abandoned
+    // The waiter is removed while it is tried, so that it is not left in the queue if the watchdog abandons its step.
+    std::list<lock_waiter> taken;
     taken.splice(taken.end(), waiters_, at++);
     auto& w = taken.front();
     auto& request = w.attempt.request;
@@ -140,7 +146,7 @@ bool wait_queue::serve(const server& by, std::int64_t now_ms) {
       request.expected_wait_ms = ahead * turn_ms;
     }
     if (const auto ruling = rule_on(request); has_run) {
-      turns_.note_turn(now_ms);
+      turns_.note_departure(now_ms);
       turn_ms = turns_.expected_ms();
     } else if (ruling.action == lock_action::abort) {
       by.abort(w, ruling.reason);
@@ -151,7 +157,8 @@ bool wait_queue::serve(const server& by, std::int64_t now_ms) {
       continue;
     }
     if (!was_message && !w.is_decision) continue;
-    // The next message joins the others by its age, and a decision that runs again may have displaced a message.
+    // Start again from the front of the queue, because the order may have changed. For example, the next durable message now joins the
+    // queue at the position of its age, which may be before `at`.
     if (was_message && (has_message_ = !later_messages_.empty()))
       waiters_.splice(place_of(later_messages_.front()), later_messages_, later_messages_.begin());
     at = waiters_.begin();
@@ -160,12 +167,12 @@ bool wait_queue::serve(const server& by, std::int64_t now_ms) {
   return true;
 }
 
-void wait_queue::turn_length::note_turn(std::int64_t now_ms) {
+void wait_queue::service_time::note_departure(std::int64_t now_ms) {
   if (const auto last_ms = std::exchange(last_turn_ms_, now_ms)) turns_ms_.push_back(now_ms - *last_ms);
   if (turns_ms_.size() > remembered) turns_ms_.pop_front();
 }
 
-std::int64_t wait_queue::turn_length::expected_ms() const {
+std::int64_t wait_queue::service_time::expected_ms() const {
   if (turns_ms_.size() < 2) return 0;
   return (std::accumulate(turns_ms_.begin(), turns_ms_.end(), std::int64_t{0}) - std::ranges::max(turns_ms_)) / (std::ssize(turns_ms_) - 1);
 }

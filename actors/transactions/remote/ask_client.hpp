@@ -1,5 +1,6 @@
-// Sends this shard's asks to partners in other shards, and the verdicts of the chains that have their roots here (docs/adr/0001). It has a
-// circuit for each shard.
+// The ask client is the actor that sends this shard's asks to participants in other shards. It also sends the commit decisions of the
+// transactions whose coordinators are in this shard (docs/adr/0001). It has a circuit breaker for each other shard, which opens when that
+// shard stops responding.
 #pragma once
 
 #include <atomic>
@@ -17,14 +18,17 @@
 
 namespace crema::actors {
 
-/// To the ask client. The asker gets exactly one reply: a refusal if this is destroyed unanswered.
+/// An ask for another shard, as an entity sends it to the ask client. The entity gets exactly one reply: if this object is destroyed
+/// without an answer, its destructor sends a rejection.
 class outgoing_ask {
  public:
   outgoing_ask(delivery_ptr ask, shard_id to) : ask_(std::move(ask)), to_(to) { ask_->acknowledged = true; }
   outgoing_ask(outgoing_ask&&) noexcept = default;
   outgoing_ask& operator=(outgoing_ask&&) = delete;
   ~outgoing_ask() {
-    if (ask_) answer({.refused = rejection::overloaded("The ask could not be sent to its partner's shard; try again.")});
+    if (ask_)
+      answer({.rejected =
+                  rejection::overloaded("The transaction could not reach a participant in another shard, and was aborted. Try again.")});
   }
 
   const delivery& operator*() const noexcept { return *ask_; }
@@ -48,10 +52,10 @@ struct ask_client_dependencies : shard_dependencies {
   transaction_manager& transactions;
   actors::directory& directory;
   request_endpoint& network;
-  std::atomic<std::uint64_t>& open_circuits;  ///< a bit for each shard that is silent
+  std::atomic<std::uint64_t>& open_circuits;  ///< one bit for each shard, set while that shard does not respond
 };
 
-/// `parent` monitors it.
+/// Spawns the ask client, monitored by `parent`.
 caf::actor spawn_ask_client(base_actor& parent, const ask_client_dependencies& shared);
 
 }  // namespace crema::actors

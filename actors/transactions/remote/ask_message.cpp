@@ -1,6 +1,6 @@
 #include "actors/transactions/remote/ask_message.hpp"
 
-#include "actors/transactions/chain.hpp"
+#include "actors/transactions/transaction.hpp"
 #include "core/encoding/reply_codec.hpp"
 
 namespace crema::actors {
@@ -19,11 +19,13 @@ void read_record_refs(wire::reader& in, std::vector<storage::record_ref>& into) 
   for (auto left = in.varint(); left > 0; --left) into.push_back({static_cast<shard_id>(in.varint()), in.varint()});
 }
 
-void put_age(wire::writer& out, const chain_age& age) {
+void put_age(wire::writer& out, const transaction_age& age) {
   for (const auto n : {static_cast<std::uint64_t>(age.began_ms), age.number, std::uint64_t{age.shard}}) out.varint(n);
 }
 
-chain_age read_age(wire::reader& in) { return {static_cast<std::int64_t>(in.varint()), in.varint(), static_cast<shard_id>(in.varint())}; }
+transaction_age read_age(wire::reader& in) {
+  return {static_cast<std::int64_t>(in.varint()), in.varint(), static_cast<shard_id>(in.varint())};
+}
 
 void put_decision(wire::writer& out, const decision_id& d, const type_catalog& types) {
   out.fixed64(d.span);
@@ -56,7 +58,7 @@ std::string ask_message::encode() const {
   out.varint(next_sequence);
   for (const auto& i : items) {
     out.byte(static_cast<char>(i.is));
-    storage::put_chain_id(out, i.chain);
+    storage::put_transaction_id(out, i.transaction);
     for (const auto n : {i.number, i.ask.epoch, i.ask.number, i.server}) out.varint(n);
     out.bytes(i.body);
   }
@@ -68,7 +70,7 @@ ask_message ask_message::decode(std::string_view bytes) {
   ask_message m{in.varint()};
   while (!in.done())
     m.items.push_back({static_cast<kind>(in.byte()),
-                       storage::read_chain_id(in),
+                       storage::read_transaction_id(in),
                        in.varint(),
                        {in.varint(), in.varint()},
                        in.varint(),
@@ -81,33 +83,33 @@ std::string encode_ask(const delivery& d, const type_catalog& types) {
   storage::stored_message m;
   copy_message(m, d);
   m.ref.where.context = m.to.context;
-  m.causation = 0;  // sequences of this shard mean nothing there
+  m.causation = 0;  // a sequence of this shard would be meaningless in the receiving shard
   wire::writer out;
   storage::encode_message(m, out, types);
-  for (const auto n : {ask.asker_span, ask.origin}) out.fixed64(n);
+  for (const auto n : {ask.caller_span, ask.origin}) out.fixed64(n);
   out.varint(d.sender.bits);
   out.byte(d.uses_stored_data);
   out.byte(ask.continues_work);
   out.byte(d.locks_lookups);
-  put_age(out, ask.chain->age);
+  put_age(out, ask.transaction->age);
   put_path(out, *ask.asker, types);
   return out.str();
 }
 
-chain_head decode_ask(std::string_view body, const type_catalog& types, delivery& into) {
+transaction_head decode_ask(std::string_view body, const type_catalog& types, delivery& into) {
   wire::reader in(body);
   copy_message(into, storage::decode_message(in, types));
   auto& ask = into.as<delivery::ask>();
-  for (auto* const n : {&ask.asker_span, &ask.origin}) *n = in.fixed64();
+  for (auto* const n : {&ask.caller_span, &ask.origin}) *n = in.fixed64();
   into.sender.bits = in.varint();
   into.uses_stored_data = in.byte() != 0;
   ask.continues_work = in.byte() != 0;
   into.locks_lookups = in.byte() != 0;
   const auto age = read_age(in);
-  const auto root = read_decision(in, types);
-  ask.asker = std::make_shared<const decision_path>(decision_path{root, nullptr});
+  const auto coordinator = read_decision(in, types);
+  ask.asker = std::make_shared<const decision_path>(decision_path{coordinator, nullptr});
   while (!in.done()) ask.asker = std::make_shared<const decision_path>(decision_path{read_decision(in, types), ask.asker});
-  return {age, {root.context, root.aggregate, {}}};
+  return {age, {coordinator.context, coordinator.aggregate, {}}};
 }
 
 std::string encode_reply(const ask_reply& reply, const remote_work& work, const type_catalog& types) {
@@ -120,10 +122,10 @@ std::string encode_reply(const ask_reply& reply, const remote_work& work, const 
     out.varint(to_number(types.contexts[read.context]));
   }
   out.byte(static_cast<char>(work.reference_use));
-  out.byte(reply.refused.has_value());
-  if (reply.refused) {
+  out.byte(reply.rejected.has_value());
+  if (reply.rejected) {
     auto whole = out.str();
-    put_rejection(whole, *reply.refused);
+    put_rejection(whole, *reply.rejected);
     return whole;
   }
   put_reply(out, reply.answer, types);
@@ -140,7 +142,7 @@ ask_reply decode_reply(std::string_view body, const type_catalog& types, remote_
     work.reads.push_back(
         {static_cast<shard_id>(in.varint()), static_cast<std::int64_t>(in.fixed64()), index_of_context(types, in.varint())});
   work.reference_use = static_cast<std::uint8_t>(in.byte());
-  if (in.byte() != 0) return {.refused = read_rejection(in)};
+  if (in.byte() != 0) return {.rejected = read_rejection(in)};
   ask_reply reply{.answer = read_reply(in, types)};
   read_record_refs(in, reply.causes);
   reply.marked = in.byte() != 0;
@@ -175,14 +177,14 @@ decision_waits decode_waits(std::string_view body, const type_catalog& types) {
 std::string encode_probe(const deadlock_probe& probe) {
   wire::writer out;
   out.fixed64(probe.search);
-  for (const auto& id : {probe.origin, probe.youngest}) storage::put_chain_id(out, id);
+  for (const auto& id : {probe.origin, probe.youngest}) storage::put_transaction_id(out, id);
   put_age(out, probe.youngest_age);
   return out.str();
 }
 
 deadlock_probe decode_probe(std::string_view body) {
   wire::reader in(body);
-  return {in.fixed64(), storage::read_chain_id(in), storage::read_chain_id(in), read_age(in)};
+  return {in.fixed64(), storage::read_transaction_id(in), storage::read_transaction_id(in), read_age(in)};
 }
 
 }  // namespace crema::actors

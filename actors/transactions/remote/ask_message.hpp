@@ -1,5 +1,5 @@
-// What the ask client of one shard and the ask server of another one tell each other (docs/adr/0001). Any of it may be lost, late
-// or repeated. Format: docs/formats/peer-protocol.md. FROZEN.
+// The messages between the ask client of one shard and the ask server of another shard (docs/adr/0001). Any message may be lost, delayed or
+// duplicated. The format is FROZEN, and is described in docs/formats/peer-protocol.md.
 #pragma once
 
 #include <cstdint>
@@ -13,38 +13,51 @@
 
 namespace crema::actors {
 
-/// Names an ask that leaves its shard. The ids of one shard's asks increase, also from one leader to the next.
+/// Identifies an ask to another shard. The ids of one shard's asks always increase, even when the shard's leader changes.
 struct ask_id {
-  std::uint64_t epoch = 0;  ///< the sequence of a record that the asker's leader has committed
+  std::uint64_t epoch = 0;  ///< the sequence of a record that the leader of the asking shard has committed
   std::uint64_t number = 0;
   friend auto operator<=>(const ask_id&, const ask_id&) = default;
 };
 
 struct ask_message {
   enum class kind : std::uint8_t {
-    ask = 1,          ///< `number`: the milliseconds that are left
-    abort = 2,        ///< of `chain`
-    reply = 3,        ///< to `ask`
-    retry = 4,        ///< this ask will get no reply, and its chain must run again. `number`: the epoch of the server's mark
-    inquiry = 5,      ///< `chain` has not ended here. `number`: 1 if it has waited for a lock. The body has its decision_waits
-    commit = 6,       ///< of `chain`. `number`: the sequence of its root's record. The body has its participants
-    committed = 7,    ///< the server has durably recorded the steps of `chain`
-    early_reply = 8,  ///< to a nested `ask`, before the intents are durable. It is no vote: the reply follows
-    undecided = 9,    ///< to an inquiry: the coordinator still knows `chain`
-    search = 10,      ///< the body has a deadlock_probe, which has reached `chain`
-    victim = 11,      ///< to the coordinator of `chain`, which is the youngest transaction of a deadlock
+    ask = 1,    ///< an ask; `number` is the time until its deadline, in milliseconds
+    abort = 2,  ///< `transaction` has aborted
+    reply = 3,  ///< the reply to `ask`, which is also the participant's vote to commit
+    /// The ask will get no reply, and its transaction must run again. `number` is the highest ask_id::epoch that the server has accepted
+    /// from the asking shard.
+    retry = 4,
+    /// Asks the coordinator's shard whether `transaction`, which is still open in the sending shard, has aborted. `number` is 1 if the
+    /// transaction has waited for a lock. The body lists where the transaction waits for itself (decision_waits).
+    inquiry = 5,
+    /// `transaction` has committed. `number` is the sequence of the coordinator's record, and the body lists the participants.
+    commit = 6,
+    committed = 7,  ///< the server has durably recorded the steps of `transaction`
+    /// A reply that is sent before the participant's intents are durable, so that the asking shard can continue meanwhile. It is not a vote
+    /// to commit; an ordinary `reply` follows as the vote. An early reply is never sent to the coordinator's shard.
+    early_reply = 8,
+    /// The answer to an inquiry: the coordinator's shard still knows `transaction`, so the participant must keep waiting.
+    undecided = 9,
+    /// A deadlock search has reached `transaction`. The body has the deadlock_probe.
+    search = 10,
+    /// Tells the coordinator to abort `transaction`, which is the youngest transaction in a deadlock.
+    victim = 11,
   };
   struct item {
     kind is = kind::ask;
-    storage::chain_id chain{};
+    storage::transaction_id transaction{};
     std::uint64_t number = 0;
     ask_id ask{};
-    /// The incarnation of the server: the one that has sent this, or the only one that may carry out this ask.
+    /// An incarnation of the ask server: a number that changes at each start of that server. An item from the server carries its current
+    /// incarnation. An ask carries the only incarnation that may execute the ask.
     std::uint64_t server = 0;
     std::string body{};
   };
 
-  std::uint64_t next_sequence = 0;  ///< in the sender's journal; the receiver's next records come after it
+  /// The next sequence in the sender's journal. The receiver gives its further records later sequences, so that they are ordered after
+  /// their causes.
+  std::uint64_t next_sequence = 0;
   std::vector<item> items{};
 
   std::string encode() const;
@@ -52,8 +65,8 @@ struct ask_message {
   static ask_message decode(std::string_view bytes);
 };
 
-/// An ask_message in one direction. The items of many transactions share it, and their replies leave at different times, so it has no
-/// response.
+/// An ask_message in one direction, as a message of the request layer. It has no response, because it carries the items of many
+/// transactions, whose replies are sent at different times.
 template <message_kind Kind>
 struct directed_ask_message {
   static constexpr auto kind = Kind;
@@ -76,7 +89,8 @@ struct server_incarnation {
   static server_incarnation decode(std::string_view bytes);
 };
 
-/// Asks whether a shard's ask server is there, and which incarnation it is.
+/// A request that checks whether a shard's ask server is running. The response is the server's incarnation, a number that changes at each
+/// start of the server.
 struct ask_server_probe {
   static constexpr auto kind = message_kind::probe_ask_server;
   using response = server_incarnation;
@@ -85,33 +99,34 @@ struct ask_server_probe {
   static ask_server_probe decode(std::string_view /*bytes*/) { return {}; }
 };
 
-/// What an ask says about its chain.
-struct chain_head {
-  chain_age age;
-  storage::address root;
+/// The information about its transaction that an ask carries.
+struct transaction_head {
+  transaction_age age;
+  storage::address coordinator;
 };
 
-/// The body of an ask.
+/// Encodes the body of an item of the kind `ask`.
 std::string encode_ask(const delivery& d, const type_catalog& types);
-/// Sets the rest of what encode_ask() has written in `into`, which is an ask. Throws decode_error.
-chain_head decode_ask(std::string_view body, const type_catalog& types, delivery& into);
+/// Decodes the result of encode_ask(). Returns the information about the transaction, and stores everything else in `into`, which must be
+/// an ask. Throws decode_error.
+transaction_head decode_ask(std::string_view body, const type_catalog& types, delivery& into);
 
-/// The body of a reply.
+/// Encodes the body of an item of the kind `reply` or `early_reply`.
 std::string encode_reply(const ask_reply& reply, const remote_work& work, const type_catalog& types);
 /// Throws decode_error.
 ask_reply decode_reply(std::string_view body, const type_catalog& types, remote_work& work);
 
-/// The body of a commit.
+/// Encodes the body of an item of the kind `commit`.
 std::string encode_participants(const std::vector<storage::participant>& all);
 /// Throws decode_error.
 std::vector<storage::participant> decode_participants(std::string_view body);
 
-/// The body of an inquiry.
+/// Encodes the body of an item of the kind `inquiry`.
 std::string encode_waits(const decision_waits& waits, const type_catalog& types);
 /// Throws decode_error.
 decision_waits decode_waits(std::string_view body, const type_catalog& types);
 
-/// The body of a search.
+/// Encodes the body of an item of the kind `search`.
 std::string encode_probe(const deadlock_probe& probe);
 /// Throws decode_error.
 deadlock_probe decode_probe(std::string_view body);

@@ -23,7 +23,8 @@ struct inquire_now {};
 
 using items_by_shard = std::map<shard_id, ask_message>;
 
-// The replies that wait for a commit. The journal's thread sends them, which saves a hand-over. Thread-safe.
+// The replies that wait for a commit of the journal. The journal's thread sends them directly, which saves a switch to the actor's thread.
+// Thread-safe.
 class waiting_replies {
  public:
   static constexpr auto no_barrier = std::numeric_limits<std::uint64_t>::max();
@@ -31,9 +32,11 @@ class waiting_replies {
   struct reply {
     shard_id to = 0;
     ask_message::item item;
-    chain_ptr chain = {};                 // it waits for the votes of that chain, too
-    std::uint64_t sequence = 0;           // it may leave once this record is durable; 0: only after its barrier
-    std::optional<ended_span> span = {};  // it ends when this leaves
+    transaction_ptr transaction = {};  // if set, the reply also waits for this transaction's outstanding votes
+    // The reply may be sent once the record with this sequence is durable. If the value is 0, the reply waits for `barrier`, an empty
+    // append whose commit shows that this node is still the leader.
+    std::uint64_t sequence = 0;
+    std::optional<ended_span> span = {};  // the span that ends when the reply is sent
     std::uint64_t barrier = 0;
   };
 
@@ -54,8 +57,9 @@ class waiting_replies {
     replies_.push_back(std::move(r));
   }
 
-  // An intent is often durable a commit earlier than the barrier behind its reply. It sends under the lock, so no `retry` to a repeated
-  // ask overtakes the reply.
+  // Sends each reply whose intents are durable, or whose journal barrier (an empty append after the reply) has committed. Checking the
+  // intents as well often saves the wait for one commit. The replies are sent while the mutex is held, so that a `retry` for a duplicate of
+  // the ask cannot overtake the reply.
   void send_durable(std::uint64_t passed_barrier = 0) {
     items_by_shard all;
     const lock_guard lock(mutex_);
@@ -63,8 +67,8 @@ class waiting_replies {
     replies_.remove_if([&, durable = shared_.journal.durable()](reply& r) REQUIRES(mutex_) {
       if (r.barrier > passed_barrier_ && (r.sequence == 0 || r.sequence >= durable)) return false;
       assert_that(r.sequence < durable, "a vote leaves only after its intents are durable");
-      if (r.chain && r.chain->awaited_votes > 0) return false;
-      if (r.chain && r.chain->must_repeat) r.item = {ask_message::kind::retry, r.item.chain, 0, r.item.ask};
+      if (r.transaction && r.transaction->awaited_votes > 0) return false;
+      if (r.transaction && r.transaction->must_repeat) r.item = {ask_message::kind::retry, r.item.transaction, 0, r.item.ask};
       in_progress_.erase({r.to, r.item.ask});
       if (r.span) shared_.spans.record(*r.span);
       all[r.to].items.push_back(std::move(r.item));
@@ -85,7 +89,8 @@ class waiting_replies {
   const ask_server_dependencies shared_;
   const std::uint64_t incarnation_;
   mutable mutex mutex_;
-  std::set<std::pair<shard_id, ask_id>> in_progress_ GUARDED_BY(mutex_);  // the asks that were taken, until their replies have left
+  // The asks that were accepted, and whose replies have not been sent yet.
+  std::set<std::pair<shard_id, ask_id>> in_progress_ GUARDED_BY(mutex_);
   std::list<reply> replies_ GUARDED_BY(mutex_);
   std::uint64_t passed_barrier_ GUARDED_BY(mutex_) = 0;
 };
@@ -104,13 +109,14 @@ class ask_server : public base_actor {
           replies_->send(early_replies_);
           early_replies_.clear();
         },
-        [this](votes_have_come) { replies_->send_durable(); }, [this](const chain_waits& m) { inquire({m.which}); },
+        [this](votes_complete) { replies_->send_durable(); }, [this](const transaction_waits& m) { inquire({m.which}); },
         [this](const incoming<ask_server_probe>& probe) { probe.respond({replies_->incarnation()}); },
         [this](inquire_now) {
           will_inquire_ = false;
-          auto all = shared_.transactions.joined_chains();
+          auto all = shared_.transactions.joined_transactions();
           if (!all.empty()) inquire_later();
-          std::erase_if(all, [&](const chain_ptr& c) { return shared_.time.steady_ms() - c->since_ms < chain::inquire_every.count(); });
+          std::erase_if(
+              all, [&](const transaction_ptr& c) { return shared_.time.steady_ms() - c->since_ms < transaction::inquire_every.count(); });
           for (const auto& c : all) shared_.transactions.note_inquiry(*c, shared_.network.is_restarting(c->id.shard));
           inquire(all);
         });
@@ -124,7 +130,7 @@ class ask_server : public base_actor {
   struct taken_ask {
     shard_id from = 0;
     ask_id id;
-    chain_ptr chain;
+    transaction_ptr transaction;
     ended_span span;
   };
 
@@ -132,100 +138,110 @@ class ask_server : public base_actor {
     shared_.journal.advance_to(m.next_sequence);
     items_by_shard at_once;
     for (const auto& item : m.items) {
-      if (item.is == kind::ask) take_ask(from, item, at_once);
-      if (item.is == kind::abort) shared_.transactions.carry_out(item.chain, std::nullopt);
+      if (item.is == kind::ask) handle_ask(from, item, at_once);
+      if (item.is == kind::abort) shared_.transactions.apply_commit_decision(item.transaction, std::nullopt);
       if (item.is == kind::commit) commit(item);
-      if (item.is == kind::undecided) shared_.transactions.note_undecided(item.chain);
-      if (item.is == kind::search) shared_.transactions.continue_search(item.chain, decode_probe(item.body), from);
-      if (item.is == kind::victim) shared_.transactions.abort_victim(item.chain);
+      if (item.is == kind::undecided) shared_.transactions.note_undecided(item.transaction);
+      if (item.is == kind::search) shared_.transactions.continue_search(item.transaction, decode_probe(item.body), from);
+      if (item.is == kind::victim) shared_.transactions.abort_victim(item.transaction);
     }
     replies_->send(at_once);
   } catch (const decode_error& e) {
     telemetry::log(telemetry::level::error, "cannot read asks from another shard", {{"shard", std::to_string(from)}, {"why", e.what()}});
   }
 
-  // An ask is carried out once at most. One at or below the mark, or for another incarnation, may have been taken before.
-  void take_ask(shard_id from, const ask_message::item& item, items_by_shard& at_once) {
+  // Handles an ask from another shard, which must be executed at most once. The ask may have been executed before if its id is not above
+  // the highest id accepted so far (`mark`), or if it was addressed to this server before a restart. It is then answered with `retry`.
+  void handle_ask(shard_id from, const ask_message::item& item, items_by_shard& at_once) {
     if (replies_->is_in_progress(from, item.ask)) return;
     auto& mark = marks_[from];
     const auto answer = [&](kind is, std::string body = {}) {
-      at_once[from].items.push_back({is, item.chain, mark.epoch, item.ask, 0, std::move(body)});
+      at_once[from].items.push_back({is, item.transaction, mark.epoch, item.ask, 0, std::move(body)});
     };
     if (item.server != replies_->incarnation() || item.ask <= mark) return answer(kind::retry);
     mark = item.ask;
 
     auto d = std::make_shared<delivery>(shared_.dispatcher, delivery::ask{this, ++last_number_});
-    d->acknowledged = true;  // until it is delivered
+    d->acknowledged = true;  // keeps the destructor from delivering an ask that is rejected below
     auto& ask = d->as<delivery::ask>();
     try {
       const auto head = decode_ask(item.body, shared_.types, *d);
       if (const auto* const reads = d->payload.as<validate_reads>())
-        return shared_.transactions.validate(item.chain, reads->participation) ? confirm_reads(from, item) : answer(kind::retry);
-      ask.chain =
-          shared_.transactions.join(item.chain, head.age, head.root, static_cast<std::int64_t>(replies_->incarnation() + ask.number));
+        return shared_.transactions.validate(item.transaction, reads->participation) ? confirm_reads(from, item) : answer(kind::retry);
+      ask.transaction = shared_.transactions.join(item.transaction, head.age, head.coordinator,
+                                                  static_cast<std::int64_t>(replies_->incarnation() + ask.number));
     } catch (const decode_error& e) {
-      const auto why = rejection::stopped(std::string("The partner's shard runs another version: ") + e.what() + ".");
-      return answer(kind::reply, encode_reply({.refused = why}, {}, shared_.types));
+      const auto why = rejection::stopped(
+          std::string("The participant's shard cannot read the request, because it runs another version of the program: ") + e.what() +
+          ".");
+      return answer(kind::reply, encode_reply({.rejected = why}, {}, shared_.types));
     }
-    if (!ask.chain) return answer(kind::retry);
+    if (!ask.transaction) return answer(kind::retry);
     inquire_later();
     d->deadline_ms = shared_.time.steady_ms() + static_cast<std::int64_t>(item.number);
     d->acknowledged = false;
     replies_->begin(from, item.ask);
     const auto asking_span = std::exchange(d->trace.span_id, serving_span_of(d->trace.span_id));
     ended_span span{"serve", command_name(d->payload), d->to.context, d->to.id, d->trace, asking_span, shared_.time.steady_us()};
-    asked_.emplace(ask.number, taken_ask{from, item.ask, ask.chain, std::move(span)});
+    asked_.emplace(ask.number, taken_ask{from, item.ask, ask.transaction, std::move(span)});
     if (const auto bulkhead = shared_.directory.bulkhead(d->to.context).get()) return send_to(bulkhead, std::move(d));
     shared_.dispatcher.deliver(std::move(d));
   }
 
-  // The barrier proves that this node still led the shard when it had the locks.
+  // Confirms that the transaction's shared locks were still held. The reply waits for a barrier, which proves that this node was still the
+  // shard's leader when it checked the locks.
   void confirm_reads(shard_id from, const ask_message::item& ask) {
     replies_->begin(from, ask.ask);
-    reply_when_durable({from, {kind::reply, ask.chain, 0, ask.ask, 0, encode_reply({}, {}, shared_.types)}});
+    reply_when_durable({from, {kind::reply, ask.transaction, 0, ask.ask, 0, encode_reply({}, {}, shared_.types)}});
   }
 
-  // Also a refusal waits for a commit: it may depend on records that are not durable, and this node may no longer lead.
+  // Passes a participant's reply on to the asking shard after the next commit of the journal. Even a rejection must wait, because it may
+  // depend on records that are not durable yet, and because this node may no longer be the leader.
   void on_reply(ask_reply& reply) {
     const auto found = asked_.extract(reply.ask);
     if (!found) return;
-    auto& [from, id, chain, span] = found.mapped();
-    span.failed = reply.refused && is_operational_error(reply.refused->kind);
-    span.note = reply.refused ? name_of(reply.refused->kind) : std::string_view();
+    auto& [from, id, transaction, span] = found.mapped();
+    span.failed = reply.rejected && is_operational_error(reply.rejected->kind);
+    span.note = reply.rejected ? name_of(reply.rejected->kind) : std::string_view();
     span.marked = reply.marked;
     const auto& status = shared_.contexts[span.context];
-    const bool is_starting =
-        reply.refused && reply.refused->kind == rejection_kind::stopped && !status.stopped && (!status.running || status.lanes_closed > 0);
-    const bool must_repeat = is_starting || chain->must_repeat;
+    const bool is_starting = reply.rejected && reply.rejected->kind == rejection_kind::stopped && !status.stopped &&
+                             (!status.running || status.partitions_closed > 0);
+    const bool must_repeat = is_starting || transaction->must_repeat;
     const auto stored =
-        shared_.transactions.leave(*chain, reply.refused ? std::nullopt : std::optional(storage::record_ref{from, id.epoch}));
-    if (must_repeat || !stored) return reply_when_durable({from, {kind::retry, chain->id, 0, id}, nullptr, 0, span});
+        shared_.transactions.leave(*transaction, reply.rejected ? std::nullopt : std::optional(storage::record_ref{from, id.epoch}));
+    if (must_repeat || !stored) return reply_when_durable({from, {kind::retry, transaction->id, 0, id}, nullptr, 0, span});
     auto body = encoded(reply, stored->work);
-    // An asker that is not the root stores an intent of its own, so the two syncs can overlap. A vote that another shard awaits never waits
-    // for a vote itself, or two shards could wait for each other.
-    const bool is_early = stored->last_appended != 0 && from != chain->id.shard && chain->awaited_votes == 0 && !chain->must_repeat;
+    // If the asking shard is itself a participant, both shards must write intents to disk. Replying early, before this shard's intents are
+    // durable, lets the two writes run in parallel. A shard that still awaits a vote does not reply early, because two shards could then
+    // wait for each other's votes.
+    const bool is_early =
+        stored->last_appended != 0 && from != transaction->id.shard && transaction->awaited_votes == 0 && !transaction->must_repeat;
     if (is_early) {
-      early_replies_[from].items.push_back({kind::early_reply, chain->id, 0, id, 0, body});
+      early_replies_[from].items.push_back({kind::early_reply, transaction->id, 0, id, 0, body});
       shared_.spans.record(span);
     }
     reply_when_durable({from,
-                        {kind::reply, chain->id, 0, id, 0, std::move(body)},
-                        is_early ? nullptr : chain,
+                        {kind::reply, transaction->id, 0, id, 0, std::move(body)},
+                        is_early ? nullptr : transaction,
                         stored->last_appended,
                         is_early ? std::nullopt : std::optional(std::move(span))});
   }
 
-  // Its root sends the verdict again until it is confirmed. No client waits for the confirmation, so it hastens no commit. Without a step
-  // to commit, only a barrier proves that this node still leads the shard, and so knows all of the transaction's intents.
+  // Applies a commit decision, and confirms it once its steps are durable. The coordinator resends the decision until it is confirmed. No
+  // client waits for the confirmation, so the journal need not hurry.
+  //
+  // If there is no step to record, the confirmation still waits for a commit of the journal. That commit proves that this node is still the
+  // leader, and so has not missed an intent of the transaction.
   void commit(const ask_message::item& item) try {
-    const auto last_step =
-        shared_.transactions.carry_out(item.chain, storage::record_ref{item.chain.shard, item.number}, decode_participants(item.body));
+    const auto last_step = shared_.transactions.apply_commit_decision(
+        item.transaction, storage::record_ref{item.transaction.shard, item.number}, decode_participants(item.body));
     if (!last_step) return;
-    if (*last_step == 0) return reply_when_durable({item.chain.shard, {kind::committed, item.chain}});
-    replies_->add({item.chain.shard, {kind::committed, item.chain}, nullptr, *last_step, {}, waiting_replies::no_barrier});
+    if (*last_step == 0) return reply_when_durable({item.transaction.shard, {kind::committed, item.transaction}});
+    replies_->add({item.transaction.shard, {kind::committed, item.transaction}, nullptr, *last_step, {}, waiting_replies::no_barrier});
     shared_.journal.when_durable(*last_step, [replies = replies_] { replies->send_durable(); });
   } catch (const std::exception& e) {
-    telemetry::log(telemetry::level::error, "a step of a committed chain cannot be recorded, and is retried", {{"error", e.what()}});
+    telemetry::log(telemetry::level::error, "a step of a committed transaction cannot be recorded, and is retried", {{"error", e.what()}});
   }
 
   void reply_when_durable(waiting_replies::reply r) {
@@ -238,27 +254,27 @@ class ask_server : public base_actor {
     return encode_reply(reply, work, shared_.types);
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a reply cannot be sent to another shard", {{"error", e.what()}});
-    return encode_reply({.refused = rejection::failed("A partner failed to handle the request.")}, work, shared_.types);
+    return encode_reply({.rejected = rejection::failed("A participant failed to handle the request.")}, work, shared_.types);
   }
 
-  void inquire(const std::vector<chain_ptr>& chains) const {
+  void inquire(const std::vector<transaction_ptr>& transactions) const {
     items_by_shard all;
-    for (const auto& c : chains)
+    for (const auto& c : transactions)
       all[c->id.shard].items.push_back(
           {kind::inquiry, c->id, c->has_waited ? 1U : 0U, {}, 0, encode_waits(shared_.transactions.own_waits_of(*c), shared_.types)});
     replies_->send(all);
   }
 
   void inquire_later() {
-    if (!std::exchange(will_inquire_, true)) send_after(this, chain::inquire_every, inquire_now{});
+    if (!std::exchange(will_inquire_, true)) send_after(this, transaction::inquire_every, inquire_now{});
   }
 
   const ask_server_dependencies shared_;
   const std::shared_ptr<waiting_replies> replies_ = std::make_shared<waiting_replies>(shared_);
-  std::map<shard_id, ask_id> marks_;  // the highest ask taken
+  std::map<shard_id, ask_id> marks_;  // the highest ask id that was accepted from each shard
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, taken_ask> asked_;
-  items_by_shard early_replies_;  // they leave together, when the barrier is appended
+  items_by_shard early_replies_;  // sent together when the next barrier is appended
   std::uint64_t next_barrier_ = 1;
   bool is_barrier_due_ = false, will_inquire_ = false;
 };

@@ -1,9 +1,13 @@
-// Takes the asks of other shards, passes them to the bulkheads, replies once the intents are durable, and carries out the verdicts
-// (docs/adr/0001). It never drops an intent by itself: it asks the root's shard about the chains that stay.
+// The ask server is the actor that receives asks from other shards. It passes them to the bulkheads, replies once the intents are durable,
+// and applies the commit decisions (docs/adr/0001). It never drops an intent on its own. If a transaction stays open, the server asks the
+// coordinator's shard about its outcome.
 //
-// An ask is executed at most once. The ids of a shard's asks increase, and each names one incarnation of this server, which keeps the
-// highest id that it has taken. Any other ask may have been taken before, so it gets `retry`, and its whole chain runs again. A verdict can
-// be repeated: its chain is gone after the first time, and the confirmation waits for a commit in either case.
+// An ask is executed at most once. The ids of each shard's asks increase, and each ask names one incarnation of this server. The server
+// remembers the highest id that it has accepted from each shard. An ask without a higher id, or for another incarnation, may have been
+// executed before. Such an ask is answered with `retry`, and its whole transaction runs again.
+//
+// Repeating a commit decision is harmless. The first copy ends the transaction, so later copies change nothing. Each copy is confirmed only
+// after a commit of this shard's journal.
 #pragma once
 
 #include <vector>
@@ -17,8 +21,9 @@
 
 namespace crema::actors {
 
-/// To the ask server: a chain awaits no vote any more.
-struct votes_have_come {};
+/// Tells the ask server that all further participants that a transaction has asked from this shard have voted. The server can now send this
+/// shard's own vote.
+struct votes_complete {};
 
 struct ask_server_dependencies : shard_dependencies {
   const std::vector<context_status>& contexts;
@@ -29,7 +34,7 @@ struct ask_server_dependencies : shard_dependencies {
   request_endpoint& network;
 };
 
-/// `parent` monitors it.
+/// Spawns the ask server, monitored by `parent`.
 caf::actor spawn_ask_server(base_actor& parent, const ask_server_dependencies& shared);
 
 }  // namespace crema::actors

@@ -8,14 +8,15 @@ namespace crema::actors {
 
 /// The contents of an aggregate's state row.
 struct aggregate_state {
-  value fields;  ///< empty: not loaded
+  value fields;  ///< empty if the state is not loaded
   std::uint64_t version = 0;
-  std::uint64_t last_sequence = 0;  ///< of the last record that wrote the row
-  timestamp created;                ///< see stored_row::created
+  std::uint64_t last_sequence = 0;  ///< the sequence of the last record that wrote the row
+  timestamp created;                ///< when the aggregate was created (see stored_row::created)
   bool archived = false;
 
   bool exists() const noexcept { return version > 0 && !archived; }
-  /// Whether both are the result of the same steps. Equal fields that were folded twice are not.
+  /// Whether both states point to the very same object for their fields. This compares identity, not contents: two states that were
+  /// computed separately count as different, even if their fields are equal.
   bool is_same(const aggregate_state& other) const noexcept { return fields.data() == other.fields.data(); }
 };
 

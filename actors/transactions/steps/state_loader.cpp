@@ -20,7 +20,7 @@ std::optional<aggregate_state> state_loader::read_if_current() {
     const bool is_archived = !row && context_.archived;
     if (is_archived) row = now->get(storage::table::state, key = storage::row_key(storage::archive_of(context_.id), id_));
     if (row && !storage::is_outdated(context_, *row)) return state_in(*row, is_archived);
-    if (row) (outdated_ = std::make_unique<storage::refold>(context_, shared_.types))->add(key, *row);
+    if (row) (outdated_ = std::make_unique<storage::state_rebuild>(context_, shared_.types))->add(key, *row);
   }
   if (outdated_) return std::nullopt;
   return aggregate_state{value::defaults_of(*context_.state), 0, 0, {}, false};
@@ -30,7 +30,7 @@ std::optional<aggregate_state> state_loader::advance(std::optional<fence> guard)
   if (auto current = outdated_ ? std::nullopt : read_if_current()) return current;
   if (!outdated_->advance(shared_.store, shared_.settings.build_step_size)) return std::nullopt;
 
-  // The replacement precedes this aggregate's next record in the log, so the index changes of that record start from the new state.
+  // The rebuilt row is appended before the aggregate's next record, so the index changes of that record are based on the rebuilt state.
   const auto& folded_again = outdated_->aggregates().front();
   append_request request{.guard = guard, .deferrable = true};
   request.derived.replacements.push_back(outdated_->replacement_of(folded_again));

@@ -6,19 +6,20 @@
 
 #include "actors/transactions/steps/aggregate_state.hpp"
 #include "actors/transactions/steps/step_dependencies.hpp"
-#include "storage/states/refold.hpp"
+#include "storage/states/state_rebuild.hpp"
 
 namespace crema::actors {
 
-/// Reads an aggregate's state from the store, and folds it again if it is from another version of its context.
+/// Reads an aggregate's state from the store. If another version of the context wrote the state, the loader rebuilds it from the events.
 class state_loader {
  public:
   state_loader(const step_dependencies& shared, const context_declaration& context, std::uint64_t id)
       : shared_(shared), context_(context), id_(id) {}
 
-  /// Returns nullopt while an outdated state is being folded; each call takes one step of that. Throws if the state cannot be read.
+  /// Returns the state, or nullopt while an outdated state is still being rebuilt; each call does one step of the rebuild. Throws if the
+  /// state cannot be read.
   std::optional<aggregate_state> advance(std::optional<fence> guard = {});
-  /// Returns nullopt for an outdated state, and folds nothing. Throws if the state cannot be read.
+  /// Returns the stored state, or nullopt if it is outdated; this function does not rebuild it. Throws if the state cannot be read.
   std::optional<aggregate_state> read_if_current();
 
  private:
@@ -27,10 +28,10 @@ class state_loader {
   const step_dependencies& shared_;
   const context_declaration& context_;
   const std::uint64_t id_;
-  std::unique_ptr<storage::refold> outdated_;
+  std::unique_ptr<storage::state_rebuild> outdated_;
 };
 
-/// The number under which the index has this key. Throws if the index cannot be read.
+/// Looks up the id of the aggregate with this key in the stored index. Throws if the index cannot be read.
 std::optional<std::uint64_t> stored_id_of_key(const storage::store& store, const context_declaration& context, std::string_view key);
 
 }  // namespace crema::actors

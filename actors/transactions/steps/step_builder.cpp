@@ -5,14 +5,15 @@
 #include <utility>
 
 #include "core/messages/addressing.hpp"
+#include "storage/layout/fan_out_cursor.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/layout/sweep_cursor.hpp"
 
 namespace crema::actors {
 
 namespace {
 
-void fill_message(storage::stored_message& m, const storage::journal_record& r, storage::address to, storage::lane where, value payload) {
+void fill_message(storage::stored_message& m, const storage::journal_record& r, storage::address to, storage::outbox_queue where,
+                  value payload) {
   m.ref.where = where;
   m.to = std::move(to);
   m.from = r.subject;
@@ -22,7 +23,7 @@ void fill_message(storage::stored_message& m, const storage::journal_record& r, 
   m.payload = std::move(payload);
 }
 
-storage::stored_message& add_message(storage::journal_record& r, storage::address to, storage::lane where, value payload) {
+storage::stored_message& add_message(storage::journal_record& r, storage::address to, storage::outbox_queue where, value payload) {
   fill_message(r.messages.emplace_back(), r, std::move(to), where, std::move(payload));
   return r.messages.back();
 }
@@ -55,7 +56,8 @@ std::optional<result<outcome>> step_builder::decide_hypothetically(std::uint64_t
                                                                    timestamp at, const crema::principal& by) const {
   lookup_results unused;
   reference_data::reading references(*shared_.references, unused, false);
-  const given inputs{at, shared_.settings.local_time(at), id, state.exists(), &shared_.settings.system, {}, &references, by};
+  const given inputs{
+      at, shared_.settings.local_time(at), static_cast<std::int64_t>(id), state.exists(), &shared_.settings.system, {}, &references, by};
   auto decided = run([&] { return context_.handler_of(command.type())->decide(state.fields.data(), command.data(), inputs); });
   return references.was_used() ? std::nullopt : std::optional(std::move(decided));
 }
@@ -85,7 +87,7 @@ std::vector<storage::stored_message> step_builder::effects_of(const storage::jou
   std::vector<storage::stored_message> all;
   for (const auto& c : o.calls) all.push_back(call_of(r, c));
   for (const auto& t : o.timers) {
-    if (!t.command && t.name.empty()) throw std::logic_error("cancelling_timer() needs a name");
+    if (!t.command && t.name.empty()) throw std::logic_error("cancelling_timer() needs a name: pass the name of the timer to cancel");
     auto& m = all.emplace_back();
     fill_message(m, r, r.subject, {r.subject.context, r.partition}, t.command);
     if (t.command) m.due_ms = std::max<std::int64_t>(1, t.at ? t.at->ms : shared_.time.wall().ms + t.after.count());
@@ -116,20 +118,21 @@ prepared_step step_builder::prepare(std::shared_ptr<storage::journal_record> rec
   return step;
 }
 
-// Adds the messages of the event's policies, sweeps and notifications.
+// Adds the messages that the event causes: commands from policies, commands for all aggregates that match a query (fan-outs), and
+// notifications to people.
 void step_builder::add_consequences(storage::journal_record& r, const value& event) const {
   const auto here = shared_.settings.place;
-  const event_meta meta{r.subject.id, 0, r.at, r.principal};
+  const event_meta meta{static_cast<std::int64_t>(r.subject.id), 0, r.at, r.principal};
   for (const auto& p : shared_.system.policies)
     if (p.event == &event.type()) add_commands(r, p, event, meta);
-  for (const auto& s : shared_.system.sweeps) {
+  for (const auto& s : shared_.system.fan_outs) {
     const auto command = s.event == &event.type() ? run([&] { return s.make(event.data(), meta); }) : value();
     const auto receivers = shared_.locations.shards_of(shared_.system.contexts[s.receiver]);
     for (auto shard = receivers.first; command && shard < receivers.end(); ++shard) {
       const auto where =
-          shard == here.shard ? storage::lane{s.receiver, storage::sweep_partition} : storage::lane_to_shard(s.receiver, shard);
+          shard == here.shard ? storage::outbox_queue{s.receiver, storage::fan_out_partition} : storage::queue_to_shard(s.receiver, shard);
       auto cursor = std::make_shared<const std::string>(run([&] { return storage::first_cursor(s, command); }));
-      add_message(r, {s.receiver, 0, {}}, where, command).sweep_cursor = std::move(cursor);
+      add_message(r, {s.receiver, 0, {}}, where, command).fan_out_cursor = std::move(cursor);
     }
   }
   for (const auto& n : shared_.system.notifications) {
@@ -141,22 +144,24 @@ void step_builder::add_consequences(storage::journal_record& r, const value& eve
     }
     auto& m = add_message(r, {n.context, r.subject.id, {}}, {n.context, storage::call_partition}, value::of(std::move(*text)));
     if (const auto& notifier = shared_.system.contexts[n.context]; shared_.locations.is_foreign(notifier)) {
-      m.ref.where = storage::lane_to_shard(n.context, notifier.microservice.beside(here));
-      m.first_history = std::stoull(shared_.history, nullptr, 16);  // its id stays the one that it has here
+      m.ref.where = storage::queue_to_shard(n.context, notifier.microservice.corresponding_shard(here));
+      // Another shard will send the notification. Store this shard's timeline (the id of its journal's history), so that the notification
+      // keeps the id that it has here.
+      m.first_timeline = std::stoull(shared_.timeline, nullptr, 16);
     }
   }
 }
 
 void step_builder::add_commands(storage::journal_record& r, const policy_declaration& p, const value& event, const event_meta& meta) const {
   const auto& receiver = shared_.system.contexts[p.receiver];
-  for (auto& [command, number] : run([&] { return p.commands_for(event.data(), meta); })) {
+  for (auto& [command, receiver_id] : run([&] { return p.commands_for(event.data(), meta); })) {
     storage::address to{p.receiver, r.subject.id, {}};
     if (receiver.key_of) to = {p.receiver, 0, key_of(receiver, command)};
-    if (number) to.id = *number;
+    if (receiver_id) to.id = *receiver_id;
     if (receiver.creates_child(command.type())) to.id = allocate_child(r, receiver, command);
-    const auto where = shared_.locations.lane_to(to, shared_.locations.shard_of(to, command, !number));
+    const auto where = shared_.locations.queue_to(to, shared_.locations.shard_of(to, command, !receiver_id));
     add_message(r, std::move(to), where, std::move(command)).is_from_request =
-        label_.sender.has_budget() && r.principal.kind() == principal_kind::user;
+        label_.sender.has_quota() && r.principal.kind() == principal_kind::user;
   }
 }
 
@@ -173,13 +178,13 @@ storage::stored_message step_builder::call_of(const storage::journal_record& r, 
   return m;
 }
 
-// The parent's shard allocates, also for another microservice. The number becomes durable with the message that carries it, so a
-// redelivery reaches the same child.
+// The parent's shard allocates the child's id, even if the child belongs to another microservice. The id becomes durable together with the
+// message that carries it, so a redelivery reaches the same child.
 std::uint64_t step_builder::allocate_child(const storage::journal_record& of_parent, const context_declaration& child,
                                            const value& command) const {
   if (run([&] { return child.placement_hash(command); }) != of_parent.subject.id)
-    throw std::logic_error("'" + std::string(command.type().name) + "' must have its parent's number in '" +
-                           std::string(child.state->fields[child.parent->field].name) + "'; use number_as<…> in the policy");
+    throw std::logic_error("'" + std::string(command.type().name) + "' must have its parent's id in '" +
+                           std::string(child.state->fields[child.parent->field].name) + "'; use id_as<…> in the policy");
   return shared_.contexts[child.index].allocate_id(child, shared_.settings, {}, &of_parent);
 }
 

@@ -1,4 +1,5 @@
-// Turns the decisions of one aggregate into records. Every call of its author's code goes through here.
+// Runs the rules of one aggregate, and turns their decisions into records. Entities and the transaction_manager make every call of the
+// application's code through this class, so that the watchdog and the crash handler know which step is running.
 #pragma once
 
 #include <cstddef>
@@ -18,23 +19,26 @@ namespace crema::actors {
 /// A decision that is ready to be appended.
 struct prepared_step {
   append_request request = {};
-  aggregate_state before = {};  ///< on which it was decided
-  aggregate_state after = {};   ///< `last_sequence` and `created` are set when it is appended
-  std::size_t effects = 0;      ///< how many of the record's last messages are its own timers and calls
+  aggregate_state before = {};  ///< the state on which the step was decided
+  /// The state after the step. Its `last_sequence` and `created` are set when the step is appended.
+  aggregate_state after = {};
+  /// How many messages at the end of the record are the timers and calls that the rule itself requested.
+  std::size_t effects = 0;
 };
 
-/// Those that the record's messages create.
+/// The addresses of the child aggregates that the record's messages create.
 std::vector<child_address> children_created_by(const storage::journal_record& r, const system_declaration& system);
 
-/// Whether a lookup could notice the step between these states: for reference data any event, and otherwise that the aggregate enters or
-/// leaves its collection. `committed` differs from `before` if the step follows intents, which may be dropped.
+/// Whether the step from `before` to `after` could change the result of a lookup in the context's collection. For reference data, any event
+/// could. For other contexts, only creating or removing the aggregate could. `before` may include intents that are later dropped, so
+/// `after` is compared with the `committed` state too.
 inline bool changes_collection(const context_declaration& context, const aggregate_state& committed, const aggregate_state& before,
                                const aggregate_state& after) noexcept {
   if (after.version == before.version) return false;
   return context.is_reference_data || after.exists() != before.exists() || after.exists() != committed.exists();
 }
 
-/// All arguments outlive it. Each method propagates what the author's code throws.
+/// All constructor arguments must outlive the builder. Each method passes on any exception from the application's code.
 class step_builder {
  public:
   step_builder(const step_dependencies& shared, const context_declaration& context, const process::step_label& label)
@@ -45,21 +49,23 @@ class step_builder {
   decltype(auto) run(const Code& code) const {
     return process::run_step(label_, code);
   }
-  /// `inputs.local`, `inputs.exists` and `inputs.settings` are set here.
+  /// Runs the command's rule on `state`. This function sets `inputs.local`, `inputs.exists` and `inputs.settings` itself.
   result<outcome> decide(const aggregate_state& state, const value& command, given inputs, const trace_context& trace) const;
-  /// Runs a rule on a state that the aggregate may never have, to compare the results. The simulation does not count that as a decision.
-  /// Returns nullopt if the rule makes a lookup.
+  /// Runs a rule on a hypothetical state, to see whether its result would change. This bypasses the hook `run_rule`, so simulation tests do
+  /// not see it as a real decision. Returns nullopt if the rule looks up reference data.
   std::optional<result<outcome>> decide_hypothetically(std::uint64_t id, const aggregate_state& state, const value& command, timestamp at,
                                                        const crema::principal& by) const;
   value folded(const value& state, const std::vector<value>& events) const;
-  /// `next`: `before` with that many events folded in.
+  /// Builds the aggregate_state that follows `before`. `events` is the number of new events, and `next` has the fields with these events
+  /// applied.
   aggregate_state state_after(const aggregate_state& before, std::size_t events, value next) const;
   bool satisfies(const state_predicate& predicate, const value& state) const;
   std::string key_of(const context_declaration& receiver, const value& command) const;
 
-  /// The messages for the decision's timers and calls. `r` has only its head, here and below.
+  /// Builds the messages for the decision's timers and calls. Only the header of `r`, such as its subject and time, needs to be set.
   std::vector<storage::stored_message> effects_of(const storage::journal_record& r, const outcome& o) const;
-  /// `next`: `before` with the events folded in.
+  /// Completes the record `r`, of which only the header is set, with the events, their messages and the new state row. `next` has the
+  /// fields of `before` with the events applied.
   prepared_step prepare(std::shared_ptr<storage::journal_record> r, const aggregate_state& before, std::vector<value> events, value next,
                         std::vector<storage::stored_message> effects) const;
 

@@ -1,4 +1,4 @@
-// The parts of a node with which a step is decided and recorded.
+// The components of a shard that are needed to decide and record a step.
 #pragma once
 
 #include <memory>
@@ -25,7 +25,7 @@ struct step_dependencies : shard_dependencies {
   std::vector<context_status>& contexts;
   message_dispatcher& dispatcher;
   actors::directory& directory;
-  const std::string& history;
+  const std::string& timeline;
   span_recorder& spans;
   open_item_guard& open_items;
 };

@@ -1,4 +1,4 @@
-// A program may link another version of CLI11, so this copy has a namespace of its own (docs/adr/0095).
+// Includes CLI11 under a private namespace, so that a program can also link another version of CLI11 (docs/adr/0095).
 #pragma once
 
 #define CLI crema_cli11

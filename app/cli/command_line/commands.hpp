@@ -1,5 +1,5 @@
-// The commands, in one file for each heading of --help. Each function declares its commands with their options and examples, and keeps the
-// arguments that only they use.
+// The commands, in one file for each heading of --help. Each function declares the commands of one heading, with their options and
+// examples, and creates the object that holds their arguments.
 #pragma once
 
 #include "app/cli/command_line/command_line.hpp"
@@ -12,7 +12,7 @@ void add_inspection_commands(command_line& line);
 void add_security_commands(command_line& line);
 void add_data_commands(command_line& line);
 void add_testing_commands(command_line& line);
-/// Call it last, because a module may add to a group of commands that exists.
+/// Must be called last, because a module may add a command to an existing group.
 void add_program_commands(command_line& line);
 
 }  // namespace crema::cli

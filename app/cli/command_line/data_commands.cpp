@@ -16,15 +16,15 @@ struct data_arguments {
   std::string directory, file, import_name, restore_to, erasures, timeout = "30m";
   std::vector<std::string> microservices, recovered, subjects;
   std::uint32_t shards = 0;
-  bool rebuild_views = false, dry_run = false, replay = false, yes = false, list = false, earlier_history = false;
+  bool rebuild_views = false, dry_run = false, replay = false, yes = false, list = false, earlier_timeline = false;
 };
 
-// A copy of all data takes as long as it takes.
+// The time limit of `crema backup`. It is generous, because a backup copies all data.
 constexpr std::chrono::seconds backup_limit{4 * 3600};
 
-// `directory` is on the node's machine; a relative one is taken from here.
+// `directory` is a path on the node's machine. A relative path is resolved against the working directory of this process.
 int backup(const remote& node, const std::string& directory) {
-  const bool is_url = directory.find("://") != std::string::npos;  // which the node refuses
+  const bool is_url = directory.find("://") != std::string::npos;  // a URL is passed on unchanged, so that the node can reject it
   const auto absolute = is_url ? directory : std::filesystem::absolute(directory).lexically_normal().string();
   const nlohmann::json wanted{{"directory", absolute}};
   return node.change(
@@ -32,7 +32,7 @@ int backup(const remote& node, const std::string& directory) {
       "The backup is in " + absolute + with_program_name(". Restore it with: crema restore ") + absolute + " --data NEW_DIRECTORY");
 }
 
-restore_options restoring(const command_line& line, const data_arguments& args) {
+restore_options restore_options_from(const command_line& line, const data_arguments& args) {
   const bool names_system = line.root().get_subcommand("restore")->count("--system") > 0;
   restore_options o{
       names_system ? line.common().system : "", line.settings(), args.directory, {}, {}, args.dry_run, args.erasures, args.shards};
@@ -50,16 +50,17 @@ restore_options restoring(const command_line& line, const data_arguments& args) 
 }
 
 void add_import(command_line& line, data_arguments& args) {
-  auto& c = line.add_remote(line.root(), "import", "Load existing data into a running node, from a file of commands",
-                            [&] { return import_file(line.node(), line.does().declarations(), args.file, args.import_name, line.err()); });
+  auto& c = line.add_remote(line.root(), "import", "Load existing data into a running node, from a file of commands", [&] {
+    return import_file(line.node(), line.callbacks().declarations(), args.file, args.import_name, line.err());
+  });
   c.add_option("FILE", args.file, R"(One command in each line: {"command": "NAME", "fields": {...}})")
       ->required()
       ->check(CLI::ExistingFile);
-  c.add_option("--name", args.import_name, "The name under which the node remembers the imported lines; default: the file's name");
+  c.add_option("--name", args.import_name, "The name under which the node records which lines are imported; default: the file's name");
   c.footer(
       "The whole file is checked first. Then each line is one transaction. Consecutive lines of one command run together,\n"
       "so group the lines by command. After an interruption, repeat the command: no line is imported twice. See docs/import.md.\n"
-      "Exit code 1: a line is bad, or the import was interrupted; the message names the line and the reason.\n"
+      "Exit code 1: a line is invalid, or the import was interrupted; the message names the line and the reason.\n"
       "Examples:\n"
       "  crema import orders.jsonl\n"
       "  crema import orders.jsonl --name orders-2020");
@@ -67,11 +68,11 @@ void add_import(command_line& line, data_arguments& args) {
 
 void add_export(command_line& line, data_arguments& args) {
   auto& c = line.add_remote(line.root(), "export", "Export the collections of a running node as tables for DuckDB",
-                            [&] { return export_tables(line.node(), line.does().declarations(), args.directory); });
+                            [&] { return export_tables(line.node(), line.callbacks().declarations(), args.directory); });
   c.add_option("DIR", args.directory, "A new or empty directory")->required();
   c.add_option("--token", line.common().token, "A manager's token")->envname("CREMA_TOKEN");
   c.footer(
-      "Each list is a table of its own. An export is not a snapshot: rows may change while it is written. See docs/sql.md.\n"
+      "Each list field becomes a separate table. An export is not a snapshot: rows may change while it is written. See docs/sql.md.\n"
       "Examples:\n"
       "  crema export tables\n"
       "  duckdb -cmd \"IMPORT DATABASE 'tables'\"");
@@ -79,15 +80,15 @@ void add_export(command_line& line, data_arguments& args) {
 
 void add_verify(command_line& line, data_arguments& args) {
   auto& c = line.add_command(line.root(), "verify", "Check a data directory: format, checksums, state against journal", [&] {
-    return line.does().verify({line.common().system, line.settings(), args.rebuild_views, line.common().json});
+    return line.callbacks().verify({line.common().system, line.settings(), args.rebuild_views, line.common().json});
   });
   c.add_flag("--rebuild-views", args.rebuild_views, "Also rebuild every view from the journal and compare it");
   c.add_flag("--json", line.common().json, "Print JSON");
-  line.take_system(c, "--system");
-  line.take_settings(c);
+  line.add_system_option(c, "--system");
+  line.add_settings_options(c);
   c.footer(
-      "Stop the node first. The data file's pages are checked first: if they are damaged, the report lists\n"
-      "them and nothing else. Otherwise the journal is read once, and all derived data is compared with it.\n"
+      "Stop the node first. The check begins with the pages of the data file. If pages are damaged, the report lists\n"
+      "only those pages. Otherwise the journal is read once, and all derived data is compared with it.\n"
       "Exit code 1: problems were found; the report says where, and how to repair them.\n"
       "Examples:\n"
       "  crema verify --data ./data\n"
@@ -105,25 +106,26 @@ void add_backup(command_line& line, data_arguments& args) {
       "  crema backup /var/backups/crema-1");
 
   auto& r = line.add_command(line.root(), "restore", "Create a data directory from a backup",
-                             [&] { return line.does().restore(restoring(line, args)); });
+                             [&] { return line.callbacks().restore(restore_options_from(line, args)); });
   r.add_option("BACKUP", args.directory, "The directory of a backup, or the backup.url of a continuous backup")->required();
   r.add_option("--to", args.restore_to, "The last event to keep: its offset, or a time; by default all")->type_name("SEQ|TIME");
   r.add_flag("--dry-run", args.dry_run, "Report what would be restored, and write nothing");
   r.add_flag("--replay", args.replay, "Derive all rows from the journal again, instead of copying them");
-  r.add_option("--erasures", args.erasures, "Also repeat the erasures in this file: 'erasures' of a data directory or another backup")
+  r.add_option("--erasures", args.erasures,
+               "Also repeat the erasures listed in this file: the file 'erasures' in a data directory or a backup")
       ->check(CLI::ExistingFile);
   r.add_option("--shards", args.shards, "Number of shards to restore into (cluster.shards); default: unchanged")->check(CLI::Range(1, 64));
   r.add_option("--microservices", args.microservices,
-               "Split to restore into: each, none, or groups as in cluster.microservices; default: unchanged")
+               "Split the data into these microservices: each, none, or groups as in cluster.microservices; default: unchanged")
       ->type_name("SPLIT")
       ->delimiter(',')
       ->allow_extra_args(false);
-  line.take_system(r, "--system");
-  line.take_settings(r);
+  line.add_system_option(r, "--system");
+  line.add_settings_options(r);
   r.footer(
-      "A full backup is copied, and every checksum is checked. --to and other --shards replay its journal.\n"
+      "By default the backup is copied, and every checksum is checked. With --to or a new number of shards, its journal is replayed.\n"
       "With a time, the restore ends at the last record up to that time. If the clock was set back, a time can occur more than\n"
-      "once: then the matching offsets are listed. An offset or a time that is not in the journal is refused, with the\n"
+      "once: then the matching offsets are listed. If an offset or a time is not in the journal, the error shows the\n"
       "valid range. In a damaged backup, only the journal has to be readable up to --to: the rest is rebuilt.\n"
       "Examples:\n"
       "  crema restore /var/backups/crema-1 --data ./data-restored\n"
@@ -137,26 +139,28 @@ void add_backup(command_line& line, data_arguments& args) {
 }
 
 void add_recover(command_line& line, data_arguments& args) {
-  auto& c = line.add_command(line.root(), "recover", "Bring back a shard or microservice whose data are damaged, lost or reverted", [&] {
-    return line.does().recover({line.settings(), args.directory, args.recovered, args.yes, args.earlier_history});
+  auto& c = line.add_command(line.root(), "recover", "Recover a shard or microservice whose data is damaged, lost or reverted", [&] {
+    return line.callbacks().recover({line.settings(), args.directory, args.recovered, args.yes, args.earlier_timeline});
   });
-  c.add_option("--from", args.directory, "A single or continuous backup; default: backup.url, or the one that the node last had")
+  c.add_option("--from", args.directory, "A single or continuous backup; default: backup.url, or the backup that the node last wrote to")
       ->type_name("BACKUP");
-  c.add_option("--shard", args.recovered,
-               "A microservice, a shard's number, or coordination; may be repeated. Default: those in the directory, or cluster.contexts")
+  c.add_option(
+       "--shard", args.recovered,
+       "A microservice, a shard's number, or coordination; may be repeated. Default: the shards in the directory, or cluster.contexts")
       ->type_name("NAME|N")
       ->allow_extra_args(false);
-  c.add_flag("--earlier-history", args.earlier_history, "Take the events that an earlier recovery has given up, and lose those since then");
-  c.add_flag("--yes", args.yes, "Recover. Without it, only print what would be kept and lost");
-  line.take_system(c, "--system");
-  line.take_settings(c);
+  c.add_flag("--earlier-timeline", args.earlier_timeline,
+             "Return to the timeline that an earlier recovery abandoned; events recorded since that recovery are lost");
+  c.add_flag("--yes", args.yes, "Perform the recovery. Without this flag, only print what would be kept and lost");
+  line.add_system_option(c, "--system");
+  line.add_settings_options(c);
   c.footer(
       "Stop this node first; other microservices and shards keep running. If each of this node's shards has a running majority\n"
       "of other replicas, you do not need this command: move the node's directory away, and start the node.\n"
-      "It keeps the directory (its data file and the intact part of its log), unless the backup has changes that this lacks.\n"
-      "The node becomes the only member of the shard, in a new history. The former files are kept in the folder 'replaced'.\n"
+      "The command uses the node's data file and the intact part of its log, unless the backup has changes that they lack.\n"
+      "The node becomes the only member of the shard, in a new timeline. The former files are kept in the folder 'replaced'.\n"
       "Then start the node as usual, and settle what was lost with crema losses. See docs/operate/recover.md.\n"
-      "Exit code 1: nothing was recovered, also because --yes is missing.\n"
+      "Exit code 1: nothing was recovered, because of an error or because --yes is missing.\n"
       "Examples:\n"
       "  crema recover --data ./data                   a damaged log, a reverted volume, or the last node of a cluster\n"
       "  crema recover --data ./data --yes\n"
@@ -166,14 +170,14 @@ void add_recover(command_line& line, data_arguments& args) {
 
 void add_check_upgrade(command_line& line, data_arguments& args) {
   auto& c = line.add_command(line.root(), "check-upgrade", "Report what this build would change in the data of a backup", [&] {
-    return line.does().check_upgrade({"", line.settings(), args.directory, {}, {}, true, {}});
+    return line.callbacks().check_upgrade({"", line.settings(), args.directory, {}, {}, true, {}});
   });
   c.add_option("BACKUP", args.directory, "The directory of a backup, or the backup.url of a continuous backup")->required();
-  line.take_settings(c);
+  line.add_settings_options(c);
   c.footer(
-      "Run it with the new build, before you deploy that. It changes nothing. It reports whether a node would start,\n"
-      "what it would rebuild, and which states and view rows it computes differently, with counts and examples.\n"
-      "Exit code 1: a node would not start, a function throws, or rows differ and their version was not raised.\n"
+      "Run this command with a new build before you deploy the build. It changes nothing. It reports whether a node would start,\n"
+      "what the node would rebuild, and which states and view rows the new build computes differently, with counts and examples.\n"
+      "Exit code 1: a node would not start, a function throws, or rows differ although their version was not raised.\n"
       "Examples:\n"
       "  crema check-upgrade /var/backups/crema-1\n"
       "  crema check-upgrade s3://bucket/crema --set backup.s3.credentialsFile=./key");
@@ -182,15 +186,16 @@ void add_check_upgrade(command_line& line, data_arguments& args) {
 void add_forget(command_line& line, data_arguments& args) {
   auto& c = line.add_remote(line.root(), "forget", "Erase a person's data on a running node or cluster", [&] {
     if (args.list) return line.node().list("/actuator/erasures", "erasures", {"id", "requestedAt", "state"}, "There are no erasures.");
-    if (args.subjects.empty()) throw usage_error("name the person, as in FIELD=TEXT or CONTEXT/NUMBER, or give --list");
+    if (args.subjects.empty()) throw usage_error("name the person to erase, as FIELD=TEXT or CONTEXT/ID, or use --list");
     return forget(line.node(), args.subjects, args.dry_run, args.timeout, line.err());
   });
-  auto* const subjects = c.add_option("SUBJECT", args.subjects, "FIELD=TEXT of a personal field, or an aggregate as CONTEXT/NUMBER");
+  auto* const subjects = c.add_option("SUBJECT", args.subjects, "FIELD=TEXT of a personal field, or an aggregate as CONTEXT/ID");
   auto* const list = c.add_flag("--list", args.list, "List the erasures and their progress")->excludes(subjects);
   c.add_flag("--dry-run", args.dry_run, "Print the person's data as JSON, and erase nothing")->excludes(list);
   c.add_option("--timeout", args.timeout, "How long to wait: 30s, 10m, 2h")->capture_default_str();
   c.footer(
-      "This cannot be undone. Amounts and books stay. Take a full backup afterwards: older ones still have the data.\n"
+      "This cannot be undone. Amounts and invariants are not affected. Older backups still contain the data, so take a full backup "
+      "afterwards.\n"
       "Exit code 0: the erasure is complete on all nodes. 1: no data matches, or the timeout expired.\n"
       "Examples:\n"
       "  crema forget {personal}=TEXT --dry-run >person.json\n"
@@ -201,7 +206,7 @@ void add_forget(command_line& line, data_arguments& args) {
 }  // namespace
 
 void add_data_commands(command_line& line) {
-  auto& args = line.keep<data_arguments>();
+  auto& args = line.make_arguments<data_arguments>();
   add_import(line, args);
   add_export(line, args);
   add_verify(line, args);

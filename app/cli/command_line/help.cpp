@@ -22,25 +22,26 @@ constexpr auto examples = R"(Examples:
   crema events --follow                             print new events as they are recorded
   crema supervisors                                 the supervision tree, with circuits, slots and restarts
   crema actors --watch                              the active actors and their mailboxes, worst first
-  crema outbox                                      waiting messages, with reason and age; crema holds: pending steps
+  crema outbox                                      waiting messages, with reason and age; crema locks: locked aggregates
   crema calls list                                  external services, and their pending calls
-  crema books                                       check that the totals of the contexts balance
+  crema invariants                                  check that the system's invariants hold
   crema trace {context}/1                           the causal tree of an aggregate, with timings
-  crema context stop {other}                        its requests are refused, and its durable messages wait
+  crema context stop {other}                        its requests are rejected, and its durable messages wait
   crema context start {other}
   crema fault add {other} --kind slow --delay 400-620 --for 30s
   crema backup /var/backups/crema-1                 a consistent backup while the node serves
   crema restore /var/backups/crema-1 --data ./data-restored --to 2021-02-25T04:28:24.716Z
 
-`crema COMMAND --help` shows a command's options. Exit codes: 0 done, 1 failed, 2 usage or settings.)";
+`crema COMMAND --help` shows a command's options. Exit codes: 0 success, 1 failure, 2 invalid arguments or settings.)";
 
-// By their placeholders in the examples.
+// Maps a placeholder in the examples, such as "{context}", to the name that replaces it.
 using example_names = std::map<std::string, std::string>;
 
-// From the default system. What it does not have stays a word in capitals.
-example_names example_names_of(const actions& does) {
-  example_names names{{"{system}", does.systems.front()}};
-  const auto systems = does.declarations();
+// Chooses the names for the examples in --help from the program's default system. If that system has no suitable name, a word in capitals
+// is used, such as SERVICE.
+example_names example_names_of(const actions& callbacks) {
+  example_names names{{"{system}", callbacks.systems.front()}};
+  const auto systems = callbacks.declarations();
   for (std::size_t i = 0; !systems.empty() && i < systems.front().contexts.size(); ++i) {
     const auto& c = systems.front().contexts[i];
     if (c.service) names.try_emplace("{service}", c.name);
@@ -57,7 +58,7 @@ example_names example_names_of(const actions& does) {
   return names;
 }
 
-// A comment behind an example keeps its column.
+// Replaces the placeholders. Adjusts the spaces after each placeholder, so that the explanations next to the examples stay aligned.
 std::string with_names(std::string text, const example_names& names) {
   for (const auto& [placeholder, name] : names)
     for (auto at = text.find(placeholder); at != std::string::npos; at = text.find(placeholder, at + name.size())) {
@@ -70,11 +71,12 @@ std::string with_names(std::string text, const example_names& names) {
   return text;
 }
 
-// Groups the commands by task in --help. The manuals and the shell's completion find them under headings that end with "commands:".
+// Groups the commands by task in --help. Every heading must end with "commands", because the generators of the manual pages and of the
+// shell completion search for that word.
 std::string heading_of(std::string_view command) {
   const auto is_one_of = [&](std::initializer_list<std::string_view> names) { return std::ranges::count(names, command) > 0; };
   if (is_one_of({"serve", "launch", "ps", "restart", "scale", "config", "cluster", "new", "version"})) return "Setup commands";
-  if (is_one_of({"health", "supervisors", "actors", "holds", "schedules", "books", "events", "trace"})) return "Inspection commands";
+  if (is_one_of({"health", "supervisors", "actors", "locks", "schedules", "invariants", "events", "trace"})) return "Inspection commands";
   if (is_one_of({"context", "outbox", "calls", "deadletters", "losses", "senders"})) return "Repair commands";
   if (is_one_of({"import", "export", "verify", "backup", "restore", "recover", "check-upgrade", "forget"})) return "Data commands";
   if (is_one_of({"certs", "token", "key", "audit"})) return "Security commands";
@@ -91,10 +93,11 @@ void fill_in_footers(CLI::App& command, const example_names& names) {
 
 void add_overview(CLI::App& root) {
   for (auto* const command : root.get_subcommands([](CLI::App*) { return true; })) command->group(heading_of(command->get_name()));
-  root.footer(examples);  // last: a command begins with the footer that its parent has by then
+  // The root's footer is set after all subcommands exist, because a new subcommand would inherit it.
+  root.footer(examples);
 }
 
-void fill_in_examples(CLI::App& root, const actions& does) { fill_in_footers(root, example_names_of(does)); }
+void fill_in_examples(CLI::App& root, const actions& callbacks) { fill_in_footers(root, example_names_of(callbacks)); }
 
 std::optional<std::string> unknown_command(const CLI::App& root, int argc, const char* const* argv) {
   if (argc < 2 || argv[1][0] == '-' || argv[1][0] == '\0') return std::nullopt;

@@ -11,16 +11,18 @@ namespace crema::cli {
 
 /// Adds the headings and the general examples. Call it once all commands are declared.
 void add_overview(CLI::App& root);
-/// Puts the names of the program and of its default system into all examples. It builds the declarations, so call it only to show help.
-void fill_in_examples(CLI::App& root, const actions& does);
+/// Replaces the placeholders in all examples with names from the program and its default system. This builds the declarations, so call it
+/// only when help is shown.
+void fill_in_examples(CLI::App& root, const actions& callbacks);
 
-// Each of these returns a complaint for the user, or nullopt if it has none.
+// Each of the following functions returns an error message for the user, or nullopt if it finds no error.
 
-/// Before parsing.
+/// Detects an unknown command, and suggests a similar name. Call it before parsing.
 std::optional<std::string> unknown_command(const CLI::App& root, int argc, const char* const* argv);
-/// After a command line that could not be read: CLI11 first complains of what stands behind such an option.
+/// Detects an unknown option. Call it after parsing has failed, because CLI11's own error is about the words that follow the option.
 std::optional<std::string> unknown_option(const CLI::App& root);
-/// After parsing. An unset "$VARIABLE" gives an empty option, which would make the command apply to everything.
+/// Detects an option with an empty value. Call it after parsing. An unset "$VARIABLE" in a script yields an empty value, and an empty
+/// filter would make the command apply to everything.
 std::optional<std::string> empty_option(const CLI::App& root);
 
 }  // namespace crema::cli

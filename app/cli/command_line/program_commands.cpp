@@ -1,11 +1,11 @@
-// The commands that a program and its modules declare, and version.
+// The commands that a program and its modules declare, and the command `version`.
 #include "app/cli/command_line/commands.hpp"
 
 namespace crema::cli {
 
 namespace {
 
-void take_arguments(CLI::App& c, const std::vector<program_command::argument>& declared, std::vector<std::string>& values) {
+void add_declared_arguments(CLI::App& c, const std::vector<program_command::argument>& declared, std::vector<std::string>& values) {
   for (std::size_t i = 0; i < values.size(); ++i) {
     const auto& argument = declared[i];
     values[i] = argument.default_value.value_or("");
@@ -14,19 +14,19 @@ void take_arguments(CLI::App& c, const std::vector<program_command::argument>& d
   }
 }
 
-void add_own(command_line& line, const program_command& own) {
-  auto& values = line.keep<std::vector<std::string>>(own.arguments.size());
+void add_program_command(command_line& line, const program_command& own) {
+  auto& values = line.make_arguments<std::vector<std::string>>(own.arguments.size());
   auto& c = line.add_command(line.root(), own.name.c_str(), own.help.c_str(), [&own, &values] { return own.run(values); });
-  take_arguments(c, own.arguments, values);
+  add_declared_arguments(c, own.arguments, values);
   c.footer(own.footer);
 }
 
-void add_of_module(command_line& line, const module_command& added) {
-  auto& values = line.keep<std::vector<std::string>>(added.arguments.size());
+void add_module_command(command_line& line, const module_command& added) {
+  auto& values = line.make_arguments<std::vector<std::string>>(added.arguments.size());
   const auto known = line.root().get_subcommands([&](CLI::App* group) { return group->get_name() == added.group; });
   auto& group = known.empty() ? *line.add_group(added.group.c_str(), added.help.c_str()).footer(added.footer) : *known.front();
   auto& c = line.add_remote(group, added.name.c_str(), added.help.c_str(), [&] { return run_module_command(line.node(), added, values); });
-  take_arguments(c, added.arguments, values);
+  add_declared_arguments(c, added.arguments, values);
   c.add_option("--token", line.common().token, "A manager's token")->envname("CREMA_TOKEN");
   c.footer(added.footer);
 }
@@ -34,10 +34,10 @@ void add_of_module(command_line& line, const module_command& added) {
 }  // namespace
 
 void add_program_commands(command_line& line) {
-  for (const auto& command : line.does().module_commands) add_of_module(line, command);
-  for (const auto& command : line.does().own_commands) add_own(line, command);
+  for (const auto& command : line.callbacks().module_commands) add_module_command(line, command);
+  for (const auto& command : line.callbacks().own_commands) add_program_command(line, command);
   line.add_command(line.root(), "version", "Print the version", [&] {
-    line.out() << line.does().version << '\n';
+    line.out() << line.callbacks().version << '\n';
     return ok;
   });
 }

@@ -28,16 +28,16 @@ int change_node(const remote& node, const std::string& name, const cluster_chang
                      name + what.done);
 }
 
-launch_options launching(const command_line& line, const setup_arguments& args) {
-  const auto declared = line.does().settings(line.common().system);
+launch_options launch_options_from(const command_line& line, const setup_arguments& args) {
+  const auto declared = line.callbacks().settings(line.common().system);
   config::registry unchecked;
   for (const auto& d : declared.all()) unchecked.add(d.name, d, d.meaning, d.default_value);
   auto o = args.launch;
-  o.typed = line.typed();
+  o.invocation = line.invocation();
   o.system = line.common().system;
   o.settings = config::load(unchecked, line.sources());
   if (!args.as_services && o.nodes == 0) throw usage_error("choose a layout: --services, or --cluster 3");
-  o.serve_command = {o.typed.front(), "serve", o.system};
+  o.serve_command = {o.invocation.front(), "serve", o.system};
   if (!line.common().config_file.empty()) o.serve_command.insert(o.serve_command.end(), {"--config", line.common().config_file});
   for (const auto& s : line.common().sets) o.serve_command.insert(o.serve_command.end(), {"--set", s});
   return o;
@@ -45,10 +45,10 @@ launch_options launching(const command_line& line, const setup_arguments& args) 
 
 void add_serve(command_line& line) {
   auto& c = line.add_command(line.root(), "serve", "Run a node", [&] {
-    return line.does().serve({line.common().system, line.settings(), [&] { return line.settings(); }, line.sources()});
+    return line.callbacks().serve({line.common().system, line.settings(), [&] { return line.settings(); }, line.sources()});
   });
-  line.take_system_or_all(c);
-  line.take_settings(c);
+  line.add_system_or_all_options(c);
+  line.add_settings_options(c);
   c.add_option("--listen", line.common().listen, "Address of the HTTP API (http.listen)")->type_name("HOST:PORT");
   c.add_option("--node", line.common().node_name, "This node's name in a cluster (cluster.node)")->type_name("NAME");
   c.add_option("--cluster-listen", line.common().node_listen, "Address for peer connections (cluster.listen)")->type_name("HOST:PORT");
@@ -71,22 +71,24 @@ void add_serve(command_line& line) {
 
 void add_launch(command_line& line, setup_arguments& args) {
   auto& c = line.add_command(line.root(), "launch", "Run microservices or a cluster on this machine, and supervise the processes",
-                             [&] { return line.does().launch(launching(line, args)); });
+                             [&] { return line.callbacks().launch(launch_options_from(line, args)); });
   auto& o = args.launch;
-  line.take_system(c, "SYSTEM");
+  line.add_system_option(c, "SYSTEM");
   auto* const services = c.add_flag("--services", args.as_services, "One node for each microservice, and a gateway");
   c.add_option("--cluster", o.nodes, "This many nodes, each with all contexts")->check(CLI::Range(1, 9))->excludes(services);
-  c.add_option("--only", o.only, "Start only this node, beside the others")->type_name("NAME");
+  c.add_option("--only", o.only, "Start only this node, while the other nodes run under another launcher")->type_name("NAME");
   c.add_flag_callback(
-      "--no-restart", [&o] { o.restarts = false; }, "Replace no process that has ended or hangs");
+      "--no-restart", [&o] { o.restarts = false; }, "Do not restart a process that has exited or hangs");
   c.add_flag("--dry-run", o.dry_run, "Print the name, URL and directory of each node, and start nothing");
-  line.take_settings(c);
-  c.get_option("--data")->description("The directory that has those of the nodes; default: SYSTEM/LAYOUT in data.directory");
-  c.add_option("--listen", line.common().listen, "The first node's HTTP address; the others have the next ports")->type_name("HOST:PORT");
-  c.add_option("--cluster-listen", line.common().node_listen, "The same for peer connections")->type_name("HOST:PORT");
+  line.add_settings_options(c);
+  c.get_option("--data")->description("The parent of the nodes' data directories; default: SYSTEM/LAYOUT in data.directory");
+  c.add_option("--listen", line.common().listen, "The first node's HTTP address; the other nodes use the following ports")
+      ->type_name("HOST:PORT");
+  c.add_option("--cluster-listen", line.common().node_listen, "The first node's peer address; the other nodes use the following ports")
+      ->type_name("HOST:PORT");
   c.footer(
       "A process that crashes, freezes or fails its liveness probe is restarted with a backoff. After SIGTERM, it is restarted at once,\n"
-      "from the program's current file. Ctrl-C, or closing the terminal, stops all. See docs/launcher.md.\n"
+      "from the program's current file. Ctrl-C, or closing the terminal, stops all nodes. See docs/launcher.md.\n"
       "Examples:\n"
       "  crema launch --services\n"
       "  crema launch --cluster 3 --listen 127.0.0.1:9090 --cluster-listen 127.0.0.1:9100\n"
@@ -105,17 +107,19 @@ void add_launcher_commands(command_line& line, setup_arguments& args) {
                                    [&, system] { return system().restart(args.names); });
   restart.add_option("NAME", args.names, "Microservices or nodes; default: all, one at a time");
   restart.footer(
-      "A process is kept if the program or the settings fail a check. If its successor ends before it is ready, the node goes back to\n"
-      "the previous program and settings. The exit code is then 1.\n"
+      "The running process is kept if the new program or settings fail a check. If the new process exits before it is ready, the node\n"
+      "rolls back to the previous program and settings. In both cases the exit code is 1.\n"
       "Examples:\n  crema restart {other}\n  crema restart");
 
   auto& scale = line.add_command(line.root(), "scale", "Set the number of nodes of a launched microservice",
                                  [&, system] { return system().scale(args.node_name, args.count, line.common().token); });
-  scale.add_option("MICROSERVICE", args.node_name, "Its name, or gateway")->required();
-  scale.add_option("COUNT", args.count, "Its nodes")->required()->check(CLI::Range(1U, launched_node::of_microservice_max));
+  scale.add_option("MICROSERVICE", args.node_name, "The name of the microservice, or gateway")->required();
+  scale.add_option("COUNT", args.count, "The number of nodes that it should have")
+      ->required()
+      ->check(CLI::Range(1U, launched_node::per_microservice_max));
   scale.add_option("--token", line.common().token, "An operator's token, or the node's http.managementToken")->envname("CREMA_TOKEN");
   scale.footer(
-      "The number lasts for later launches. A node that is removed is drained first, and its directory is deleted.\n"
+      "Later launches start the same number of nodes. A node that is removed is drained first, and its directory is deleted.\n"
       "Examples:\n  crema scale {other} 3\n  crema scale {other} 1");
 
   for (auto* const c : {&restart, &scale})
@@ -137,9 +141,10 @@ void add_cluster(command_line& line, setup_arguments& args) {
       "Exit code 0: the node can be stopped. 1: a shard would lose its majority, or the timeout expired.\n"
       "Examples:\n"
       "  crema cluster drain n2 --timeout 2h");
-  const cluster_change changes[] = {{"add", "Undo drain or lead for a node; a new node joins when it starts", " is back in service."},
-                                    {"lead", "Transfer leadership to a node", " leads."},
-                                    {"remove", "Remove a permanently lost node from the cluster", " was removed from the cluster."}};
+  const cluster_change changes[] = {
+      {"add", "Undo 'drain' or 'lead' for a node. Not needed for a new node, which joins when it starts", " is back in service."},
+      {"lead", "Transfer leadership to a node", " leads."},
+      {"remove", "Remove a permanently lost node from the cluster", " was removed from the cluster."}};
   for (const auto& what : changes) {
     auto& c =
         line.add_remote(group, what.name.c_str(), what.help.c_str(), [&, what] { return change_node(line.node(), args.node_name, what); });
@@ -155,8 +160,8 @@ void add_config(command_line& line) {
     line.out() << (line.common().json ? dump_json(config::explain_json(v), 2) + '\n' : config::explain_text(v));
     return ok;
   });
-  line.take_system_or_all(c);
-  line.take_settings(c);
+  line.add_system_or_all_options(c);
+  line.add_settings_options(c);
   c.add_option("--listen", line.common().listen, "Address of the HTTP API (http.listen)")->type_name("HOST:PORT");
   c.add_flag("--json", line.common().json, "Print JSON");
   c.footer("Examples:\n  crema config explain --config settings.json\n  crema config explain | grep -A3 bulkhead.openMs");
@@ -165,7 +170,7 @@ void add_config(command_line& line) {
 }  // namespace
 
 void add_setup_commands(command_line& line) {
-  auto& args = line.keep<setup_arguments>();
+  auto& args = line.make_arguments<setup_arguments>();
   add_serve(line);
   add_launch(line, args);
   add_launcher_commands(line, args);

@@ -12,7 +12,7 @@ struct testing_arguments {
 };
 
 int clear_faults(const remote& node, std::optional<std::uint64_t> id, std::optional<std::uint32_t> shard) {
-  const auto remove = [&](const std::string& one) { return node.request("DELETE", of_shard("/actuator/faults" + one, shard)); };
+  const auto remove = [&](const std::string& one) { return node.request("DELETE", with_shard_parameter("/actuator/faults" + one, shard)); };
   if (!id) return node.change(remove(""), shard ? "No faults are left in that shard." : "No faults are left.");
   return node.change(remove("/" + std::to_string(*id)), "Fault " + std::to_string(*id) + " is removed.");
 }
@@ -32,8 +32,8 @@ void add_faults(command_line& line, testing_arguments& args) {
   a.add_option("--rate", f.rate, "Probability that the fault fires, such as 0.1; default: always");
   a.add_option("--count", f.count, "Maximum number of times that the fault fires");
   a.add_option("--for", f.lasts, "Duration: 500ms, 30s, 2m; default: until the fault is removed");
-  a.add_option("--delay", f.delay, "slow, block, slow-disk, delay, reorder: the delay in ms: 400-620");
-  a.add_option("--by", f.by, "jump, wrong-clock: the offset of the wall clock: 1h, --by=-90s");
+  a.add_option("--delay", f.delay, "The delay in ms, such as 400-620; for the kinds slow, block, slow-disk, delay and reorder");
+  a.add_option("--by", f.by, "The offset of the wall clock, such as 1h or --by=-90s; for the kinds jump and wrong-clock");
   a.add_option("--seed", f.seed, "Random seed, for repeatable faults");
   a.add_option("--note", f.note, "A note to show in the list of faults");
   a.add_option("--shard", args.shard, "Affect only this shard; default: all shards");
@@ -51,17 +51,17 @@ void add_faults(command_line& line, testing_arguments& args) {
   });
   auto& c = line.add_remote(group, "clear", "Remove one fault or all faults",
                             [&] { return clear_faults(line.node(), args.fault_id, args.shard); });
-  c.add_option("ID", args.fault_id, "Number of the fault; default: all faults");
-  c.add_option("--shard", args.shard, "Only in this shard; default: all shards");
+  c.add_option("ID", args.fault_id, "Id of the fault; default: all faults");
+  c.add_option("--shard", args.shard, "Remove faults only in this shard; default: all shards");
   group.footer(
-      "The node must run with faults.enabled. If it has an http.managementToken, give that with --token or CREMA_TOKEN.\n"
+      "The node must run with faults.enabled. If it has an http.managementToken, pass the token with --token or CREMA_TOKEN.\n"
       "Examples:\n  crema fault add {other} --kind slow --delay 400-620 --for 30s\n  crema fault list\n  crema fault clear");
 }
 
 }  // namespace
 
 void add_testing_commands(command_line& line) {
-  auto& args = line.keep<testing_arguments>();
+  auto& args = line.make_arguments<testing_arguments>();
   add_faults(line, args);
 }
 

@@ -1,7 +1,7 @@
 // The riders' board: deliveries that are waiting, in transit, or completed since the page was opened.
 
 import { eventsOf, useEvents, useLoaded } from "crema-web/core/live";
-import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { rowsOf, type WithId } from "crema-web/core/rows";
 import { hasRole } from "crema-web/core/session";
 import { TitleWithBell } from "crema-web/parts/bell";
 import { Board, type Column, useBoardRows } from "crema-web/parts/board";
@@ -10,8 +10,8 @@ import { useFoodNames } from "./foods";
 import type { components } from "./schema";
 import { say } from "./texts";
 
-type Delivery = Pick<components["schemas"]["delivery"], "status"> & Numbered;
-type Order = components["schemas"]["myOrder"] & Numbered;
+type Delivery = Pick<components["schemas"]["delivery"], "status"> & WithId;
+type Order = components["schemas"]["myOrder"] & WithId;
 
 const NEWEST_ORDERS = 200; // loaded in one request; older orders with an open delivery are loaded individually
 const ARRIVED_MAX = 20;
@@ -24,7 +24,7 @@ interface ContentProps {
   readonly foodName: (id: number) => string;
 }
 
-/** An order's contents, for roles that may read them. Riders see only the numbers. */
+/** An order's contents, for roles that may read them. Riders see only the ids. */
 function Content({ id, newest, foodName }: ContentProps) {
   const known = newest?.find(({ orderid }) => orderid === id);
   const isOlder = newest !== undefined && !known && id < (newest.at(-1)?.orderid ?? 0);

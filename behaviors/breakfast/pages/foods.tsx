@@ -1,13 +1,13 @@
 // The catalogue with live stock.
 
 import { anyEventOf, useLoaded } from "crema-web/core/live";
-import { type Numbered, readAll } from "crema-web/core/rows";
+import { readAll, type WithId } from "crema-web/core/rows";
 import { Shown } from "crema-web/parts/shown";
 import type { ComponentChildren } from "preact";
 import type { components } from "./schema";
 import { say } from "./texts";
 
-export type Food = components["schemas"]["foodCatalogView"] & Numbered;
+export type Food = components["schemas"]["foodCatalogView"] & WithId;
 
 const useFoods = () =>
   useLoaded<readonly Food[]>("/foodCatalogViews", { read: readAll, after: anyEventOf("foodCatalog") });

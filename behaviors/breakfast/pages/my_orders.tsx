@@ -2,7 +2,7 @@
 
 import { request } from "crema-web/core/node";
 import { href } from "crema-web/core/router";
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { Sure } from "crema-web/parts/act";
 import { Cards, useOwnRows } from "crema-web/parts/lists";
 import { explained } from "crema-web/parts/notices";
@@ -12,7 +12,7 @@ import { useFoodNames } from "./foods";
 import type { components } from "./schema";
 import { say } from "./texts";
 
-type Order = components["schemas"]["myOrder"] & Numbered;
+type Order = components["schemas"]["myOrder"] & WithId;
 
 const way = ["Ordered", "Delivery Start", "Delivery Completed"];
 

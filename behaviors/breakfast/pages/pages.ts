@@ -4,7 +4,7 @@ import type { Page } from "crema-web/pages";
 import { say } from "./texts";
 
 export { firstOrder } from "./first_order";
-export { booksInKorean } from "./texts";
+export { invariantsInKorean } from "./texts";
 
 export const system = "breakfast";
 

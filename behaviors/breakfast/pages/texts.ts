@@ -83,7 +83,7 @@ export const say = texts({
   ],
 });
 
-export const booksInKorean = {
+export const invariantsInKorean = {
   "Each valid order has a delivery.": "유효한 주문마다 배송이 있습니다.",
   "Every ordered item is paid for.": "주문한 만큼 결제되었습니다.",
   "Every ordered item is deducted from the stock.": "주문한 만큼 재고에서 나갔습니다.",

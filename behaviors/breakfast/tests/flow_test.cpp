@@ -1,4 +1,4 @@
-// The whole breakfast system on a node in virtual time. The invariants of the simulation are in workload.cpp.
+// The whole breakfast system on a node in virtual time. The final checks of the simulation are in workload.cpp.
 #include <catch2/catch.hpp>
 #include <cstdint>
 #include <string>
@@ -11,7 +11,7 @@
 #include "behaviors/breakfast/order.hpp"
 #include "behaviors/breakfast/pay.hpp"
 #include "behaviors/breakfast/views.hpp"
-#include "tests/behaviors/failing_chains.hpp"
+#include "tests/behaviors/failing_transactions.hpp"
 #include "tests/sim/workloads.hpp"
 
 namespace crema::breakfast::flow_test {
@@ -38,7 +38,7 @@ void check_one_order_is_shipped(const test_node& node, std::uint64_t id) {
   node.verify();
 }
 
-// Unlike the workload's own operations, these also restock and remove, and work with the numbers that any shard allocates.
+// Unlike the workload's own operations, these also restock and remove, and work with the ids that any shard allocates.
 sim::client_operation next_operation(rng& random, const sim::client_knowledge& known) {
   using http::method;
   const auto some = [&](const char* collection) { return std::to_string(known.some(collection, random)); };
@@ -68,7 +68,7 @@ sim::client_operation next_operation(rng& random, const sim::client_knowledge& k
 
 TEST_CASE("breakfast: given a cancel comes before the delivery knows of the order, then the delivery starts only if the cancel fails") {
   const bool fails = GENERATE(false, true);
-  auto system = with_failing_chain<cancel_order>(breakfast(), [fails](const given&) { return fails; });
+  auto system = with_failing_transaction<cancel_order>(breakfast(), [fails](const given&) { return fails; });
   // The test sends prepare_delivery itself, so that the cancel arrives first.
   std::erase_if(system.policies, [](const auto& p) { return p.event == &type_of<ordered>(); });
   test_node node(system);
@@ -96,15 +96,15 @@ TEST_CASE("breakfast: given two order the last units, then one wins") {
   check_one_order_is_shipped(node, first);
 }
 
-TEST_CASE("breakfast: given faults and failing chains, then the invariants hold for any number of shards") {
+TEST_CASE("breakfast: given faults and failing transactions, then the invariants hold for any number of shards") {
   auto workload = sim::workload_of("breakfast");
-  workload.declare = [] { return with_failing_chain<place_order>(with_failing_chain<cancel_order>(breakfast())); };
+  workload.declare = [] { return with_failing_transaction<place_order>(with_failing_transaction<cancel_order>(breakfast())); };
   workload.next = next_operation;
   auto totals = simulate(workload);
   CHECK(totals.cross_shard_commands.empty());
   CHECK(totals.recorded<order_canceled>() > 20);
   CHECK(totals.recorded<ordered>() > totals.recorded<order_canceled>() + 20);
-  CHECK(totals.failed_chains > 20);
+  CHECK(totals.failed_transactions > 20);
   CHECK(totals.recorded<paid>() == totals.recorded<ordered>());
   CHECK(totals.recorded<delivery_canceled>() == totals.recorded<order_canceled>());
   CHECK(totals.recorded<delivery_put_back>() > 0);

@@ -62,7 +62,7 @@ TEST_CASE("breakfast customer: given nothing, when joined, then the customer exi
   CHECK(same(e, has_joined));
   const auto after = customers::of(e);
   CHECK(after.exists());
-  CHECK(same(after.state, customer{ann, left{false}, own_number{11}}));
+  CHECK(same(after.state, customer{ann, left{false}, own_id{11}}));
 }
 
 TEST_CASE("breakfast customer: given a customer, when joined again, then it is rejected") {
@@ -248,20 +248,20 @@ TEST_CASE("breakfast foodCatalog: a price is returned as a decimal") {
   CHECK(answered(catalog{"toast", 100, 1000_dec, false}) == R"("name":"toast","stock":100,"price":1000.0)");
 }
 
-TEST_CASE("breakfast order: given nothing, when placed, then customer, stock and payment are asked in this order, each by its number") {
+TEST_CASE("breakfast order: given nothing, when placed, then customer, stock and payment are asked in this order, each by its id") {
   auto past = orders{};
-  const auto first = asked(past.when(twenty));
+  const auto first = only_ask(past.when(twenty));
   CHECK(first.command.as<check_customer>() != nullptr);
   CHECK(first.to == 2);
 
   past = past.with(has_joined);
-  const auto second = asked(past.when(twenty));
+  const auto second = only_ask(past.when(twenty));
   CHECK(as<take_stock>(second.command).qty == 20);
   CHECK(as<take_stock>(second.command).for_order == 11);
   CHECK(second.to == 1);
 
   past = past.with(was_taken);
-  const auto third = asked(past.when(twenty));
+  const auto third = only_ask(past.when(twenty));
   CHECK(same(as<approve_pay>(third.command), to_pay));
   CHECK_FALSE(third.to.has_value());
 
@@ -272,9 +272,9 @@ TEST_CASE("breakfast order: given nothing, when placed, then customer, stock and
 
 TEST_CASE("breakfast order: the amount is the quantity times the price at which the stock was taken") {
   const auto past = orders{}.with(has_joined).with(stock_changed{{"toast", 0, 1000_dec, -3, 11}});
-  CHECK(as<approve_pay>(asked(past.when(place_order{3, 1, 2})).command).amount == 3000_dec);
+  CHECK(as<approve_pay>(only_ask(past.when(place_order{3, 1, 2})).command).amount == 3000_dec);
   const auto dimes = orders{}.with(has_joined).with(stock_changed{{"mint", 0, 0.1_dec, -3, 11}});
-  CHECK(as<approve_pay>(asked(dimes.when(place_order{3, 1, 2})).command).amount == 0.3_dec);
+  CHECK(as<approve_pay>(only_ask(dimes.when(place_order{3, 1, 2})).command).amount == 0.3_dec);
 }
 
 TEST_CASE("breakfast order: given an order, when placed again, then it is rejected") {
@@ -284,7 +284,7 @@ TEST_CASE("breakfast order: given an order, when placed again, then it is reject
 
 TEST_CASE("breakfast order: given an order, when canceled, then it asks its delivery") {
   for (const auto& past : {orders::of(was_ordered), orders::of(was_ordered, order_status_changed{{20, 1, 2, delivery_status::started}})}) {
-    const auto a = asked(past.when(cancel_order{}));
+    const auto a = only_ask(past.when(cancel_order{}));
     CHECK(a.command.as<cancel_delivery>() != nullptr);
     CHECK_FALSE(a.to.has_value());
     const auto e = only<order_canceled>(past.with(was_stopped).when(cancel_order{}));
@@ -307,7 +307,7 @@ TEST_CASE("breakfast order: given an order, when the delivery reports, then its 
   for (const auto status : {delivery_status::started, delivery_status::completed}) {
     const auto e = only<order_status_changed>(past.when(note_delivery{status}));
     CHECK(same(e, order_status_changed{{20, 1, 2, status}}));
-    past.take(e);
+    past.apply(e);
     CHECK(past.state.status == status);
     past.when(note_delivery{status}).then_nothing();
   }
@@ -334,7 +334,7 @@ TEST_CASE("breakfast order: responses use the irregular field names, and request
   CHECK(invalid(read_record(type, json{{"qty", 20}, {"foodcaltalogid", 1}}), "customerid"));
 }
 
-TEST_CASE("breakfast pay: given nothing, when approval is requested, then it is Paid under the order's number") {
+TEST_CASE("breakfast pay: given nothing, when approval is requested, then it is Paid under the order's id") {
   const auto e = only<paid>(pays{}.when(to_pay));
   CHECK(same(e, was_paid));
   CHECK(same_facts(pays::of(e).state, was_paid));
@@ -387,37 +387,37 @@ TEST_CASE("breakfast delivery: Ordered → Delivery Start → Delivery Completed
   auto past = deliveries::of(was_prepared);
   const auto first = only<shipped>(past.when(start_delivery{}));
   CHECK(same(first, was_shipped));
-  past.take(first);
+  past.apply(first);
   CHECK(past.state.status == delivery_status::started);
   past.when(start_delivery{}).then_nothing();
   const auto second = only<delivered>(past.when(complete_delivery{}));
   CHECK(same(second, was_delivered));
-  past.take(second);
+  past.apply(second);
   CHECK(past.state.status == delivery_status::completed);
   past.when(complete_delivery{}).then_nothing();
 }
 
 TEST_CASE("breakfast delivery: given it was sent by mistake, when put back, then it waits to be sent again") {
   auto past = deliveries::of(was_prepared, was_shipped);
-  past.take(only<delivery_put_back>(past.when(put_back_delivery{})));
+  past.apply(only<delivery_put_back>(past.when(put_back_delivery{})));
   CHECK(past.state.status == delivery_status::ordered);
   past.when(put_back_delivery{}).then_nothing();
   CHECK(same(only<shipped>(past.when(start_delivery{})), was_shipped));
 }
 
 TEST_CASE("breakfast delivery: any other status change is rejected, naming the current and the requested status") {
-  const auto refused = [](const deliveries& past, const auto& command, std::string_view is, std::string_view to) {
+  const auto rejected = [](const deliveries& past, const auto& command, std::string_view is, std::string_view to) {
     const auto r = past.when(command);
     r.then_rejected(rejection_kind::conflict);
     CHECK(r.why().detail.find("'" + std::string(is) + "'") != std::string::npos);
     CHECK(r.why().detail.find("'" + std::string(to) + "'") != std::string::npos);
   };
-  refused(deliveries::of(was_prepared), complete_delivery{}, "Ordered", "Delivery Completed");
-  refused(deliveries::of(was_prepared, was_shipped, was_delivered), start_delivery{}, "Delivery Completed", "Delivery Start");
-  refused(deliveries::of(was_prepared, was_shipped, was_delivered), put_back_delivery{}, "Delivery Completed", "Ordered");
-  refused(deliveries::of(was_prepared, was_stopped), put_back_delivery{}, "Cancelled-delivery", "Ordered");
-  refused(deliveries::of(was_prepared, was_stopped), start_delivery{}, "Cancelled-delivery", "Delivery Start");
-  refused(deliveries::of(was_prepared, was_stopped), complete_delivery{}, "Cancelled-delivery", "Delivery Completed");
+  rejected(deliveries::of(was_prepared), complete_delivery{}, "Ordered", "Delivery Completed");
+  rejected(deliveries::of(was_prepared, was_shipped, was_delivered), start_delivery{}, "Delivery Completed", "Delivery Start");
+  rejected(deliveries::of(was_prepared, was_shipped, was_delivered), put_back_delivery{}, "Delivery Completed", "Ordered");
+  rejected(deliveries::of(was_prepared, was_stopped), put_back_delivery{}, "Cancelled-delivery", "Ordered");
+  rejected(deliveries::of(was_prepared, was_stopped), start_delivery{}, "Cancelled-delivery", "Delivery Start");
+  rejected(deliveries::of(was_prepared, was_stopped), complete_delivery{}, "Cancelled-delivery", "Delivery Completed");
 }
 
 TEST_CASE("breakfast delivery: given nothing, then there is no delivery to start or complete") {
@@ -500,44 +500,44 @@ TEST_CASE("breakfast: only a customer and a catalogue can be archived") {
 
 TEST_CASE("breakfast myOrders: an order's row follows its delivery") {
   projection<my_order> page(breakfast::breakfast(), "myOrder");
-  page.take(was_ordered);
+  page.apply(was_ordered);
   CHECK(same(page.row(), my_order{11, 2, 1, 20, {}}));
-  page.take(was_prepared);
+  page.apply(was_prepared);
   CHECK(same(page.row(), my_order{11, 2, 1, 20, 11, delivery_status::ordered}));
-  page.take(was_shipped);
+  page.apply(was_shipped);
   CHECK(page.row().status == delivery_status::started);
-  page.take(was_delivered);
+  page.apply(was_delivered);
   CHECK(same(page.row(), my_order{11, 2, 1, 20, 11, delivery_status::completed}));
   CHECK(page.size() == 1);
 }
 
 TEST_CASE("breakfast myOrders: a canceled order's row stays, canceled, a delivery without an order makes none") {
   projection<my_order> page(breakfast::breakfast(), "myOrder");
-  page.take(was_ordered).take(was_prepared).take(was_stopped);
+  page.apply(was_ordered).apply(was_prepared).apply(was_stopped);
   CHECK(same(page.row(), my_order{11, 2, 1, 20, 11, delivery_status::canceled}));
-  page.take(was_prepared, 12).take(was_shipped, 12).take(was_delivered, 12).take(was_stopped, 12);
+  page.apply(was_prepared, 12).apply(was_shipped, 12).apply(was_delivered, 12).apply(was_stopped, 12);
   CHECK(page.size() == 1);
   CHECK(answered(page.row()) == R"("orderid":11,"customerid":2,"foodcatlogid":1,"qty":20,"deliveryid":11,"status":"Cancelled-delivery")");
 }
 
 TEST_CASE("breakfast foodCatalogViews: a catalogue's row follows its stock") {
   projection<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
-  page.take(was_registered);
+  page.apply(was_registered);
   CHECK(same(page.row(), catalog_view{11, "toast", 100, 2.5_dec}));
-  page.take(was_taken);
+  page.apply(was_taken);
   CHECK(page.row().stock == 80);
-  page.take(catalog_changed{{"bagel", 100, 3_dec, 20}});
+  page.apply(catalog_changed{{"bagel", 100, 3_dec, 20}});
   CHECK(same(page.row(), catalog_view{11, "bagel", 100, 3_dec}));
-  page.take(stock_changed{{"bagel", 90, 3_dec, -10, 11}}).take(stock_changed{{"bagel", 110, 3_dec, 20, 11}});
+  page.apply(stock_changed{{"bagel", 90, 3_dec, -10, 11}}).apply(stock_changed{{"bagel", 110, 3_dec, 20, 11}});
   CHECK(same(page.row(), catalog_view{11, "bagel", 110, 3_dec}));
   CHECK(page.size() == 1);
 }
 
 TEST_CASE("breakfast foodCatalogViews: a removed catalogue's row goes, and stock that comes late does not bring it back") {
   projection<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
-  page.take(was_registered, 1).take(was_registered, 2).take(was_removed, 1);
+  page.apply(was_registered, 1).apply(was_registered, 2).apply(was_removed, 1);
   CHECK(page.size() == 1);
-  page.take(was_taken, 1);
+  page.apply(was_taken, 1);
   CHECK(page.size() == 1);
   CHECK(page.row(2).stock == 100);
 }

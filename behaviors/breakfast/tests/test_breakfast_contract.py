@@ -7,7 +7,7 @@ import json
 import pytest
 
 from crema import Node, all_events, barrier, set_status, total
-from resources import are_events, create, find, has_finders, is_linked_and_described, refused, resource, takes_only
+from resources import are_events, create, find, has_finders, is_linked_and_described, rejected, resource, takes_only
 
 SYSTEM = "breakfast"
 START, COMPLETED, CANCELLED = "Delivery Start", "Delivery Completed", "Cancelled-delivery"
@@ -70,9 +70,9 @@ def test_a_customer_joins_changes_and_leaves(node):
     assert resource(node.get(path), "customer")["address"] == "Busan"
     assert resource(node.request("PUT", path, json={"name": "Lee", "age": 31}), "customer") == {"name": "Lee", "phone": None, "address": None, "age": 31}
     assert node.delete(path).status_code == 204
-    refused(node.get(path), 404)
+    rejected(node.get(path), 404)
     for verb, body in (("DELETE", None), ("PATCH", {"age": 1}), ("PUT", {"name": "Kim"})):
-        refused(node.request(verb, path, json=body), 404)
+        rejected(node.request(verb, path, json=body), 404)
 
 
 def test_a_change_under_a_key_is_made_once_by_every_method(node, rng):
@@ -87,7 +87,7 @@ def test_a_change_under_a_key_is_made_once_by_every_method(node, rng):
         again = node.request(method, path, json=body, headers=key)
         assert (again.status_code, again.content) == (first.status_code, first.content) and again.ok, again.text
         assert "Idempotency-Replayed" not in first.headers and again.headers["Idempotency-Replayed"] == "true"
-        refused(node.request(method, f"/customers/{join(node)}", json=body, headers=key), 422, "Idempotency-Key")
+        rejected(node.request(method, f"/customers/{join(node)}", json=body, headers=key), 422, "Idempotency-Key")
         if method != "DELETE":
             assert resource(node.get(path), "customer")["name"] == "Choi"
     assert [e["eventType"] for e in all_events(node, context="customer", id=customer)] == [
@@ -106,13 +106,13 @@ def test_a_change_under_a_key_is_made_once_by_every_method(node, rng):
     ({"name": "Kim", "age": 30.5}, 400, "age"),
     ({"name": "Kim", "fone": "1"}, 422, "phone"),
 ])
-def test_a_bad_customer_is_refused(node, body, status, named):
+def test_a_bad_customer_is_rejected(node, body, status, named):
     customer = join(node, age=20)
     before = total(node, "customers"), node.get(f"/customers/{customer}").json()
-    refused(node.post("/customers", json=body), status, named)
-    refused(node.request("PUT", f"/customers/{customer}", json=body), status, named)
+    rejected(node.post("/customers", json=body), status, named)
+    rejected(node.request("PUT", f"/customers/{customer}", json=body), status, named)
     if body:  # an empty change is allowed
-        refused(node.patch(f"/customers/{customer}", json=body), status, named)
+        rejected(node.patch(f"/customers/{customer}", json=body), status, named)
     assert (total(node, "customers"), node.get(f"/customers/{customer}").json()) == before
 
 
@@ -134,10 +134,10 @@ def test_the_manager_changes_replaces_and_removes(node):
     barrier(node)
     assert find(node, "foodCatalogViews", "findByName", name="rice") == {catalog: {"foodCatalogId": catalog, "name": "rice", "stock": 3, "price": 4.0}}
     assert find(node, "foodCatalogViews", "findByName", name="porridge") == {}
-    refused(node.request("PUT", path, json={"name": "rice", "price": 4}), 422, "stock")
+    rejected(node.request("PUT", path, json={"name": "rice", "price": 4}), 422, "stock")
     assert node.delete(path).status_code == 204
-    refused(node.get(path), 404)
-    refused(node.patch(path, json={"stock": 1}), 404)
+    rejected(node.get(path), 404)
+    rejected(node.patch(path, json={"stock": 1}), 404)
     barrier(node)
     assert shown_stock(node, catalog) is None
 
@@ -154,9 +154,9 @@ def test_the_manager_changes_replaces_and_removes(node):
     ({"name": "egg", "stock": 1, "price": True}, 400, "price"),
     ({"name": "egg", "stock": 1, "prize": 1}, 422, "price"),
 ])
-def test_a_bad_catalogue_is_refused(node, body, status, named):
+def test_a_bad_catalogue_is_rejected(node, body, status, named):
     before = total(node, "foodCatalogs")
-    refused(node.post("/foodCatalogs", json=body), status, named)
+    rejected(node.post("/foodCatalogs", json=body), status, named)
     assert total(node, "foodCatalogs") == before
 
 
@@ -165,7 +165,7 @@ def test_a_bad_change_of_the_catalogue_changes_nothing(node):
     path = f"/foodCatalogs/{catalog}"
     before = node.get(path)
     for body, status in [({"stock": -1}, 422), ({"price": -1}, 422), ({"name": ""}, 422), ({"stok": 1}, 422), ({"stock": "x"}, 400), ({"price": []}, 400)]:
-        refused(node.patch(path, json=body), status)
+        rejected(node.patch(path, json=body), status)
     assert node.get(path).headers["ETag"] == before.headers["ETag"]
 
 
@@ -174,7 +174,7 @@ def test_a_stale_if_match_changes_nothing(node):
     first = node.get(path).headers["ETag"]
     assert node.patch(path, json={"stock": 7}, headers={"If-Match": first}).status_code == 200
     for verb, body in (("PATCH", {"stock": 1}), ("PUT", {"name": "a", "stock": 1, "price": 1}), ("DELETE", None)):
-        refused(node.request(verb, path, json=body, headers={"If-Match": first}), 412)
+        rejected(node.request(verb, path, json=body, headers={"If-Match": first}), 412)
     assert node.get(path).json()["stock"] == 7
 
 
@@ -243,7 +243,7 @@ def test_the_good_spellings_are_accepted_and_the_original_ones_answered(node, ca
 
 def test_one_field_under_both_names_is_422(node):
     customer, catalog = join(node), offer(node)
-    refused(node.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "foodCatalogId": catalog, "customerid": customer}), 422, "foodcaltalogid")
+    rejected(node.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "foodCatalogId": catalog, "customerid": customer}), 422, "foodcaltalogid")
     assert stock(node, catalog) == 100
 
 
@@ -262,11 +262,11 @@ def test_one_field_under_both_names_is_422(node):
     ({"qty": 101}, 409, "100"),
     ({"amount": 1}, 422, "amount"),
 ])
-def test_a_bad_order_is_refused_and_nothing_is_kept(manual, change, status, named):
+def test_a_bad_order_is_rejected_and_nothing_is_kept(manual, change, status, named):
     customer, catalog = join(manual), offer(manual)
     barrier(manual)
     before = counted(manual)
-    refused(manual.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "customerid": customer, **change}), status, named)
+    rejected(manual.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "customerid": customer, **change}), status, named)
     assert stock(manual, catalog) == 100
     assert counted(manual) == before
     barrier(manual)
@@ -277,16 +277,16 @@ def test_a_bad_order_is_refused_and_nothing_is_kept(manual, change, status, name
 def test_an_order_without_a_required_field_is_422(node, missing):
     body = {"qty": 1, "foodcaltalogid": offer(node), "customerid": join(node)}
     del body[missing]
-    refused(node.post("/orders", json=body), 422, missing)
+    rejected(node.post("/orders", json=body), 422, missing)
 
 
 def test_who_has_left_can_order_nothing_and_what_is_removed_cannot_be_ordered(node):
     customer, catalog = join(node), offer(node)
     node.delete(f"/customers/{customer}")
-    refused(node.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "customerid": customer}), 422, str(customer))
+    rejected(node.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "customerid": customer}), 422, str(customer))
     assert stock(node, catalog) == 100
     node.delete(f"/foodCatalogs/{catalog}")
-    refused(node.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "customerid": join(node)}), 422, str(catalog))
+    rejected(node.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "customerid": join(node)}), 422, str(catalog))
 
 
 @pytest.mark.every_layout
@@ -339,7 +339,7 @@ def test_transitions_of_a_delivery(manual, steps, then, status):
     tag = manual.get(f"/deliveries/{identity}").headers["ETag"]
     answer = set_status(manual, f"/deliveries/{identity}", then)
     if status != 200:
-        refused(answer, status)
+        rejected(answer, status)
     assert answer.status_code == status and manual.get(f"/deliveries/{identity}").headers["ETag"] == tag
 
 
@@ -370,7 +370,7 @@ def test_a_cancel_takes_everything_back(manual, steps):
     assert manual.get(f"/pays/{gone}").json()["amout"] == 5
     assert manual.get(f"/pays/{kept}").json()["status"] == "Paid" and manual.get(f"/orders/{kept}").json()["status"] is None
     for status in (START, COMPLETED):
-        refused(set_status(manual, f"/deliveries/{identity}", status), 409)
+        rejected(set_status(manual, f"/deliveries/{identity}", status), 409)
 
 
 def test_canceling_twice_gives_the_stock_back_once(manual):
@@ -404,7 +404,7 @@ def test_a_completed_delivery_cannot_be_cancelled(manual):
     for status in (START, COMPLETED):
         set_status(manual, f"/deliveries/{identity}", status)
     delivery(manual, order_id, COMPLETED)
-    refused(manual.delete(f"/orders/{order_id}"), 409)
+    rejected(manual.delete(f"/orders/{order_id}"), 409)
     barrier(manual)
     assert manual.get(f"/orders/{order_id}").json()["status"] == COMPLETED
     assert manual.get(f"/pays/{order_id}").json()["status"] == "Paid" and stock(manual, catalog) == 5

@@ -90,7 +90,7 @@ def test_who_orders_what_somebody_else_just_took_is_told_so(node, visit, food):
 
 def test_a_canceled_order_gives_its_stock_back_and_a_delivered_one_stays(node, visit, food):
     catalog, customer = supply(node, food, stock=5), join(node)
-    number = order(node, catalog, customer)
+    order_id = order(node, catalog, customer)
     page = enter(visit(node, "my-orders"), customer)
 
     def cancel():
@@ -99,10 +99,10 @@ def test_a_canceled_order_gives_its_stock_back_and_a_delivered_one_stays(node, v
 
     def deliver_first(route):
         barrier(node)
-        assert node.patch(f"/deliveries/{number}", json={"status": "Delivery Completed"}).ok
+        assert node.patch(f"/deliveries/{order_id}", json={"status": "Delivery Completed"}).ok
         route.continue_()
 
-    page.route(f"**/orders/{number}", deliver_first)
+    page.route(f"**/orders/{order_id}", deliver_first)
     cancel()
     expect(page.get_by_text("delivered already")).to_be_visible()
     order(node, catalog, customer, qty=2)

@@ -51,10 +51,10 @@ client_operation next(rng& random, const client_knowledge& known) {
 bool stands(const order& o) { return o.status != delivery_status::canceled; }
 
 void check_page(std::uint64_t id, const order& o, const delivery& d, const my_order& page, violations& found) {
-  const auto number = static_cast<std::int64_t>(id);
-  found.expect(page.order_id == number && page.customer_id == o.customer_id && page.catalog_id == o.catalog_id && page.qty == o.qty,
+  const auto signed_id = static_cast<std::int64_t>(id);
+  found.expect(page.order_id == signed_id && page.customer_id == o.customer_id && page.catalog_id == o.catalog_id && page.qty == o.qty,
                "myOrder ", id, " does not show its order");
-  found.expect(page.delivery_id == number && page.status == d.status, "myOrder ", id, " does not show its delivery");
+  found.expect(page.delivery_id == signed_id && page.status == d.status, "myOrder ", id, " does not show its delivery");
 }
 
 void check_order(std::uint64_t id, const order& o, const final_state& end, bool auto_ship, violations& found) {
@@ -65,10 +65,10 @@ void check_order(std::uint64_t id, const order& o, const final_state& end, bool 
   if (!payed || !delivered || !shown) return;
   const auto& p = *payed->row.as<pay>();
   const auto& d = *delivered->row.as<delivery>();
-  const auto number = static_cast<std::int64_t>(id);
+  const auto signed_id = static_cast<std::int64_t>(id);
   check_page(id, o, d, *shown->row.as<my_order>(), found);
-  found.expect(d.order_id == number, "delivery ", id, " does not know its order");
-  found.expect(p.order_id == number && p.qty == o.qty && p.catalog_id == o.catalog_id, "order ", id, " and its payment disagree");
+  found.expect(d.order_id == signed_id, "delivery ", id, " does not know its order");
+  found.expect(p.order_id == signed_id && p.qty == o.qty && p.catalog_id == o.catalog_id, "order ", id, " and its payment disagree");
   found.expect(stands(o) == (p.status == pay_status::paid), "order ", id, " and its payment disagree on whether it stands");
   found.expect(stands(o) == (d.status != delivery_status::canceled), "order ", id, " and its delivery disagree on whether it stands");
   if (!stands(o)) return;
@@ -80,7 +80,7 @@ void check_order(std::uint64_t id, const order& o, const final_state& end, bool 
 
 void check_stock(const final_state& end, const std::map<std::uint64_t, order>& orders, violations& found) {
   std::map<std::uint64_t, std::int64_t> left;
-  for (const auto* a : end.granted(method::post, "foodCatalogs")) left[number_at_end(a->granted->location)] = supplied;
+  for (const auto* a : end.granted(method::post, "foodCatalogs")) left[id_at_end(a->granted->location)] = supplied;
   for (const auto& [id, e] : end.recorded<catalog_changed>()) left[id] += e.stock_change;
   for (const auto& [id, e] : end.recorded<stock_changed>()) found.expect(e.stock >= 0, "catalogue ", id, " was oversold");
   for (const auto& [id, o] : orders)
@@ -107,7 +107,7 @@ void check(const final_state& end, violations& found) {
   const auto cancels = std::ranges::count_if(orders, [](const auto& o) { return !stands(o.second); });
   found.expect(std::ssize(end.recorded<order_canceled>()) == cancels, "an order was canceled twice");
   for (const auto* a : end.granted(method::remove, "orders")) {
-    const auto canceled = orders.find(number_at_end(a->path));
+    const auto canceled = orders.find(id_at_end(a->path));
     found.expect(canceled != orders.end() && !stands(canceled->second), "request ", a->number, " canceled an order that stands or is lost");
   }
 }

@@ -2,7 +2,7 @@
 
 import type { NodeEvent } from "crema-web/core/events";
 import { eventsOf, useEvents } from "crema-web/core/live";
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { TitleWithBell } from "crema-web/parts/bell";
 import { Board, type BoardRows, type Column, useBoardRows } from "crema-web/parts/board";
 import { Time } from "crema-web/parts/values";
@@ -13,7 +13,7 @@ import { say } from "./texts";
 import "./barista.css";
 
 type Row = components["schemas"]["drink"];
-type Drink = Pick<Row, "productName" | "qty" | "createTime" | "status"> & Numbered;
+type Drink = Pick<Row, "productName" | "qty" | "createTime" | "status"> & WithId;
 
 const MADE_MAX = 20;
 

@@ -4,7 +4,7 @@ import type { NodeEvent } from "crema-web/core/events";
 import { money } from "crema-web/core/format";
 import { useEvents } from "crema-web/core/live";
 import { request } from "crema-web/core/node";
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { hasRole } from "crema-web/core/session";
 import { Act } from "crema-web/parts/act";
 import { type Rows, useOwnRows } from "crema-web/parts/lists";
@@ -15,10 +15,10 @@ import type { components } from "./schema";
 import { say } from "./texts";
 import "./orders.css";
 
-export type Order = Pick<components["schemas"]["mypage"], "productName" | "qty" | "amt" | "status"> & Numbered;
+export type Order = Pick<components["schemas"]["mypage"], "productName" | "qty" | "amt" | "status"> & WithId;
 
 /** A cancel is accepted immediately, and reverted if the drink was already started. */
-export const isRefused = ({ id, status }: Order, canceled: ReadonlySet<number>) =>
+export const isRejected = ({ id, status }: Order, canceled: ReadonlySet<number>) =>
   canceled.has(id) && ["Receipted", "Made"].includes(status);
 
 export interface LiveOrders extends Rows<Order> {
@@ -72,8 +72,8 @@ function stepsOf(status: Order["status"]): readonly Step[] {
   return [ordered, say("stepReceipted"), say("stepMade")].map((label, i) => ({ label, state: stateOf(i) }));
 }
 
-function News({ status, refused }: { status: Order["status"]; refused: boolean }) {
-  if (refused) return <p class="busy">{say("tooLate")}</p>;
+function News({ status, rejected }: { status: Order["status"]; rejected: boolean }) {
+  if (rejected) return <p class="busy">{say("tooLate")}</p>;
   if (status === "OrderCanceled") return <p class="muted">{say("canceled")}</p>;
   return status === "Made" ? <p class="good">{say("takeIt")}</p> : null;
 }
@@ -81,7 +81,7 @@ function News({ status, refused }: { status: Order["status"]; refused: boolean }
 /** A customer's order, with its contents, progress and cancel button. */
 export function OrderCard({ order, live }: { order: Order; live: LiveOrders }) {
   const { id, productName, qty, amt, status } = order;
-  const refused = isRefused(order, live.canceled);
+  const rejected = isRejected(order, live.canceled);
   return (
     <li class="card order arrives">
       <div class="what">
@@ -99,7 +99,7 @@ export function OrderCard({ order, live }: { order: Order; live: LiveOrders }) {
             {say("cancel")}
           </Act>
         )}
-        {refused && (
+        {rejected && (
           <button type="button" onClick={() => live.forget(id)}>
             {say("understood")}
           </button>
@@ -107,7 +107,7 @@ export function OrderCard({ order, live }: { order: Order; live: LiveOrders }) {
       </div>
       <Way steps={stepsOf(status)} />
       <div aria-live="polite">
-        <News status={status} refused={refused} />
+        <News status={status} rejected={rejected} />
       </div>
     </li>
   );

@@ -4,7 +4,7 @@ import { hasRole } from "crema-web/core/session";
 import type { FirstOrder, Page } from "crema-web/pages";
 import { say } from "./texts";
 
-export { booksInKorean } from "./texts";
+export { invariantsInKorean } from "./texts";
 
 export const system = "cafeteria";
 

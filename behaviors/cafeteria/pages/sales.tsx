@@ -4,7 +4,7 @@ import { type Signal, useSignal } from "@preact/signals";
 import type { NodeEvent } from "crema-web/core/events";
 import { localDay, money } from "crema-web/core/format";
 import { type Options, useLoaded } from "crema-web/core/live";
-import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { rowsOf, type WithId } from "crema-web/core/rows";
 import { hasRole } from "crema-web/core/session";
 import { SaveCsv } from "crema-web/parts/act";
 import { Form, type Values } from "crema-web/parts/form";
@@ -20,8 +20,8 @@ import type { components } from "./schema";
 import { say } from "./texts";
 import "./sales.css";
 
-type Sale = components["schemas"]["sale"] & Numbered;
-type Entry = components["schemas"]["salePage"] & Numbered;
+type Sale = components["schemas"]["sale"] & WithId;
+type Entry = components["schemas"]["salePage"] & WithId;
 type Sums = Readonly<Record<string, number>>;
 
 const MONTHS = 12;

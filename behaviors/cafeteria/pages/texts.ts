@@ -71,7 +71,7 @@ export const say = texts({
   ],
 });
 
-export const booksInKorean = {
+export const invariantsInKorean = {
   "Each valid order has a drink.": "유효한 주문마다 음료가 있습니다.",
   "Each valid order has a payment.": "유효한 주문마다 결제가 있습니다.",
   "Every payment is counted as a sale.": "결제한 금액은 매출로 집계됩니다.",

@@ -1,4 +1,4 @@
-// The whole cafeteria on a node in virtual time. The invariants of the simulation are in workload.cpp.
+// The whole cafeteria on a node in virtual time. The final checks of the simulation are in workload.cpp.
 #include <catch2/catch.hpp>
 #include <chrono>
 #include <cstdint>
@@ -13,7 +13,7 @@
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/payment.hpp"
 #include "behaviors/cafeteria/sale.hpp"
-#include "tests/behaviors/failing_chains.hpp"
+#include "tests/behaviors/failing_transactions.hpp"
 #include "tests/sim/workloads.hpp"
 
 namespace crema::cafeteria::flow_test {
@@ -120,9 +120,9 @@ TEST_CASE("cafeteria: given the sale is stopped, when an order is placed, then n
   check_order(node, node.create(coffee), drink_status::payment_approved, mypage_status::ordered);
 }
 
-TEST_CASE("cafeteria: given a chain fails after the sale or the payment took its step, then nothing of it is kept or shown") {
+TEST_CASE("cafeteria: given a transaction fails after the sale or the payment took its step, then nothing of it is kept or shown") {
   const bool after_payment = GENERATE(false, true);
-  const auto with_failure = after_payment ? &with_failing_chain<place_order> : &with_failing_chain<approve_payment>;
+  const auto with_failure = after_payment ? &with_failing_transaction<place_order> : &with_failing_transaction<approve_payment>;
   bool fails = true;
   test_node node(with_failure(cafeteria(), [&](const given&) { return fails; }));
   REQUIRE_FALSE(node.try_create(coffee).ok());
@@ -139,9 +139,9 @@ TEST_CASE("cafeteria: a policy's command that comes twice counts once") {
   for (const auto id : {canceled, started}) node.send(id, cancel_order{});
   const auto before = node.events().size();
   for (const auto id : {canceled, started}) {
-    const auto number = static_cast<std::int64_t>(id);
-    node.send(id, make_drink{number, phone, "coffee", 2});
-    node.send(id, cancel_drink{number, phone, "coffee", 2, 1});
+    const auto signed_id = static_cast<std::int64_t>(id);
+    node.send(id, make_drink{signed_id, phone, "coffee", 2});
+    node.send(id, cancel_drink{signed_id, phone, "coffee", 2, 1});
   }
   node.send(started, revert_cancel{2, 1});
   node.send(canceled, cancel_payment{1});
@@ -150,9 +150,9 @@ TEST_CASE("cafeteria: a policy's command that comes twice counts once") {
   node.verify();
 }
 
-TEST_CASE("cafeteria: given faults and failing chains, then the invariants hold for any number of shards") {
+TEST_CASE("cafeteria: given faults and failing transactions, then the invariants hold for any number of shards") {
   auto workload = sim::workload_of("cafeteria");
-  workload.declare = [] { return with_failing_chain<place_order>(with_failing_chain<approve_payment>(cafeteria())); };
+  workload.declare = [] { return with_failing_transaction<place_order>(with_failing_transaction<approve_payment>(cafeteria())); };
   // Counts overlap, so one may be decided on another that is dropped later.
   const auto check_running_totals = [](const sim::final_state& end) {
     std::map<std::uint64_t, std::int64_t> total_by_sale;
@@ -165,7 +165,7 @@ TEST_CASE("cafeteria: given faults and failing chains, then the invariants hold 
   auto totals = simulate(workload, check_running_totals);
   CHECK(totals.cross_shard_commands.empty());
   CHECK(totals.recorded<payment_canceled>() > 20);
-  CHECK(totals.failed_chains > 20);
+  CHECK(totals.failed_transactions > 20);
   CHECK(totals.recorded<payment_approved>() == totals.recorded<ordered>());
   CHECK(totals.recorded<sale_counted>() == totals.recorded<ordered>());
   CHECK(totals.recorded<order_cancel_reverted>() > 0);

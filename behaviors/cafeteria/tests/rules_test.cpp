@@ -159,8 +159,8 @@ TEST_CASE(
 TEST_CASE("payment: given a shop in Seoul, when paid at half past eight on the first of a month, then it is counted in that month") {
   constexpr timestamp half_an_hour_to_february{1612135800000};  // in UTC
   const auto early = payments{}.at(half_an_hour_to_february);
-  CHECK(as<count_sale>(asked(early.when(pay)).command).yyyymm == "202101");
-  CHECK(as<count_sale>(asked(early.in_time_zone("Asia/Seoul").when(pay)).command).yyyymm == "202102");
+  CHECK(as<count_sale>(only_ask(early.when(pay)).command).yyyymm == "202101");
+  CHECK(as<count_sale>(only_ask(early.in_time_zone("Asia/Seoul").when(pay)).command).yyyymm == "202102");
 }
 
 TEST_CASE("payment: given the month turns between asking and approving, then the payment keeps the month that was counted") {
@@ -217,7 +217,7 @@ TEST_CASE("drink: PaymentApproved → Receipted → Made, and the same status tw
   drinks::of(was_queued, first, second).when(finish_drink{}).then_nothing();
 }
 
-TEST_CASE("drink: every other step of the barista is refused with a sentence") {
+TEST_CASE("drink: every other step of the barista is rejected with a sentence") {
   drinks::of(was_queued).when(finish_drink{}).then_rejected(rejection_kind::conflict);
   drinks::of(was_queued, was_receipted, was_made).when(receipt_drink{}).then_rejected(rejection_kind::conflict);
   drinks::of(was_queued, was_stopped).when(receipt_drink{}).then_rejected(rejection_kind::conflict);
@@ -239,7 +239,7 @@ TEST_CASE("drink: given a receipted or made drink, when its order is canceled, t
     CHECK(e.status == past.state.status);
     CHECK(e.phone_number == phone);
     auto after = past;
-    after.take(e);
+    after.apply(e);
     CHECK(after.state.status == past.state.status);
     after.when(stop_it).then_nothing();
     auto again = stop_it;

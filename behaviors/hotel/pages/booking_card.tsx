@@ -3,7 +3,7 @@
 import { localDay, money } from "crema-web/core/format";
 import { request } from "crema-web/core/node";
 import { href } from "crema-web/core/router";
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { Sure } from "crema-web/parts/act";
 import { Badge, type Tone } from "crema-web/parts/values";
 import type { ComponentChildren } from "preact";
@@ -11,7 +11,7 @@ import { fromTo, nights } from "./days";
 import type { components } from "./schema";
 import { say } from "./texts";
 
-export type Booking = components["schemas"]["mypage"] & Numbered;
+export type Booking = components["schemas"]["mypage"] & WithId;
 
 export const isCanceled = ({ bookStatus }: Booking): boolean => bookStatus === "BookCanceled";
 

@@ -2,7 +2,7 @@
 
 import { request } from "crema-web/core/node";
 import { href } from "crema-web/core/router";
-import { create, type Numbered } from "crema-web/core/rows";
+import { create, type WithId } from "crema-web/core/rows";
 import { Sure } from "crema-web/parts/act";
 import { type Field, Form, type Values } from "crema-web/parts/form";
 import { Cards, useOwnRows, useRows } from "crema-web/parts/lists";
@@ -13,7 +13,7 @@ import { nameOf, termsOf } from "./room";
 import type { components } from "./schema";
 import { say } from "./texts";
 
-type Room = components["schemas"]["room"] & Numbered;
+type Room = components["schemas"]["room"] & WithId;
 
 const PRICE_MAX = 1_000_000_000_000;
 

@@ -1,6 +1,6 @@
 // A live list of the notifications to guests and hosts.
 
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { Cards, useRows } from "crema-web/parts/lists";
 import { me } from "crema-web/parts/me";
 import { Time } from "crema-web/parts/values";
@@ -8,7 +8,7 @@ import { useState } from "preact/hooks";
 import type { components } from "./schema";
 import { say } from "./texts";
 
-type Notification = components["schemas"]["notification"] & Numbered;
+type Notification = components["schemas"]["notification"] & WithId;
 
 /** "guest 10" in the reader's language. */
 function receiver(to: string): string {

@@ -3,7 +3,7 @@
 import type { FirstOrder, Page } from "crema-web/pages";
 import { say } from "./texts";
 
-export { booksInKorean } from "./texts";
+export { invariantsInKorean } from "./texts";
 
 export const system = "hotel";
 

@@ -4,7 +4,7 @@ import { money } from "crema-web/core/format";
 import { eventsOf, useLoaded } from "crema-web/core/live";
 import { request } from "crema-web/core/node";
 import { href } from "crema-web/core/router";
-import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { rowsOf, type WithId } from "crema-web/core/rows";
 import { hasRole } from "crema-web/core/session";
 import { Act } from "crema-web/parts/act";
 import { Me } from "crema-web/parts/me";
@@ -16,8 +16,8 @@ import { type Choice, choose, fromTo, nightsOf, overlapping, type Stay, shortDay
 import type { components } from "./schema";
 import { say } from "./texts";
 
-type Book = Stay & Numbered & { readonly status: string };
-type RoomCalendar = components["schemas"]["calendar"] & Numbered;
+type Book = Stay & WithId & { readonly status: string };
+type RoomCalendar = components["schemas"]["calendar"] & WithId;
 
 const READ_AT_MOST = 500; // the latest departures
 
@@ -44,7 +44,7 @@ type Room = components["schemas"]["room"];
 
 export const nameOf = (room: Room, id: number): string => room.name || say("room", { id });
 
-/** The room's price, and its number unless the name includes it. */
+/** The room's price, and its id unless the name includes it. */
 export function termsOf({ name, price }: Room, id: number): string {
   const aNight = say("priceANight", { price: money(price) });
   return name ? `${say("room", { id })} · ${aNight}` : aNight;

@@ -2,7 +2,7 @@
 
 import { anyEventOf } from "crema-web/core/live";
 import { href, place, setQuery } from "crema-web/core/router";
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { hasRole } from "crema-web/core/session";
 import type { PageProps } from "crema-web/pages";
 import { numberIn } from "crema-web/parts/form";
@@ -31,7 +31,7 @@ function Picture({ id }: { id: number }) {
   );
 }
 
-type Room = components["schemas"]["room"] & Numbered;
+type Room = components["schemas"]["room"] & WithId;
 
 const Offered = (room: Room) => (
   <a class="offered" href={href(`rooms/${room.id}`)}>
@@ -52,7 +52,7 @@ function UpTo({ typed, wrong }: { typed: string; wrong: string | undefined }) {
         aria-invalid={wrong !== undefined}
         onChange={event => setQuery({ upTo: event.currentTarget.value || undefined })}
       />
-      {wrong && <small class="refused">{wrong}</small>}
+      {wrong && <small class="rejected">{wrong}</small>}
     </label>
   );
 }

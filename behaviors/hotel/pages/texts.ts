@@ -94,7 +94,7 @@ export const say = texts({
   ],
 });
 
-export const booksInKorean = {
+export const invariantsInKorean = {
   "Each booking that was checked against the calendar is in the calendar.":
     "캘린더에 요청한 예약은 모두 캘린더에 있습니다.",
   "Each valid booking has a payment.": "유효한 예약마다 결제가 있습니다.",

@@ -56,7 +56,7 @@ test("first the arrival is chosen, then the departure, then it begins anew", () 
   assert.deepEqual(choose(both, "2026-05-09", taken), { startDate: "2026-05-09" });
 });
 
-test("days that somebody else has are refused, and the arrival stays chosen", () => {
+test("days that somebody else has are rejected, and the arrival stays chosen", () => {
   const taken = [stay("2026-05-05", "2026-05-08")];
   assert.deepEqual(choose({}, "2026-05-07", taken), { met: taken[0] });
   assert.deepEqual(choose({ startDate: "2026-05-02" }, "2026-05-06", taken), {

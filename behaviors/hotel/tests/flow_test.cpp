@@ -1,4 +1,4 @@
-// The whole hotel on a node in virtual time. The invariants of the simulation are in workload.cpp.
+// The whole hotel on a node in virtual time. The final checks of the simulation are in workload.cpp.
 #include <catch2/catch.hpp>
 #include <cstdint>
 #include <map>
@@ -15,7 +15,7 @@
 #include "behaviors/hotel/calendar.hpp"
 #include "behaviors/hotel/hotel.hpp"
 #include "behaviors/hotel/pay.hpp"
-#include "tests/behaviors/failing_chains.hpp"
+#include "tests/behaviors/failing_transactions.hpp"
 #include "tests/sim/workloads.hpp"
 
 namespace crema::hotel::flow_test {
@@ -32,7 +32,7 @@ place_booking stay_in_may(std::int32_t from, std::int32_t to) {
 
 TEST_CASE("hotel: given overlaps are rejected and a booking fails after its payment, then the days are free again") {
   bool fails = true;
-  test_node node(with_failing_chain<place_booking>(hotel(), [&](const given& g) { return fails && g.reply<payment_approved>(); }));
+  test_node node(with_failing_transaction<place_booking>(hotel(), [&](const given& g) { return fails && g.reply<payment_approved>(); }));
   REQUIRE_FALSE(node.try_create(stay_in_may(5, 8)).ok());
   CHECK(node.events().empty());
   CHECK(node.notifications().empty());
@@ -58,15 +58,15 @@ TEST_CASE("hotel: given the alarm is stopped, when stays are booked and canceled
   for (const auto* text : {"Hi! Your booking is canceled", "Hi! Your payment is canceled"}) expected[{2, "guest 20"}].emplace_back(text);
   CHECK(node.notifications().empty());
   node.start_context("alarm");
-  for (const auto& n : node.notifications()) sent[{n.number, n.to}].push_back(n.text);
+  for (const auto& n : node.notifications()) sent[{n.about_id, n.to}].push_back(n.text);
   CHECK(sent == expected);
   CHECK(node.rows<sent_notification>().size() == 14);
   node.verify();
 }
 
-TEST_CASE("hotel: given faults and failing chains, then the invariants hold for any number of shards") {
+TEST_CASE("hotel: given faults and failing transactions, then the invariants hold for any number of shards") {
   auto workload = sim::workload_of("hotel");
-  workload.declare = [] { return with_failing_chain<place_booking>(hotel()); };
+  workload.declare = [] { return with_failing_transaction<place_booking>(hotel()); };
   // Some bookings name no guest or no host, and some share their bookId. A random date seldom lies within a stay, so most changes
   // shorten the latest booking to one night.
   workload.next = [next = workload.next, last_start = std::make_shared<int>()](rng& random, const sim::client_knowledge& known) {
@@ -86,7 +86,7 @@ TEST_CASE("hotel: given faults and failing chains, then the invariants hold for 
   CHECK(totals.recorded<book_canceled>() > 20);
   CHECK(totals.recorded<stay_shortened>() > 0);
   CHECK(totals.recorded<booked>() > totals.recorded<book_canceled>() + 20);
-  CHECK(totals.failed_chains > 20);
+  CHECK(totals.failed_transactions > 20);
   CHECK(totals.recorded<payment_approved>() == totals.recorded<booked>());
 }
 

@@ -111,13 +111,13 @@ TEST_CASE("hotel room: given an unregistered room, when checked, then it has no 
 
 TEST_CASE("hotel book: given overlaps are not rejected, when placed, then it asks for the payment") {
   const auto r = at_the_desk().when(three_nights);
-  const auto a = asked(r);
+  const auto a = only_ask(r);
   CHECK(same(as<approve_payment>(a.command), to_pay));
   CHECK_FALSE(a.to.has_value());
   CHECK(r->if_rejected.empty());
 }
 
-TEST_CASE("hotel book: given it is paid, when placed, then it is Booked under its own number") {
+TEST_CASE("hotel book: given it is paid, when placed, then it is Booked under its own id") {
   const auto e = only<booked>(at_the_desk().with(was_paid).when(three_nights));
   CHECK(same(e, was_booked));
   CHECK(same_facts(at_the_desk().followed_by(e).state, was_booked));
@@ -126,14 +126,14 @@ TEST_CASE("hotel book: given it is paid, when placed, then it is Booked under it
 TEST_CASE("hotel book: given a bookId, when placed, then payment and booking carry it") {
   auto c = three_nights;
   c.book_id = 4711;
-  CHECK(as<approve_payment>(asked(at_the_desk().when(c)).command).book_id == 4711);
+  CHECK(as<approve_payment>(only_ask(at_the_desk().when(c)).command).book_id == 4711);
   CHECK(only<booked>(at_the_desk().with(was_paid).when(c)).book_id == 4711);
 }
 
 TEST_CASE("hotel book: given neither guest nor host, when placed, then none is made up") {
   auto c = three_nights;
   c.guest_id = c.host_id = std::nullopt;
-  const auto pay = as<approve_payment>(asked(at_the_desk().when(c)).command);
+  const auto pay = as<approve_payment>(only_ask(at_the_desk().when(c)).command);
   CHECK_FALSE(pay.guest_id.has_value());
   CHECK_FALSE(pay.host_id.has_value());
   const auto e = only<booked>(at_the_desk().with(was_paid).when(c));
@@ -145,7 +145,7 @@ TEST_CASE("hotel book: given a room with a host, when placed, then payment and b
   auto c = three_nights;
   c.host_id = std::nullopt;
   const auto past = guest_asks().where("rejectOverlaps", false).with(was_registered);
-  CHECK(as<approve_payment>(asked(past.when(c)).command).host_id == 20);
+  CHECK(as<approve_payment>(only_ask(past.when(c)).command).host_id == 20);
   CHECK(only<booked>(past.with(was_paid).when(c)).host_id == 20);
   c.host_id = 21;
   CHECK(only<booked>(past.with(was_paid).when(c)).host_id == 20);
@@ -159,7 +159,7 @@ TEST_CASE("hotel book: given a guest's token, when placed, then price and host c
   c.start_date = {20210227};
   c.end_date = {20210302};
   const auto desk = guest_asks().where("rejectOverlaps", false);
-  const auto pay = as<approve_payment>(asked(desk.with(was_registered).when(c)).command);
+  const auto pay = as<approve_payment>(only_ask(desk.with(was_registered).when(c)).command);
   const auto e = only<booked>(desk.with(was_registered).with(was_paid).when(c));
   CHECK((pay.price == 4500 && pay.host_id == 20));
   CHECK((e.price == 4500 && e.host_id == 20));
@@ -167,8 +167,8 @@ TEST_CASE("hotel book: given a guest's token, when placed, then price and host c
   desk.with(room_registered{{price_max}}).when(c).then_rejected(rejection_kind::invalid, "endDate");
 }
 
-TEST_CASE("hotel book: given a guest's token, then the room must be registered, the stay must be to come, and bookId is refused") {
-  const auto check = as<check_room>(asked(guest_asks().when(by_a_guest())).command);
+TEST_CASE("hotel book: given a guest's token, then the room must be registered, the stay must be to come, and bookId is rejected") {
+  const auto check = as<check_room>(only_ask(guest_asks().when(by_a_guest())).command);
   rooms{}.where("requireRoom", false).when(check).then_rejected(rejection_kind::invalid, "roomId");
   auto c = by_a_guest();
   c.start_date = {20210225};
@@ -214,7 +214,7 @@ TEST_CASE("hotel calendar: given a shortened stay, then its last nights are free
   past.when(shorten_stay{1, 12, may_6}).then_nothing();
 }
 
-TEST_CASE("hotel book: when the departure is not after the arrival, then endDate is refused before anybody is asked") {
+TEST_CASE("hotel book: when the departure is not after the arrival, then endDate is rejected before anybody is asked") {
   for (const auto end : {may_5, may_4, calendar_date{}}) {
     auto c = three_nights;
     c.end_date = end;
@@ -226,39 +226,39 @@ TEST_CASE("hotel book: when the departure is not after the arrival, then endDate
   CHECK(at_the_desk().when(one_night).ok());
 }
 
-TEST_CASE("hotel book: given a booking, Booked or BookCanceled, when placed again, then it is refused") {
+TEST_CASE("hotel book: given a booking, Booked or BookCanceled, when placed again, then it is rejected") {
   at_the_desk().followed_by(was_booked).with(was_paid).when(three_nights).then_rejected(rejection_kind::conflict);
   at_the_desk().followed_by(was_booked).followed_by(was_canceled).when(three_nights).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("hotel book: when placed, then the room, its calendar and the payment are asked in this order") {
   auto past = guest_asks();
-  const auto room = asked(past.when(three_nights));
+  const auto room = only_ask(past.when(three_nights));
   CHECK(room.command.as<check_room>() != nullptr);
   CHECK(room.to == 1);
   past = past.with(was_registered);
-  const auto days = asked(past.when(three_nights));
+  const auto days = only_ask(past.when(three_nights));
   CHECK(same(as<reserve_stay>(days.command), stay_of(11, may_5, may_8)));
   CHECK_FALSE(days.to.has_value());  // found by the room
   past = past.with(was_reserved);
-  CHECK(same(as<approve_payment>(asked(past.when(three_nights)).command), to_pay));
+  CHECK(same(as<approve_payment>(only_ask(past.when(three_nights)).command), to_pay));
   CHECK(same(only<booked>(past.with(was_paid).when(three_nights)), was_booked_by_calendar));
 }
 
 TEST_CASE("hotel book: given the stay is over, when placed, then its days are sold again and again") {
   constexpr std::int64_t may_8_ms = 1620432000000, day_ms = 86400000;
   const auto past = guest_asks().with(was_registered);
-  CHECK(asked(past.at({may_8_ms + day_ms - 1}).when(three_nights)).command.as<reserve_stay>() != nullptr);
-  CHECK(asked(past.at({may_8_ms + day_ms}).when(three_nights)).command.as<approve_payment>() != nullptr);
+  CHECK(only_ask(past.at({may_8_ms + day_ms - 1}).when(three_nights)).command.as<reserve_stay>() != nullptr);
+  CHECK(only_ask(past.at({may_8_ms + day_ms}).when(three_nights)).command.as<approve_payment>() != nullptr);
   // Midnight passes while the booking waits for its payment.
   CHECK_FALSE(only<booked>(past.with(was_paid).when(three_nights)).in_calendar);
   CHECK(only<booked>(past.with(was_reserved).with(was_paid).at({may_8_ms + day_ms}).when(three_nights)).in_calendar);
 }
 
-TEST_CASE("hotel book: given the calendar is asked, when the caller calls the booking otherwise, then the calendar has its number") {
+TEST_CASE("hotel book: given the calendar is asked, when the caller calls the booking otherwise, then the calendar has its id") {
   auto c = three_nights;
   c.book_id = 4711;
-  const auto a = asked(at_the_desk().where("rejectOverlaps", true).when(c));
+  const auto a = only_ask(at_the_desk().where("rejectOverlaps", true).when(c));
   CHECK(as<reserve_stay>(a.command).booking == 11);
 }
 
@@ -342,7 +342,7 @@ TEST_CASE("hotel alarm: given a step that comes early, then those before it are 
   std::vector<std::string> sentences;
   for (const auto& e : told->events) {
     sentences.push_back(as<notified>(e).text);
-    past.take(as<notified>(e));
+    past.apply(as<notified>(e));
   }
   CHECK(sentences ==
         std::vector<std::string>{"Hello Your payment is approved", "Hello Your booking is canceled", "Hello Your payment is canceled"});
@@ -359,8 +359,8 @@ TEST_CASE("hotel calendar: given a free room, when a stay is reserved, then it i
 
 TEST_CASE("hotel calendar: given a stay, when another one only touches it, then it is reserved") {
   auto past = calendars::of(was_reserved);
-  past.take(only<stay_reserved>(past.when(stay_of(12, may_8, may_9))));  // arrives on the day of departure
-  past.take(only<stay_reserved>(past.when(stay_of(13, may_4, may_5))));  // departs on the day of arrival
+  past.apply(only<stay_reserved>(past.when(stay_of(12, may_8, may_9))));  // arrives on the day of departure
+  past.apply(only<stay_reserved>(past.when(stay_of(13, may_4, may_5))));  // departs on the day of arrival
   CHECK(listed(past.state) == "20210504-20210505#13 20210505-20210508#11 20210508-20210509#12");
 }
 
@@ -406,10 +406,10 @@ TEST_CASE("hotel calendar: given a stay, when released, then its days are free a
   auto past = calendars::of(was_reserved, stay_reserved{1, 12, may_8, may_9});
   const auto e = only<stay_released>(past.when(release_stay{1, 11}));
   CHECK(same(e, stay_released{1, 11}));
-  past.take(e);
+  past.apply(e);
   CHECK(listed(past.state) == "20210508-20210509#12");
   CHECK(only<stay_reserved>(past.when(stay_of(13, may_5, may_8))).booking == 13);
-  past.take(stay_released{1, 12});
+  past.apply(stay_released{1, 12});
   CHECK(past.state.stays.empty());
   CHECK(past.state.room_id == 1);
 }
@@ -424,7 +424,7 @@ TEST_CASE(
     "hotel calendar: given stays that are over, when another one is reserved, then they are forgotten, and their release still counts") {
   constexpr timestamp on_may_9{1620518400000};
   auto past = calendars::of(was_reserved, stay_reserved{1, 12, may_8, may_9, {20210225}}).at(on_may_9);
-  past.take(only<stay_reserved>(past.when(stay_of(13, may_9, {20210510}))));
+  past.apply(only<stay_reserved>(past.when(stay_of(13, may_9, {20210510}))));
   CHECK(listed(past.state) == "20210508-20210509#12 20210509-20210510#13");
   CHECK(same(only<stay_released>(past.when(release_stay{1, 11, may_8})), stay_released{1, 11}));
   past.when(release_stay{1, 14, may_9}).then_nothing();
@@ -441,14 +441,14 @@ TEST_CASE("hotel calendar: given it is full, when a stay is reserved, then it is
       CHECK(r.why().detail.find("full") != std::string::npos);
       break;
     }
-    past.take(only<stay_reserved>(r));
+    past.apply(only<stay_reserved>(r));
     ++booking;
     REQUIRE(booking < 10000);
   }
   CHECK(past.state.stays.size() == stays_max);
   past.when(stay_of(1, day(0), day(1))).then_nothing();                                     // a duplicate changes nothing
   CHECK(past.at({4102444800000}).when(stay_of(booking + 1, {21000102}, {21000103})).ok());  // all others are over
-  for (const std::int64_t n : {1, 2}) past.take(only<stay_released>(past.when(release_stay{1, n})));
+  for (const std::int64_t n : {1, 2}) past.apply(only<stay_released>(past.when(release_stay{1, n})));
   CHECK(past.when(stay_of(booking + 1, day(0), day(1))).ok());
 }
 
@@ -484,7 +484,7 @@ TEST_CASE("hotel: given neither guest nor host is known, then their roles are no
   CHECK(as<send_alarm>(all[1].command).to == "host");
 }
 
-TEST_CASE("hotel: the notification has the caller's booking id, and its key has the booking's number") {
+TEST_CASE("hotel: the notification has the caller's booking id, and its key has the booking's id") {
   auto e = was_booked;
   e.book_id = 4711;
   const auto all = policy_commands(hotel::hotel(), e, 12);
@@ -499,7 +499,7 @@ TEST_CASE("hotel: a canceled booking cancels its payment, notifies the guest, an
   const auto all = policy_commands(system, was_canceled_by_calendar);
   REQUIRE(all.size() == 3);
   CHECK(all[0].command.as<cancel_payment>() != nullptr);
-  CHECK_FALSE(all[0].to.has_value());  // the booking's own number
+  CHECK_FALSE(all[0].to.has_value());  // the booking's own id
   CHECK(same(as<release_stay>(all[1].command), release_stay{1, 11, may_8}));
   CHECK(all[1].key == calendar_key(1));
   CHECK(same(as<send_alarm>(all[2].command), send_alarm{11, 11, "guest 10", booking_step::canceled}));
@@ -551,25 +551,25 @@ TEST_CASE("hotel: no aggregate is ever archived") {
   for (const auto& c : system.contexts) CHECK_FALSE(static_cast<bool>(c.archived));
 }
 
-TEST_CASE("hotel mypage: a booking's row follows booking and payment, in either order of the chain's events") {
+TEST_CASE("hotel mypage: a booking's row follows booking and payment, in either order of the transaction's events") {
   const mypage paid_and_booked{11, 1, 10, 20, 1000, may_5, may_8, book_status::booked, pay_status::approved};
   projection<mypage> page(hotel::hotel(), "mypage");
-  page.take(was_paid).take(was_booked);
+  page.apply(was_paid).apply(was_booked);
   CHECK(same(page.row(), paid_and_booked));
   projection<mypage> other(hotel::hotel(), "mypage");
-  other.take(was_booked).take(was_paid);
+  other.apply(was_booked).apply(was_paid);
   CHECK(same(other.row(), paid_and_booked));
-  page.take(was_canceled);
+  page.apply(was_canceled);
   CHECK(page.row().book == book_status::canceled);
   CHECK(page.row().pay == pay_status::approved);
-  page.take(was_refunded);
+  page.apply(was_refunded);
   CHECK(same(page.row(), mypage{11, 1, 10, 20, 1000, may_5, may_8, book_status::canceled, pay_status::canceled}));
   CHECK(page.size() == 1);
 }
 
 TEST_CASE("hotel mypage: a cancellation without a row creates no row") {
   projection<mypage> page(hotel::hotel(), "mypage");
-  page.take(was_canceled).take(was_refunded);
+  page.apply(was_canceled).apply(was_refunded);
   CHECK(page.size() == 0);
 }
 

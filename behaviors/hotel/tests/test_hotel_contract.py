@@ -8,7 +8,7 @@ import re
 import pytest
 
 from crema import all_events, all_rows, await_log, barrier, total
-from resources import TIME, are_events, create, find, has_finders, is_linked_and_described, refused, resource, takes_only
+from resources import TIME, are_events, create, find, has_finders, is_linked_and_described, rejected, resource, takes_only
 
 SYSTEM = "hotel"
 STAY = {"startDate": 20210505, "endDate": 20210508}
@@ -78,9 +78,9 @@ def test_a_room_with_all_its_fields(node, number):
     ({"price": 1, "name": "x" * 101}, 422, "name"),
     ({"prize": 1}, 422, "price"),
 ])
-def test_a_bad_room_is_refused(node, body, status, named):
+def test_a_bad_room_is_rejected(node, body, status, named):
     before = total(node, "rooms")
-    refused(node.post("/rooms", json=body), status, named)
+    rejected(node.post("/rooms", json=body), status, named)
     assert total(node, "rooms") == before
 
 
@@ -91,7 +91,7 @@ def test_a_deleted_room_is_removed_and_stays_readable(node):
         assert answer.status_code == 204 and answer.content == b""
     assert node.get(f"/rooms/{room}").json()["status"] == "Removed"
     assert [e["eventType"] for e in all_events(node, context="room", id=room)] == ["RoomRegistered", "RoomRemoved"]
-    refused(node.delete("/rooms/99999999"), 404)
+    rejected(node.delete("/rooms/99999999"), 404)
 
 
 def test_rooms_up_to_a_price(make_node):
@@ -106,7 +106,7 @@ def test_rooms_up_to_a_price(make_node):
     assert up_to(499) == [0, 100]
     assert up_to(0) == [0]
     assert up_to(10**9) == [0, 100, 500, 501, 900]
-    refused(fresh.get("/rooms/search/findByPriceLessThanEqual?price=cheap"), 400, "price")
+    rejected(fresh.get("/rooms/search/findByPriceLessThanEqual?price=cheap"), 400, "price")
     removed, _ = create(fresh, "/rooms", {"price": 50})
     assert up_to(100) == [0, 50, 100]
     assert fresh.delete(f"/rooms/{removed}").ok
@@ -119,7 +119,7 @@ def test_a_guest_who_leaves_early_frees_the_room(make_node):
     stay = {"roomId": 1, "price": 1000, "startDate": "2121-06-05", "endDate": "2121-06-09"}
     booking, _ = create(fresh, "/books", stay)
     following = stay | {"startDate": "2121-06-07"}
-    refused(fresh.post("/books", json=following), 409)
+    rejected(fresh.post("/books", json=following), 409)
     assert fresh.patch(f"/books/{booking}", json={"endDate": "2121-06-07"}).json()["endDate"] == "2121-06-07"
     barrier(fresh)
     assert fresh.post("/books", json=following).ok
@@ -176,9 +176,9 @@ def test_a_leap_day_and_a_turn_of_the_year_are_dates(node):
     (20210230, 422), ("20210229", 422), ("2021-13-01", 422), ("2021-00-10", 422), (20210532, 422),
     ("tomorrow", 400), ("05.05.2021", 400), (True, 400), ([], 400), ({}, 400), (2021.5, 400), ("", 400), (None, 422),
 ])
-def test_what_is_no_date_is_refused_and_named(node, field, value, status):
+def test_what_is_no_date_is_rejected_and_named(node, field, value, status):
     before = total(node, "books"), total(node, "payments")
-    refused(node.post("/books", json={"roomId": ROOM, "price": 1, **STAY, field: value}), status, field)
+    rejected(node.post("/books", json={"roomId": ROOM, "price": 1, **STAY, field: value}), status, field)
     assert (total(node, "books"), total(node, "payments")) == before
 
 
@@ -197,9 +197,9 @@ def test_what_is_no_date_is_refused_and_named(node, field, value, status):
     ({"endDate": 20210504}, 422, "endDate"),
     ({"gestId": 3}, 422, "guestId"),
 ])
-def test_a_bad_booking_is_refused_and_nothing_is_kept(node, change, status, named):
+def test_a_bad_booking_is_rejected_and_nothing_is_kept(node, change, status, named):
     before = total(node, "books"), total(node, "payments")
-    refused(node.post("/books", json={"roomId": ROOM, "price": 1, **STAY, **change}), status, named)
+    rejected(node.post("/books", json={"roomId": ROOM, "price": 1, **STAY, **change}), status, named)
     assert (total(node, "books"), total(node, "payments")) == before
 
 
@@ -207,7 +207,7 @@ def test_a_bad_booking_is_refused_and_nothing_is_kept(node, change, status, name
 def test_a_booking_without_a_required_field_is_422(node, missing):
     body = {"roomId": ROOM, "price": 1, **STAY}
     del body[missing]
-    refused(node.post("/books", json=body), 422, missing)
+    rejected(node.post("/books", json=body), 422, missing)
 
 
 def test_guest_and_host_are_each_told_of_booking_and_payment(node, number):
@@ -258,8 +258,8 @@ def test_a_cancel_takes_the_payment_back_and_tells_the_guest(node, number):
     assert further and all(to == f"guest {number}" and text.startswith("Hello") for to, text in further)
     assert len(after) == len(before) + len(further)
     assert [b["bookStatus"] for b in find(node, "mypages", "findByHostId", hostId=number + 1).values()] == ["BookCanceled"]
-    chain = {e["eventType"]: e["traceId"] for e in all_events(node, id=booking) if e["context"] in ("book", "pay")}
-    assert chain["BookCanceled"] == chain["PaymentCanceled"]
+    transaction = {e["eventType"]: e["traceId"] for e in all_events(node, id=booking) if e["context"] in ("book", "pay")}
+    assert transaction["BookCanceled"] == transaction["PaymentCanceled"]
 
 
 def test_a_cancel_by_its_booking_finds_the_payment_of_that_booking(node, number):
@@ -294,11 +294,11 @@ def test_many_cancels_at_once_are_one(node):
 def test_with_require_room_only_a_registered_room_can_be_booked(make_node):
     fresh = make_node({"hotel.requireRoom": "true"})
     room, _ = create(fresh, "/rooms", {"price": 1})
-    refused(fresh.post("/books", json={"roomId": room + 1, "price": 1, **STAY}), 422, "room")
+    rejected(fresh.post("/books", json={"roomId": room + 1, "price": 1, **STAY}), 422, "room")
     assert total(fresh, "books") == total(fresh, "payments") == 0
     book(fresh, room)
     assert fresh.delete(f"/rooms/{room}").status_code == 204
-    refused(fresh.post("/books", json={"roomId": room, "price": 1, **STAY}), 422, "room")
+    rejected(fresh.post("/books", json={"roomId": room, "price": 1, **STAY}), 422, "room")
     assert total(fresh, "books") == total(fresh, "payments") == 1
 
 
@@ -310,7 +310,7 @@ def test_no_stay_that_is_to_come_overlaps_another(make_node):
 
     assert ask(21210510, 21210515).status_code == 201
     for start, end in [(21210510, 21210515), (21210509, 21210511), (21210514, 21210520), (21210511, 21210512), (21210501, 21210531)]:
-        refused(ask(start, end), 409)
+        rejected(ask(start, end), 409)
     assert total(fresh, "books") == total(fresh, "payments") == 1
     assert ask(21210515, 21210516).status_code == 201  # arrives on the day when the other leaves
     assert ask(21210509, 21210510).status_code == 201
@@ -318,7 +318,7 @@ def test_no_stay_that_is_to_come_overlaps_another(make_node):
     assert fresh.delete("/books/1").status_code == 204
     barrier(fresh)
     assert ask(21210510, 21210515).status_code == 201
-    refused(ask(21210510, 21210515), 409)
+    rejected(ask(21210510, 21210515), 409)
     barrier(fresh)
     assert total(fresh, "books") == total(fresh, "payments") == 5
 
@@ -342,7 +342,7 @@ def test_a_booking_without_a_host_is_told_to_the_rooms_host(node, number):
 def test_a_removed_room_cannot_be_booked(node):
     room, _ = create(node, "/rooms", {"price": 1})
     assert node.delete(f"/rooms/{room}").status_code == 204
-    refused(node.post("/books", json={"roomId": room, "price": 1, **STAY}), 422, f"room {room}")
+    rejected(node.post("/books", json={"roomId": room, "price": 1, **STAY}), 422, f"room {room}")
 
 
 def test_a_booking_under_a_key_is_made_once(node, number):
@@ -352,7 +352,7 @@ def test_a_booking_under_a_key_is_made_once(node, number):
     assert (first.status_code, second.status_code) == (201, 201)
     assert first.json() == second.json() and first.headers["Location"] == second.headers["Location"]
     assert len(find(node, "books", "findByRoomId", roomId=number)) == 1
-    refused(node.post("/books", json={**body, "price": 2}, headers=headers), 422)
+    rejected(node.post("/books", json={**body, "price": 2}, headers=headers), 422)
 
 
 @pytest.mark.parametrize("collection,finders", [

@@ -86,7 +86,7 @@ def test_days_are_chosen_by_the_keyboard(node, visit, number):
     expect(page.locator(f"[data-day='{later}']")).to_be_focused()
 
 
-def test_days_of_others_are_refused_and_seen_as_they_are_booked(node, visit, number):
+def test_days_of_others_are_rejected_and_seen_as_they_are_booked(node, visit, number):
     room = offer(node)
     page = calendar_of(node, room, visit, number)
     cell(page, 10).click()

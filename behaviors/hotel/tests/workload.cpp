@@ -69,8 +69,8 @@ void check_alarms(const final_state& end, const std::map<std::uint64_t, book>& b
   using enum booking_step;
   std::map<std::string, std::vector<booking_step>> due, told;  // by the alarm's key
   for (const auto& [id, s] : books) {
-    const auto key = [number = static_cast<std::int64_t>(id)](const std::string& role, std::optional<std::int64_t> who) {
-      return alarm_key(send_alarm{number, 0, who ? role + " " + std::to_string(*who) : role});
+    const auto key = [signed_id = static_cast<std::int64_t>(id)](const std::string& role, std::optional<std::int64_t> who) {
+      return alarm_key(send_alarm{signed_id, 0, who ? role + " " + std::to_string(*who) : role});
     };
     auto& to_guest = due[key("guest", s.guest_id)] = due[key("host", s.host_id)] = {booked, paid};
     if (s.status == book_status::canceled) to_guest.insert(to_guest.end(), {canceled, refunded});
@@ -138,7 +138,7 @@ void check(const final_state& end, violations& found) {
   for (const auto& [id, s] : books) canceled += s.status == book_status::canceled ? 1 : 0;
   found.expect(end.recorded<book_canceled>().size() == canceled, "a booking was canceled twice");
   for (const auto* a : end.granted(method::remove, "books")) {
-    const auto gone = books.find(number_at_end(a->path));
+    const auto gone = books.find(id_at_end(a->path));
     found.expect(gone != books.end() && gone->second.status == book_status::canceled, "request ", a->number,
                  " canceled a booking that stands or is lost");
   }

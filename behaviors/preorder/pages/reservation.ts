@@ -1,12 +1,12 @@
 // A reservation as its user sees it, with its payment and its receipt. A failed or cancelled one stays in the view.
 
 import type { NodeEvent } from "crema-web/core/events";
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { type Step, stepsCanceled, stepsTo } from "crema-web/parts/way";
 import type { components } from "./schema";
 import { say } from "./texts";
 
-export type Reservation = components["schemas"]["myReservation"] & Numbered;
+export type Reservation = components["schemas"]["myReservation"] & WithId;
 
 export const isCancelled = ({ reservationStatus }: Reservation): boolean =>
   reservationStatus === "reservation_cancelled";

@@ -3,7 +3,7 @@
 import { money } from "crema-web/core/format";
 import { request } from "crema-web/core/node";
 import { go, href } from "crema-web/core/router";
-import { numbered } from "crema-web/core/rows";
+import { withId } from "crema-web/core/rows";
 import type { PageProps } from "crema-web/pages";
 import { Form, type Values } from "crema-web/parts/form";
 import { Me } from "crema-web/parts/me";
@@ -130,7 +130,7 @@ function Paying({ phone, user }: { phone: Phone; user: string }) {
   const reserve = async (values: Values) => {
     const product = { productId: phone.id, productName: phone.name, price: phone.price };
     const body = { ...values, ...product, userId: Number(user), cardNo: digits.current };
-    const { id } = numbered(await request<object>("POST", "/preReservations", { body, isSecret: true }));
+    const { id } = withId(await request<object>("POST", "/preReservations", { body, isSecret: true }));
     go(`receipt/${id}`);
   };
   return (

@@ -47,7 +47,7 @@ export const say = texts({
   stepCancelled: ["Cancelled", "취소됨"],
 });
 
-export const booksInKorean = {
+export const invariantsInKorean = {
   "Each valid payment has a receipt.": "유효한 결제마다 접수증이 있습니다.",
   "Each valid reservation has a payment.": "유효한 예약마다 결제가 있습니다.",
   payments: "결제",

@@ -1,4 +1,4 @@
-// The whole pre-reservation system on a node in virtual time. The invariants of the simulation are in workload.cpp.
+// The whole pre-reservation system on a node in virtual time. The final checks of the simulation are in workload.cpp.
 #include <catch2/catch.hpp>
 #include <chrono>
 #include <cstdint>
@@ -10,7 +10,7 @@
 #include "behaviors/preorder/preorder.hpp"
 #include "behaviors/preorder/receipt.hpp"
 #include "behaviors/preorder/reservation.hpp"
-#include "tests/behaviors/failing_chains.hpp"
+#include "tests/behaviors/failing_transactions.hpp"
 #include "tests/sim/workloads.hpp"
 
 namespace crema::preorder::flow_test {
@@ -48,9 +48,9 @@ TEST_CASE("preorder: given the receipt comes days after the payment, then the ph
   node.verify();
 }
 
-TEST_CASE("preorder: given faults and failing chains, then the invariants hold for any number of shards") {
+TEST_CASE("preorder: given faults and failing transactions, then the invariants hold for any number of shards") {
   auto workload = sim::workload_of("preorder");
-  workload.declare = [] { return with_failing_chain<reserve>(preorder()); };
+  workload.declare = [] { return with_failing_transaction<reserve>(preorder()); };
   workload.next = [next = workload.next](rng& random, const sim::client_knowledge& known) {
     auto operation = next(random, known);
     if (operation.verb == http::method::post) operation.body.update({{"userAddress", "Seoul"}, {"productId", 3}});
@@ -69,7 +69,7 @@ TEST_CASE("preorder: given faults and failing chains, then the invariants hold f
   CHECK(totals.cross_shard_commands.empty());
   CHECK(totals.recorded<reservation_created>() > totals.recorded<reservation_cancelled>() + 20);
   CHECK(totals.recorded<payment_cancelled>() > 20);
-  CHECK(totals.failed_chains > 20);
+  CHECK(totals.failed_transactions > 20);
   CHECK(unpaid > 0);
 }
 

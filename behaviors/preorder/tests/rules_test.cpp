@@ -53,7 +53,7 @@ std::string digits(std::size_t n) { return std::string("123456789012345678901234
 }  // namespace
 
 TEST_CASE("preorder reservation: given nothing, when reserved, then it asks for the payment") {
-  const auto a = asked(reservations{}.when(a_phone));
+  const auto a = only_ask(reservations{}.when(a_phone));
   CHECK(same(as<pay_reservation>(a.command), to_pay));
   CHECK_FALSE(a.to.has_value());
 }
@@ -85,7 +85,7 @@ TEST_CASE("preorder reservation: given it is paid, when reserved, then it is cre
 TEST_CASE("preorder reservation: given only a user, when reserved, then no other field is filled in and the status is order") {
   reserve c;
   c.user_id = 1;
-  CHECK(same(as<pay_reservation>(asked(reservations{}.when(c)).command), pay_reservation{11, 1, {}, {}}));
+  CHECK(same(as<pay_reservation>(only_ask(reservations{}.when(c)).command), pay_reservation{11, 1, {}, {}}));
   const auto e = only<reservation_created>(reservations{}.with(was_paid).when(c));
   CHECK(same(e, reservation_created{{1, {}, {}, {}, "order", default_time, default_time, false, false}}));
 }
@@ -207,19 +207,19 @@ TEST_CASE("preorder card: the submitted number does not appear in the command, i
 }
 
 TEST_CASE("preorder card: a rejected number is nowhere in the rejection") {
-  const std::vector<json> refused{"1234-5678-901",
-                                  digits(11),
-                                  digits(20),
-                                  "1234-5678-9012-123a",
-                                  "5678901212345678 x",
-                                  digits(12) + "\x01",
-                                  digits(25) + digits(8),
-                                  56789012,
-                                  1.2345678901234e+30,
-                                  json{"5678901212345678"},
-                                  json{{"no", "5678901212345678"}},
-                                  true};
-  for (const auto& sent : refused) {
+  const std::vector<json> rejected{"1234-5678-901",
+                                   digits(11),
+                                   digits(20),
+                                   "1234-5678-9012-123a",
+                                   "5678901212345678 x",
+                                   digits(12) + "\x01",
+                                   digits(25) + digits(8),
+                                   56789012,
+                                   1.2345678901234e+30,
+                                   json{"5678901212345678"},
+                                   json{{"no", "5678901212345678"}},
+                                   true};
+  for (const auto& sent : rejected) {
     INFO(sent.dump());
     const auto r = read_record(type_of<reserve>(), json{{"userId", 7}, {"cardNo", sent}});
     REQUIRE_FALSE(r.ok());
@@ -246,7 +246,7 @@ TEST_CASE("preorder card: wherever a card number can come in, it is masked") {
   for (const auto* type : preorder::preorder().all_types())
     for (const auto& f : type->fields) {
       INFO(type->name << "." << f.name);
-      CHECK((f.keep == &masked_card) == (f.name == "cardNo"));
+      CHECK((f.sanitize == &masked_card) == (f.name == "cardNo"));
     }
 }
 
@@ -305,12 +305,12 @@ TEST_CASE("preorder: a cancelled aggregate is removed from its collection") {
 
 TEST_CASE("preorder myReservations: a row gathers reservation, payment and receipt, and stays when they are cancelled") {
   projection<my_reservation> page(preorder::preorder(), "myReservation");
-  page.take(was_paid).take(was_created);
+  page.apply(was_paid).apply(was_created);
   CHECK(same(page.row(), my_reservation{11, 11, {}, 7, "Main Street 1", 3, "Phone", 900, "order", payment_status::paid, {}, {}}));
-  page.take(was_issued);
+  page.apply(was_issued);
   CHECK(same(page.row(), my_reservation{11, 11, 11, 7, "Main Street 1", 3, "Phone", 900, "order", payment_status::paid,
                                         receipt_status::issued, three_weeks_on}));
-  page.take(was_cancelled).take(was_refunded).take(was_withdrawn);
+  page.apply(was_cancelled).apply(was_refunded).apply(was_withdrawn);
   CHECK(same(page.row(), my_reservation{11, 11, 11, 7, "Main Street 1", 3, "Phone", 900, "reservation_cancelled", payment_status::cancelled,
                                         receipt_status::cancelled, three_weeks_on}));
   CHECK(page.size() == 1);
@@ -318,18 +318,18 @@ TEST_CASE("preorder myReservations: a row gathers reservation, payment and recei
 
 TEST_CASE("preorder myReservations: the order in which reservation and payment are shown does not matter") {
   projection<my_reservation> one(preorder::preorder(), "myReservation"), other(preorder::preorder(), "myReservation");
-  CHECK(same(one.take(was_paid).take(was_created).row(), other.take(was_created).take(was_paid).row()));
+  CHECK(same(one.apply(was_paid).apply(was_created).row(), other.apply(was_created).apply(was_paid).row()));
 }
 
 TEST_CASE("preorder myReservations: a reservation whose payment failed is shown as cancelled, without a payment") {
   projection<my_reservation> page(preorder::preorder(), "myReservation");
-  page.take(was_created).take(was_unpaid);
+  page.apply(was_created).apply(was_unpaid);
   CHECK(same(page.row(), my_reservation{11, {}, 7, "Main Street 1", 3, "Phone", 900, "reservation_cancelled", {}, {}, {}}));
 }
 
 TEST_CASE("preorder myReservations: a cancel or a receipt without a reservation makes no row") {
   projection<my_reservation> page(preorder::preorder(), "myReservation");
-  page.take(was_cancelled).take(was_issued).take(was_withdrawn);
+  page.apply(was_cancelled).apply(was_issued).apply(was_withdrawn);
   CHECK(page.size() == 0);
 }
 
@@ -347,7 +347,7 @@ TEST_CASE("preorder: responses omit the hidden flags") {
 
 TEST_CASE("preorder: given a customer's token, when reserved, then name and price are the shop's, and so is the status") {
   auto c = compose<reserve>(a_phone, sender{"[customer]"});
-  const auto pay = as<pay_reservation>(asked(reservations{}.when(c)).command);
+  const auto pay = as<pay_reservation>(only_ask(reservations{}.when(c)).command);
   const auto e = only<reservation_created>(reservations{}.with(was_paid).when(c));
   CHECK((pay.price == 1'890'000 && pay.product_name == "Crema Fold"));
   CHECK((e.price == 1'890'000 && e.product_name == "Crema Fold"));

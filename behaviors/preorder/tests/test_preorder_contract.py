@@ -8,7 +8,7 @@ import json
 import pytest
 
 from crema import all_events, barrier, check_survives_kill9, total
-from resources import are_events, create, find, has_finders, instant, is_linked_and_described, refused, resource, takes_only
+from resources import are_events, create, find, has_finders, instant, is_linked_and_described, rejected, resource, takes_only
 
 SYSTEM = "preorder"
 WHOLE = {"userAddress": "Seoul 1", "productId": 3, "productName": "Phone Z", "price": 1200, "cardNo": "1234-5678-9012-1234", "status": "order"}
@@ -91,16 +91,16 @@ def test_payment_and_receipt_of_a_reservation(node, user):
     ({"cardNo": {"no": 1}}, 400, "cardNo"),
     ({"cardNum": "1"}, 422, "cardNo"),
 ])
-def test_a_bad_reservation_is_refused_and_nothing_is_kept(node, change, status, named):
+def test_a_bad_reservation_is_rejected_and_nothing_is_kept(node, change, status, named):
     barrier(node)
     before = [total(node, c) for c in ("preReservations", "payments", "receipts", "myReservations")]
-    refused(node.post("/preReservations", json={"userId": 1, **change}), status, named)
+    rejected(node.post("/preReservations", json={"userId": 1, **change}), status, named)
     barrier(node)
     assert [total(node, c) for c in ("preReservations", "payments", "receipts", "myReservations")] == before
 
 
 def test_a_reservation_without_its_user_is_422(node):
-    refused(node.post("/preReservations", json={"price": 1}), 422, "userId")
+    rejected(node.post("/preReservations", json={"price": 1}), 422, "userId")
 
 
 def test_a_reservation_under_a_key_is_made_and_paid_once(node, user):
@@ -128,7 +128,7 @@ def test_a_cancel_takes_payment_and_receipt_along(node, user):
     before = my(node, gone)
     answer = node.delete(f"/preReservations/{gone}")
     assert answer.status_code == 204 and answer.content == b""
-    refused(node.get(f"/preReservations/{gone}"), 404)
+    rejected(node.get(f"/preReservations/{gone}"), 404)
     assert is_cancelled(node, gone)
     assert {k: v for k, v in my(node, gone).items() if not k.endswith("Status")} == {k: v for k, v in before.items() if not k.endswith("Status")}
     assert list(find(node, "myReservations", "findByUserId", userId=user)) == [kept, gone]
@@ -154,7 +154,7 @@ def test_a_cancel_before_the_receipt(make_node):
 def test_canceling_twice_is_404_and_one_cancellation(node):
     reservation = complete(node, reserve(node))
     assert node.delete(f"/preReservations/{reservation}").status_code == 204
-    refused(node.delete(f"/preReservations/{reservation}"), 404)
+    rejected(node.delete(f"/preReservations/{reservation}"), 404)
     assert is_cancelled(node, reservation)
     counts = collections.Counter(e["eventType"] for e in all_events(node, id=reservation))
     assert counts == {name: 1 for name in ("ReservationCreated", "ReservationCancelled", "PaymentCreated", "PaymentCancelled", "ReceiptCreated",
@@ -185,12 +185,12 @@ def test_without_its_payment_there_is_no_reservation(make_node, settings, stoppe
     fresh = make_node(settings)
     if stopped:
         fresh.context("payment").stop()
-    refused(fresh.post("/preReservations", json={"userId": 5, **WHOLE}), status)
+    rejected(fresh.post("/preReservations", json={"userId": 5, **WHOLE}), status)
     told = [e for e in all_events(fresh, context="prereservation")]
     assert [e["eventType"] for e in told] == ["ReservationCreated", "ReservationCancelled"] and len({e["id"] for e in told}) == 1
     reservation = told[0]["id"]
-    refused(fresh.get(f"/preReservations/{reservation}"), 404)
-    refused(fresh.delete(f"/preReservations/{reservation}"), 404)
+    rejected(fresh.get(f"/preReservations/{reservation}"), 404)
+    rejected(fresh.delete(f"/preReservations/{reservation}"), 404)
     assert total(fresh, "preReservations") == 0
     barrier(fresh, may_be_blocked=True)
     assert my(fresh, reservation).get("reservationStatus") == "reservation_cancelled"
@@ -370,4 +370,4 @@ def test_all_of_it_is_there_after_kill_9(make_node):
     paths = [f"/{c}/{kept}" for c in ("preReservations", "payments", "receipts")] + ["/myReservations"]
     check_survives_kill9(fresh, paths)
     for path in (f"/preReservations/{gone}", f"/payments/{gone}", f"/receipts/{gone}"):
-        refused(fresh.get(path), 404)
+        rejected(fresh.get(path), 404)

@@ -26,10 +26,10 @@ def reserve(page, press=Locator.click):
 
 def reservation(node, user):
     """Creates a reservation, and waits for its receipt."""
-    number, _ = create(node, "/preReservations", {"userId": user, "productName": "Crema One", "cardNo": CARD})
+    reservation_id, _ = create(node, "/preReservations", {"userId": user, "productName": "Crema One", "cardNo": CARD})
     barrier(node)
-    assert node.get(f"/myReservations/{number}").json().get("receiptId")
-    return number
+    assert node.get(f"/myReservations/{reservation_id}").json().get("receiptId")
+    return reservation_id
 
 
 def test_a_phone_is_reserved_and_its_receipt_says_when_it_comes(node, visit, user):
@@ -71,14 +71,14 @@ def test_the_receipt_follows_as_soon_as_it_can(make_node, visit, user):
 
 
 def test_a_reservation_is_cancelled_and_stays_in_the_list(node, visit, user):
-    number = reservation(node, user)
+    reservation_id = reservation(node, user)
     page = enter(visit(node, "reservations"), user)
     page.get_by_role("button", name="Cancel", exact=True).click()
     page.get_by_role("button", name="Keep it").click()
     page.get_by_role("button", name="Cancel", exact=True).click()
     page.get_by_role("button", name="Cancel this reservation").click()
     expect(page.get_by_role("listitem").filter(has_text="Crema One")).to_contain_text("Cancelled")
-    assert node.get(f"/preReservations/{number}").status_code == 404
+    assert node.get(f"/preReservations/{reservation_id}").status_code == 404
 
 
 def test_a_reservation_outlives_a_killed_node(make_node, visit, user):
@@ -106,8 +106,8 @@ def test_a_customer_who_signed_in_reserves_for_himself(make_node, tmp_path, visi
 @pytest.mark.parametrize("colours", ["light", "dark"])
 @pytest.mark.parametrize("path", PAGES)
 def test_everybody_can_use_it(node, visit, check_accessibility, user, path, colours):
-    number = reservation(node, user)
-    page = visit(node, f"receipt/{number}" if path == "receipt" else path, colours=colours, size=PHONE)
+    reservation_id = reservation(node, user)
+    page = visit(node, f"receipt/{reservation_id}" if path == "receipt" else path, colours=colours, size=PHONE)
     if path in ("reservations", "reserve/1"):
         expect(page.get_by_role("button", name="Go on")).to_be_visible()
         check_accessibility(page)

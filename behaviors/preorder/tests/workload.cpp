@@ -46,15 +46,15 @@ void check_standing(std::uint64_t id, const reservation& r, const final_state& e
   if (!paid || !issued) return;
   const auto& p = *paid->row.as<payment>();
   const auto& c = *issued->row.as<receipt>();
-  const auto number = static_cast<std::int64_t>(id);
-  found.expect(p.reservation_id == number && c.reservation_id == number && c.payment_id == number, "reservation ", id,
+  const auto signed_id = static_cast<std::int64_t>(id);
+  found.expect(p.reservation_id == signed_id && c.reservation_id == signed_id && c.payment_id == signed_id, "reservation ", id,
                " and its own do not name one another");
   found.expect(p.user_id == r.user_id && c.user_id == r.user_id && p.price == r.price, "reservation ", id, " and its payment disagree");
   found.expect(c.expected_delivery_at.ms == p.created_at.ms + expected_after_ms, "receipt ", id, " promises another day");
   found.expect(r.card_no.value_or("").find("5678") == std::string::npos, "reservation ", id, " shows its whole card number");
   const auto shown = end.facade.get({true, 0}, id);
-  const my_reservation expected{number,         number,  number,   r.user_id, r.user_address, r.product_id,
-                                r.product_name, r.price, r.status, p.status,  c.status,       c.expected_delivery_at};
+  const my_reservation expected{signed_id,      signed_id, signed_id, r.user_id, r.user_address, r.product_id,
+                                r.product_name, r.price,   r.status,  p.status,  c.status,       c.expected_delivery_at};
   found.expect(shown && testing::same(*shown->row.as<my_reservation>(), expected), "myReservation ", id, " does not show its reservation");
 }
 
@@ -91,7 +91,7 @@ void check(const final_state& end, violations& found) {
   found.expect(end.rows<payment>("payment").size() == reservations.size(), "there are payments of no reservation");
   found.expect(end.rows<receipt>("receipt").size() == reservations.size(), "there are receipts of no reservation");
   for (const auto* a : end.granted(method::remove, "preReservations"))
-    found.expect(!reservations.contains(number_at_end(a->path)), "request ", a->number, " cancelled a reservation that stands");
+    found.expect(!reservations.contains(id_at_end(a->path)), "request ", a->number, " cancelled a reservation that stands");
 }
 
 void configure_system(system_settings&, rng&) {}

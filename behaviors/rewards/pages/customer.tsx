@@ -1,4 +1,4 @@
-// A customer's own rows. Everything derived from a mission carries the mission's number, and the customer's.
+// A customer's own rows. Everything derived from a mission carries the mission's id, and the customer's.
 
 import type { NodeEvent } from "crema-web/core/events";
 import { Me } from "crema-web/parts/me";

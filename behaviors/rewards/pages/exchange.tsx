@@ -17,14 +17,14 @@ const reasons = {
   stopped: "giftStopped",
   overloaded: "giftOverloaded",
   "timed-out": "giftTimedOut",
-  "partner-failed": "giftFailed",
+  "participant-failed": "giftFailed",
   conflict: "gotAlready",
 } as const;
 type Reason = keyof typeof reasons;
 
 const ToWallet = () => <a href={href("wallet")}>{say("toWallet")}</a>;
 
-const Refused = ({ reason }: { reason: Reason }) => (
+const Rejected = ({ reason }: { reason: Reason }) => (
   <div class="failure" role="alert">
     <h2>{say("notExchanged")}</h2>
     <p>{say(reasons[reason])}</p>
@@ -33,22 +33,22 @@ const Refused = ({ reason }: { reason: Reason }) => (
 );
 
 function Offer({ id, onExchanged }: { id: string; onExchanged: () => void }) {
-  const [refused, setRefused] = useState<Reason>();
+  const [rejected, setRejected] = useState<Reason>();
   const exchange = async () => {
-    setRefused(undefined);
+    setRejected(undefined);
     try {
       await request("PATCH", `/wallets/${id}`, { body: { status: "Exchanged" } });
       onExchanged();
     } catch (why) {
       const { kind = "", outcome } = asProblem(why);
       if (outcome === "unknown" || !(kind in reasons)) throw why;
-      setRefused(kind as Reason);
+      setRejected(kind as Reason);
     }
   };
   return (
     <>
       <p>{say("exchangeIntro")}</p>
-      {refused && <Refused reason={refused} />}
+      {rejected && <Rejected reason={rejected} />}
       <p class="row">
         <Act kind="main" onAct={exchange}>
           {say("exchangeNow")}

@@ -1,6 +1,6 @@
 // A customer's missions, and a button to add one. It works even while rewards are unavailable.
 
-import { create, type Numbered } from "crema-web/core/rows";
+import { create, type WithId } from "crema-web/core/rows";
 import { Act } from "crema-web/parts/act";
 import { Cards, useOwnRows } from "crema-web/parts/lists";
 import { notify } from "crema-web/parts/notices";
@@ -9,7 +9,7 @@ import { Customer, isOf } from "./customer";
 import type { components } from "./schema";
 import { say } from "./texts";
 
-type Mission = components["schemas"]["mission"] & Numbered;
+type Mission = components["schemas"]["mission"] & WithId;
 
 async function achieve(customer: string): Promise<Mission> {
   const body = { customerId: Number(customer), status: "Achieved" };

@@ -1,14 +1,14 @@
 // The progress of a customer's missions, step by step.
 
 import { href } from "crema-web/core/router";
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { Cards, useOwnRows } from "crema-web/parts/lists";
 import { stepsTo, Way } from "crema-web/parts/way";
 import { Customer, isOf } from "./customer";
 import type { components } from "./schema";
 import { say } from "./texts";
 
-type Row = components["schemas"]["mypage"] & Numbered;
+type Row = components["schemas"]["mypage"] & WithId;
 
 const IN_WALLET = 2;
 

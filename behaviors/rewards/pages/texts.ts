@@ -54,7 +54,7 @@ export const say = texts({
   exchangeReward: ["Exchange reward {id}", "리워드 {id}번 교환"],
 });
 
-export const booksInKorean = {
+export const invariantsInKorean = {
   "Each mission that was achieved has its reward.": "달성한 미션마다 리워드가 있습니다.",
   "Each reward that is not exchanged is in a wallet.": "교환하지 않은 리워드는 모두 지갑에 있습니다.",
   "Each wallet that was exchanged has its gift.": "교환한 지갑마다 선물이 있습니다.",

@@ -1,7 +1,7 @@
 // A customer's rewards and their status.
 
 import { href } from "crema-web/core/router";
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { Cards, useOwnRows } from "crema-web/parts/lists";
 import { Badge } from "crema-web/parts/values";
 import { Customer, isOf } from "./customer";
@@ -9,7 +9,7 @@ import { Gift } from "./gift";
 import type { components } from "./schema";
 import { say } from "./texts";
 
-type Entry = components["schemas"]["wallet"] & Numbered;
+type Entry = components["schemas"]["wallet"] & WithId;
 
 function Reward({ id, status }: Entry) {
   const isExchanged = status === "Exchanged";

@@ -1,4 +1,4 @@
-// The whole rewards system on a node in virtual time. The invariants of the simulation are in workload.cpp.
+// The whole rewards system on a node in virtual time. The final checks of the simulation are in workload.cpp.
 #include <catch2/catch.hpp>
 #include <cstdint>
 
@@ -9,7 +9,7 @@
 #include "behaviors/rewards/reward.hpp"
 #include "behaviors/rewards/rewards.hpp"
 #include "behaviors/rewards/wallet.hpp"
-#include "tests/behaviors/failing_chains.hpp"
+#include "tests/behaviors/failing_transactions.hpp"
 #include "tests/sim/workloads.hpp"
 
 namespace crema::rewards::flow_test {
@@ -24,7 +24,7 @@ const achieve_mission achievement{7, mission_status::achieved};
 
 TEST_CASE("rewards: given an exchange fails after its gift took its step, when the wallet is exchanged again, then it has one gift") {
   bool fails = true;
-  test_node node(with_failing_chain<exchange_wallet>(rewards(), [&](const given&) { return fails; }));
+  test_node node(with_failing_transaction<exchange_wallet>(rewards(), [&](const given&) { return fails; }));
   const auto id = node.create(achievement);
   REQUIRE_FALSE(node.try_send(id, exchange_wallet{}).ok());
   CHECK(node.row<wallet>(id).status == wallet_status::created);
@@ -52,13 +52,13 @@ TEST_CASE("rewards: given the reward is stopped, when missions are achieved, the
   node.verify();
 }
 
-TEST_CASE("rewards: given faults and failing chains, then the invariants hold for any number of shards") {
+TEST_CASE("rewards: given faults and failing transactions, then the invariants hold for any number of shards") {
   auto workload = sim::workload_of("rewards");
-  workload.declare = [] { return with_failing_chain<exchange_wallet>(rewards()); };
+  workload.declare = [] { return with_failing_transaction<exchange_wallet>(rewards()); };
   auto totals = simulate(workload);
   CHECK(totals.cross_shard_commands.empty());
   CHECK(totals.recorded<wallet_exchanged>() > 20);
-  CHECK(totals.failed_chains > 20);
+  CHECK(totals.failed_transactions > 20);
   CHECK(totals.recorded<gift_exchanged>() == totals.recorded<wallet_exchanged>());
 }
 

@@ -49,7 +49,7 @@ TEST_CASE("rewards mission: given a mission, when achieved again, then it is rej
   missions::of(was_achieved).when(achieve_mission{7, mission_status::achieved}).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("rewards mission: given a mission, when its reward is allocated, then it knows the reward's number and keeps its customer") {
+TEST_CASE("rewards mission: given a mission, when its reward is allocated, then it knows the reward's id and keeps its customer") {
   const auto e = only<mission_rewarded>(missions::of(was_achieved).when(reward_mission{11}));
   CHECK(same(e, was_rewarded));
   CHECK(same_facts(missions::of(was_achieved, e).state, was_rewarded));
@@ -97,7 +97,7 @@ TEST_CASE("rewards wallet: given a wallet in either state, when created again, t
 
 TEST_CASE("rewards wallet: given Created, when exchanged, then it asks for its own gift, and records nothing yet") {
   const auto r = wallets::of(was_created).when(exchange_wallet{});
-  const auto a = asked(r);
+  const auto a = only_ask(r);
   CHECK(as<exchange_gift>(a.command).wallet_id == 11);
   CHECK_FALSE(a.to.has_value());
   CHECK(r->if_rejected.empty());
@@ -131,7 +131,7 @@ TEST_CASE("rewards gift: given a gift, when exchanged again, then there is no se
   CHECK(same(only_answer<gift_exchanged>(gifts::of(was_handed_out).when(exchange_gift{11})), was_handed_out));
 }
 
-TEST_CASE("rewards: an achieved mission allocates the reward of its own number") {
+TEST_CASE("rewards: an achieved mission allocates the reward of its own id") {
   const auto all = policy_commands(rewards::rewards(), was_achieved);
   REQUIRE(all.size() == 1);
   CHECK(same(as<allocate_reward>(all[0].command), allocate_reward{11, 7}));
@@ -164,31 +164,31 @@ TEST_CASE("rewards: no aggregate is ever archived") {
 
 TEST_CASE("rewards mypage: a mission's row gathers its reward, wallet and gift as they come") {
   projection<mypage> page(rewards::rewards(), "mypage");
-  page.take(was_achieved);
+  page.apply(was_achieved);
   CHECK(same(page.row(), mypage{7, 11, {}, {}, {.mission = mission_status::achieved}}));
-  page.take(was_allocated);
+  page.apply(was_allocated);
   CHECK(same(page.row(), mypage{7, 11, 11, {}, {.mission = mission_status::achieved, .reward = reward_status::allocated}}));
-  page.take(was_created);
+  page.apply(was_created);
   CHECK(same(
       page.row(),
       mypage{7, 11, 11, 11, {.mission = mission_status::achieved, .reward = reward_status::allocated, .wallet = wallet_status::created}}));
-  page.take(was_handed_out).take(was_emptied);
+  page.apply(was_handed_out).apply(was_emptied);
   CHECK(same(page.row(), mypage{7, 11, 11, 11, 11, mission_status::achieved, reward_status::allocated, wallet_status::exchanged}));
-  page.take(was_claimed);
+  page.apply(was_claimed);
   CHECK(same(page.row(), mypage{7, 11, 11, 11, 11, mission_status::achieved, reward_status::exchanged, wallet_status::exchanged}));
   CHECK(page.size() == 1);
 }
 
 TEST_CASE("rewards mypage: each mission has its own row, and an event without a mission creates none") {
   projection<mypage> page(rewards::rewards(), "mypage");
-  page.take(was_achieved, 1).take(was_achieved, 2).take(was_allocated, 2);
+  page.apply(was_achieved, 1).apply(was_achieved, 2).apply(was_allocated, 2);
   CHECK_FALSE(page.row(1).reward_id.has_value());
   CHECK(page.row(2).reward_id == 2);
-  page.take(was_allocated, 3).take(was_claimed, 3).take(was_created, 3).take(was_emptied, 3).take(was_handed_out, 3);
+  page.apply(was_allocated, 3).apply(was_claimed, 3).apply(was_created, 3).apply(was_emptied, 3).apply(was_handed_out, 3);
   CHECK(page.size() == 2);
 }
 
-TEST_CASE("rewards: a mission's response has its reward's number, or null until there is one") {
+TEST_CASE("rewards: a mission's response has its reward's id, or null until there is one") {
   CHECK(answered(missions::of(was_achieved).state) == R"("customerId":7,"rewardId":null,"status":"Achieved")");
 }
 

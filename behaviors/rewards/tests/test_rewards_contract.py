@@ -7,7 +7,7 @@ import json
 import pytest
 
 from crema import all_events, barrier, set_status, total
-from resources import are_events, create, find, has_finders, is_linked_and_described, refused, resource, takes_only
+from resources import are_events, create, find, has_finders, is_linked_and_described, rejected, resource, takes_only
 
 SYSTEM = "rewards"
 
@@ -78,9 +78,9 @@ def test_reward_and_wallet_follow_the_mission(node, customer):
     ({"custmerId": 11}, 422, "customerId"),
     ({"customerId": 11, "color": "red"}, 422, "color"),
 ])
-def test_a_bad_mission_is_refused_and_nothing_is_kept(node, body, status, named):
+def test_a_bad_mission_is_rejected_and_nothing_is_kept(node, body, status, named):
     before = total(node, "missions")
-    refused(node.post("/missions", json=body), status, named)
+    rejected(node.post("/missions", json=body), status, named)
     assert total(node, "missions") == before
 
 
@@ -100,7 +100,7 @@ def test_a_second_exchange_is_409_and_no_second_gift(node, customer):
     wallet = rewarded(node, customer)
     tag = exchange(node, wallet).headers["ETag"]
     gifts = total(node, "gifts")
-    refused(exchange(node, wallet), 409)
+    rejected(exchange(node, wallet), 409)
     assert total(node, "gifts") == gifts and node.get(f"/wallets/{wallet}").headers["ETag"] == tag
 
 
@@ -134,16 +134,16 @@ def test_an_exchange_under_a_key_is_answered_as_the_first_time(node, customer):
     ({"status": "Exchanged", "nothing": 1}, 422, "nothing"),
     ({"status": 1}, 400, "status"),
 ])
-def test_a_bad_exchange_is_refused_and_the_wallet_keeps_its_state(node, customer, body, status, named):
+def test_a_bad_exchange_is_rejected_and_the_wallet_keeps_its_state(node, customer, body, status, named):
     wallet = rewarded(node, customer)
-    refused(node.patch(f"/wallets/{wallet}", json=body), status, named)
+    rejected(node.patch(f"/wallets/{wallet}", json=body), status, named)
     assert node.get(f"/wallets/{wallet}").json()["status"] == "Created"
     assert node.get(f"/gifts/{wallet}").status_code == 404
 
 
 def test_a_stale_if_match_keeps_the_wallet(node, customer):
     wallet = rewarded(node, customer)
-    refused(exchange(node, wallet, headers={"If-Match": '"99"'}), 412)
+    rejected(exchange(node, wallet, headers={"If-Match": '"99"'}), 412)
     assert node.get(f"/gifts/{wallet}").status_code == 404
     tag = node.get(f"/wallets/{wallet}").headers["ETag"]
     assert exchange(node, wallet, headers={"If-Match": tag}).status_code == 200

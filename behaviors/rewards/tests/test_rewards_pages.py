@@ -17,7 +17,7 @@ def customer(rng):
 
 
 def earn(node, customer):
-    """Adds a reward to the customer's wallet, and returns its number."""
+    """Adds a reward to the customer's wallet, and returns its id."""
     answer = node.post("/missions", json={"customerId": customer, "status": "Achieved"})
     assert answer.status_code == 201, answer.text
     mission = id_of(answer.headers["Location"])

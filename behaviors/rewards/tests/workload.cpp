@@ -32,16 +32,17 @@ void check_mission(const final_state& end, std::uint64_t id, const mission& m, v
   const auto& r = *rewarded->row.as<reward>();
   const auto& w = *kept->row.as<wallet>();
   const auto& page = *shown->row.as<mypage>();
-  const auto number = static_cast<std::int64_t>(id);
+  const auto signed_id = static_cast<std::int64_t>(id);
   const bool exchanged = w.status == wallet_status::exchanged;
-  found.expect(m.reward_id == number && r.mission_id == number && w.reward_id == number, "mission ", id,
+  found.expect(m.reward_id == signed_id && r.mission_id == signed_id && w.reward_id == signed_id, "mission ", id,
                " and its own do not name one another");
   found.expect(r.customer_id == m.customer_id && w.customer_id == m.customer_id, "mission ", id, " and its own have several customers");
   found.expect(exchanged == given.has_value(), "wallet ", id,
                exchanged ? " is exchanged, but has no gift" : " is not exchanged, but has a gift");
   found.expect(exchanged == (r.status == reward_status::exchanged), "reward ", id, " and its wallet disagree");
-  found.expect(!given || given->row.as<gift>()->wallet_id == number, "gift ", id, " is of another wallet");
-  const mypage expected{m.customer_id, number, number, number, exchanged ? m.reward_id : std::nullopt, m.status, r.status, w.status};
+  found.expect(!given || given->row.as<gift>()->wallet_id == signed_id, "gift ", id, " is of another wallet");
+  const mypage expected{m.customer_id, signed_id, signed_id, signed_id, exchanged ? m.reward_id : std::nullopt,
+                        m.status,      r.status,  w.status};
   found.expect(testing::same(page, expected), "mypage ", id, " does not show its wallet");
 }
 
@@ -60,7 +61,7 @@ void check(const final_state& end, violations& found) {
   for (const auto& [id, n] : gifts)
     found.expect(n == exchanges[id] && n <= 1, "wallet ", id, " has ", n, " gifts for ", exchanges[id], " exchanges");
   for (const auto* a : end.granted(method::patch, "wallets"))
-    found.expect(exchanges[number_at_end(a->path)] == 1, "request ", a->number, " exchanged a wallet that was not exchanged");
+    found.expect(exchanges[id_at_end(a->path)] == 1, "request ", a->number, " exchanged a wallet that was not exchanged");
 }
 
 void configure_system(system_settings&, rng&) {}

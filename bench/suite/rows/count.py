@@ -26,7 +26,7 @@ MINUTE_MS = 60_000
 # the requests, finds no step slow, and rejects nothing. Background work is not part of an order.
 SLOW_MOTION = {"runtime.threads": 2, "http.threads": 2, "trace.samplePercent": 5, "trace.slowMs": 0, "data.scrubBytesPerSecond": 0,
                "runtime.askTimeoutMs": MINUTE_MS, "runtime.requestTimeoutMs": MINUTE_MS, "runtime.idleMs": 60 * MINUTE_MS,
-               "books.pendingSeconds": 3600, "data.mapBytesMax": 4 << 30}  # Valgrind has no room for the default map
+               "invariants.pendingSeconds": 3600, "data.mapBytesMax": 4 << 30}  # Valgrind has no room for the default map
 
 
 def patient(*contexts):

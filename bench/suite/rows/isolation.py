@@ -30,7 +30,7 @@ def goodput(bench, binary, seed, seconds):
 
 
 def orders(bench, fault, seed, seconds):
-    """The Load of a new node. An order that is refused fails the row."""
+    """The Load of a new node. An order that is rejected fails the row."""
     with started(bench, crema.BINARY, "block", {"faults.enabled": "true", "http.managementToken": "bench"}) as own:
         if fault:
             own.post("/actuator/faults", json=fault, headers=own.as_manager).raise_for_status()

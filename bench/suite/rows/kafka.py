@@ -76,12 +76,12 @@ def delay_ms(own):
         consumer.assign([TopicPartition("cafeteria.order", p, consumer.get_watermark_offsets(TopicPartition("cafeteria.order", p))[1]) for p in range(8)])
         delays = []
         for _ in range(200):
-            number = crema.place(own)
+            order_id = crema.place(own)
             answered = time.perf_counter()
             message = consumer.poll(10)
             delays.append(1000 * (time.perf_counter() - answered))
-            if message is None or int(message.key()) != number:
-                raise MeasuredWrongly(f"the event of order {number} did not arrive")
+            if message is None or int(message.key()) != order_id:
+                raise MeasuredWrongly(f"the event of order {order_id} did not arrive")
         return statistics.median(delays)
 
 

@@ -60,7 +60,7 @@ def lone_orders(nodes):
         connection = http.client.HTTPConnection("127.0.0.1", nodes[0].port)
         busy, latencies = counts_per_pause(nodes, seconds, lambda: order(connection))
         connection.close()
-        time.sleep(1)  # for the bookkeeping of the last one
+        time.sleep(1)  # for the control records of the last one
         idle, _ = counts_per_pause(nodes, seconds, lambda: None)
         busy[2] -= 2  # the client writes its head and its body
         return [*(with_order - without for with_order, without in zip(busy, idle)), statistics.median(latencies)]

@@ -61,7 +61,7 @@ def measure(bench):
         with node(bench.directory / "whole", bench.settings) as whole:
             single = measure_in_turn(bench, "microservices, one client", *(orders(door, connections=1) for door in (whole, system.gateway)))
             busy = measure_in_turn(bench, "microservices", orders(whole), orders(system.gateway))
-            crema.books_balance(system.gateway)
+            crema.assert_invariants_hold(system.gateway)
     return RowResult("microservices", [
         Metric("orders / one process", "", ratios(busy), at_least(0.45)),
         Metric("orders", "/s", [own.per_second for _, own in busy]),

@@ -1,4 +1,4 @@
-"""Chains that meet at one popular aggregate: the fee account of examples/bank."""
+"""Transactions that meet at one popular aggregate: the fee account of examples/bank."""
 
 import contextlib
 import functools
@@ -22,7 +22,7 @@ def fee_account(bench, layout, door):
     def transfers(express):
         return lambda number, seconds: run(door.port, "transfer", ACCOUNTS, express, seed=number, seconds=seconds)
     pairs = measure_in_turn(bench, f"transfers, {layout}", transfers("false"), transfers("true"))
-    crema.books_balance(door)
+    crema.assert_invariants_hold(door)
     return [Metric(f"transfers with one fee account / without, {layout}", "", ratios(pairs), at_least(0.7)),
             Metric(f"transfers without it, {layout}", "/s", [plain.per_second for plain, _ in pairs])]
 

@@ -42,7 +42,7 @@ class CremaSide(Side):
         return seen
 
     def settle(self):
-        """Waits for the work that follows the last response: the books, the copies of the items, and the flush of the data file."""
+        """Waits for the work that follows the last response: the invariants, the copies of the items, and the flush of the data file."""
         crema.barrier(self.door)
         time.sleep(1)
 
@@ -55,7 +55,7 @@ class CremaSide(Side):
         return dict(self.rows(f"/{collection}/search/sumByWarehouse", "w_id", column))
 
     def totals(self):
-        crema.books_balance(self.door)
+        crema.assert_invariants_hold(self.door)
         orders, waiting = collections.defaultdict(list), collections.defaultdict(list)
         for w, d, *order in self.rows("/orders", "w_id", "d_id", "o_id", "ol_cnt", "lines.count"):
             orders[w, d].append(order)

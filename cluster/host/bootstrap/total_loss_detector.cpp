@@ -9,32 +9,34 @@
 
 namespace crema::cluster {
 
-void total_loss_detector::hear(const bootstrap_message& m) {
+void total_loss_detector::observe(const bootstrap_message& m) {
   if (m.name != shard_.settings.node && shard_.settings.placement.admits(m.row)) empty_nodes_.try_emplace(m.name);
 }
 
-void total_loss_detector::hear(const announcement& a) {
+void total_loss_detector::observe(const announcement& a) {
   const auto& placement = shard_.settings.placement;
-  if (placement.admits(a.row) || (placement.is_spare && a.applied != 0))
+  if (placement.admits(a.row) || (placement.is_reserved && a.applied != 0))
     empty_nodes_[a.name] = a.applied == 0 ? shard_.now : instant();
   else
     empty_nodes_.erase(a.name);
   if (a.applied != 0) begins_empty_ = false;
 }
 
-// Empty: the shard may be new, the nodes are not all known, or its loss is not for this node to report.
-std::vector<std::string> total_loss_detector::possible_holders(const shard_founder& founder) const {
+// Returns the nodes that could have the shard's data. The list is empty if this node cannot judge: the shard may be new, not all nodes are
+// known yet, or reporting the loss is the task of another microservice's nodes.
+std::vector<std::string> total_loss_detector::possible_holders(const shard_bootstrapper& bootstrapper) const {
   const auto& settings = shard_.settings;
   std::vector<std::string> names;
   if (settings.all_nodes && settings.placement.admits(shard_.own_row())) {
-    if (shard_.replica.cluster_id() == 0 && founder.cluster_heard_of() == 0) return {};
+    if (shard_.replica.cluster_id() == 0 && bootstrapper.reported_cluster_id() == 0) return {};
     const auto all = settings.all_nodes();
     if (!all.empty()) names.push_back(settings.node);
     for (const auto& [name, row] : all)
       if (settings.placement.admits(row)) names.push_back(name);
   } else if (settings.placement.shard == 0 && !settings.microservice.empty() && shard_.replica.cluster_id() == 0 &&
-             !founder.is_searching()) {
-    // A restore gives the coordination shard to one microservice. Without that shard, only the connections tell which nodes there are.
+             !bootstrapper.is_searching()) {
+    // The list of nodes is stored in the coordination shard (shard 0), which is the shard that may be lost here. So the peer connections
+    // are the only source for that list. A restore has put this shard on the nodes of one microservice.
     for (const auto& l : shard_.ports.peer_connections.port().state()) {
       if (!l.up) return {};
       names.push_back(l.reported_name);
@@ -43,26 +45,27 @@ std::vector<std::string> total_loss_detector::possible_holders(const shard_found
   return names;
 }
 
-// The other nodes know that the shard has existed, so nobody bootstraps it. It is lost if each node of its microservice says that it has
-// no data: a silent one may have them.
-void total_loss_detector::check(const shard_founder& founder) {
-  constexpr std::chrono::seconds said_within{1}, lost_after{3};
+// A shard whose replicas are all empty is not simply bootstrapped again, because other nodes know that it has existed. It counts as lost
+// only if every node of its microservice reports that it has no data. A node that does not respond may still have the data.
+void total_loss_detector::check(const shard_bootstrapper& bootstrapper) {
+  constexpr std::chrono::seconds reported_within{1}, lost_after{3};
   const bool is_empty = shard_.replica->cluster() == 0 && shard_.replica.status(shard_.now).leader == 0;
   if (!is_empty) begins_empty_ = false;
-  const auto nodes = is_empty ? possible_holders(founder) : std::vector<std::string>();
+  const auto nodes = is_empty ? possible_holders(bootstrapper) : std::vector<std::string>();
   for (const auto& name : nodes) empty_nodes_.try_emplace(name);
   empty_nodes_[shard_.settings.node] = shard_.now;
-  const auto has_said_so = [&](const auto& n) { return n.second != instant() && shard_.now - n.second < said_within; };
-  if (nodes.empty() || !(begins_empty_ || std::ranges::all_of(empty_nodes_, has_said_so))) return seems_lost_since_.reset();
+  const auto has_reported_empty = [&](const auto& n) { return n.second != instant() && shard_.now - n.second < reported_within; };
+  if (nodes.empty() || !(begins_empty_ || std::ranges::all_of(empty_nodes_, has_reported_empty))) return seems_lost_since_.reset();
   if (!seems_lost_since_) seems_lost_since_ = shard_.now;
   if (shard_.now - *seems_lost_since_ < lost_after) return;
   if (!begins_empty_ && !shard_.settings.has_only_views)
     throw storage::not_current("it is empty, and no other node has the data of " + shard_.settings.shard_name);
   if (!begins_empty_ && empty_nodes_.begin()->first != shard_.settings.node) return;
-  telemetry::log(telemetry::level::warn, "no node has the data of a shard; it is rebuilt from the others",
+  telemetry::log(telemetry::level::warn,
+                 "no node has the data of this shard, so the shard starts empty and is rebuilt from the other shards",
                  {{"shard", shard_.settings.shard_name}});
   assert_that(shard_.replica->applied() == 0, "only an empty replica takes the place of lost ones");
-  shard_.replica.succeed_lost_replicas(shard_.replica.cluster_id() != 0 ? shard_.replica.cluster_id() : founder.cluster_heard_of());
+  shard_.replica.replace_lost_replicas(shard_.replica.cluster_id() != 0 ? shard_.replica.cluster_id() : bootstrapper.reported_cluster_id());
 }
 
 }  // namespace crema::cluster

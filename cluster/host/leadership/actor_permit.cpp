@@ -12,7 +12,8 @@ namespace crema::cluster {
 
 namespace {
 
-constexpr std::chrono::seconds deferral_max{10};  // the shard takes no command meanwhile
+// How long a leader waits for another node to take over; short, because the shard accepts no commands meanwhile.
+constexpr std::chrono::seconds deferral_max{10};
 
 }  // namespace
 
@@ -21,7 +22,7 @@ void actor_permit::update(bool is_forming) {
                        !defers_to_stored_declaration() && !withholds_actors();
   const bool is_transferring = !is_here && shard_.replica->is_ready_to_lead();
   if (!is_transferring) withholds_since_.reset();
-  const auto term = shard_.view().agreement.term;
+  const auto term = shard_.view().raft.term;
   const auto& node = is_here ? shard_.settings.node : shard_.leader_name();
   const auto& last = shard_.status().lead;
   if (last.term == term && last.is_here == is_here && last.is_transferring == is_transferring && (is_here || last.node == node)) return;
@@ -41,7 +42,9 @@ void actor_permit::receive(input::actors_failed f) {
   transfers_.end_backoff();
 }
 
-// Actors also fail when their commit is refused. The step that refused it has published the loss of leadership by now, however slow it was.
+// A failure of the actors normally stops the node. It must not do so if the actors failed only because leadership was lost and their commit
+// was rejected. That case shows as a changed `leadership_version`, because the loss of leadership is always published before this check
+// runs.
 void actor_permit::check_failure() {
   if (!failure_) return;
   if (failure_->leadership_version != shard_.status().leadership_version) return failure_.reset();
@@ -49,38 +52,43 @@ void actor_permit::check_failure() {
   if (!awaits_rebuild) throw std::runtime_error(failure_->why);
 }
 
-// Of a leader that is ready.
+// Whether this node should delay its actors during a rolling upgrade, because a voter that still runs the stored system definition
+// (declaration) may take over. Starts the transfer to that voter. Call it only on a leader that is ready to lead.
 bool actor_permit::defers_to_stored_declaration() {
   if (const auto term = shard_.raft().term; std::exchange(deferring_term_, term) != term) defers_until_ = shard_.now + deferral_max;
   if (shard_.now >= defers_until_) return false;
   const auto stored = storage::stored_digest(*shard_.replica->state().read());
   bool is_awaited = false;
-  std::vector<replica_id> alike;
+  std::vector<replica_id> same_declaration;
   if (stored != 0 && shard_.settings.declaration != 0 && stored != shard_.settings.declaration)
     for (const auto& node : shard_.ports.peer_connections.reachable()) {
-      if (!shard_.view().is_voter(node) || shard_.view().drained.contains(node) || ranking_.must_give_way(node, shard_.settings.node))
+      if (!shard_.view().is_voter(node) || shard_.view().drained.contains(node) ||
+          ranking_.must_transfer_leadership(node, shard_.settings.node))
         continue;
       const auto declared = shard_.peers.declaration_of(node);
       is_awaited = is_awaited || declared.value_or(stored) == stored;
-      if (const auto id = shard_.members.transfer_target(*shard_.replica, node, shard_.now); id && declared == stored) alike.push_back(*id);
+      if (const auto id = shard_.members.transfer_target(*shard_.replica, node, shard_.now); id && declared == stored)
+        same_declaration.push_back(*id);
     }
-  if (!alike.empty() && !transfers_.is_under_way()) transfers_.begin(std::move(alike));
+  if (!same_declaration.empty() && !transfers_.is_under_way()) transfers_.begin(std::move(same_declaration));
   if (!is_awaited) defers_until_ = shard_.now;
   return is_awaited;
 }
 
-// An unfit node is still elected if it has the longest log. New actors would adopt its clock at once, and fire timers by it. So they wait
-// for the clock's confirmation and for a transfer, but not for long: neither may ever come.
+// Whether this leader should delay its actors because it may be degraded. Raft elects even a degraded node if it has the longest log, and
+// the actors would then fire timers by a clock that may be wrong. So the actors wait until other nodes confirm the clock, or until a
+// healthier node takes over. The wait has a time limit.
 bool actor_permit::withholds_actors() {
   constexpr std::chrono::seconds wait_max{3};
-  if (shard_.status().lead.is_here && shard_.status().lead.term == shard_.view().agreement.term) return false;
+  if (shard_.status().lead.is_here && shard_.status().lead.term == shard_.view().raft.term) return false;
   if (!withholds_since_) withholds_since_ = shard_.now;
   if (shard_.now - *withholds_since_ >= wait_max) return false;
-  const auto view = shard_.ports.fitness.view();
+  const auto view = shard_.ports.node_health.view();
   const auto has_wrong_clock = [this](const auto& r) { return ranking_.defect_of(r.first) == defect::wrong_clock; };
-  if (view->reports.size() > 1 && std::ranges::all_of(view->reports, has_wrong_clock)) return false;  // there is nothing to wait for
-  return !shard_.ports.fitness.is_clock_confirmed() ||
-         (ranking_.defect_of(shard_.settings.node) > defect::slow_disk && !ranking_.fitter_candidates().empty());
+  // All clocks count as wrong, so waiting cannot help.
+  if (view->reports.size() > 1 && std::ranges::all_of(view->reports, has_wrong_clock)) return false;
+  return !shard_.ports.node_health.is_clock_confirmed() ||
+         (ranking_.defect_of(shard_.settings.node) > defect::slow_disk && !ranking_.healthier_candidates().empty());
 }
 
 }  // namespace crema::cluster

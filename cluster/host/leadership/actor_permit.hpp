@@ -1,7 +1,9 @@
-// Decides when a shard's actors run on this node, and knows whether they still do. actor_runner starts and ends them.
+// Decides when a shard's actors may run on this node, and tracks whether they are still running. actor_runner starts and stops them. Part
+// of shard_machine.
 //
-// A leader stores its declaration before its actors start. So a node whose declaration differs from the stored one transfers leadership, as
-// long as a voter with the stored one is up (ADR 93).
+// A leader stores its declaration (the definition of the system in its program) before its actors start. During a rolling upgrade, a node
+// with a different declaration therefore transfers leadership instead of starting actors, as long as a voter with the stored declaration is
+// running (ADR 93).
 #pragma once
 
 #include <cstdint>
@@ -17,18 +19,19 @@ class actor_permit {
   actor_permit(shard_context& shard, const leader_ranking& ranking, transfer_coordinator& transfers)
       : shard_(shard), ranking_(ranking), transfers_(transfers) {}
 
-  /// Call it before the status is published. It sets the status's `lead`. `is_forming`: as in shard_founder.
+  /// Decides whether the actors may run on this node, and records that in the field `lead` of the shard's status. Call it before the status
+  /// is published. `is_forming` is true while a new shard still waits for its initial voters.
   void update(bool is_forming);
   void receive(const input::actors_ended& e);
   void receive(input::actors_failed f);
-  /// Call it after the status is published. Throws std::runtime_error if the actors have failed, and this node still leads.
+  /// Throws std::runtime_error if the actors have failed, and this node still leads. Call it after the shard's status is published.
   void check_failure();
 
-  /// From the step that asks for the actors until they have ended. Until then, they may write to the state.
+  /// True from the step that allows the actors to start until they have stopped. During that time, they may write to the state.
   bool has_actors() const noexcept { return has_actors_; }
-  /// check_failure() waits for another node to take over.
+  /// Whether the actors have failed, and check_failure() is waiting for another node to take over.
   bool has_failure() const noexcept { return failure_.has_value(); }
-  /// When the status's `lead` has last changed.
+  /// When the shard's leadership state (`lead` in its status) last changed.
   instant changed_at() const noexcept { return changed_at_; }
 
  private:
@@ -41,9 +44,9 @@ class actor_permit {
   bool has_actors_ = false;
   std::optional<input::actors_failed> failure_;
   instant changed_at_, failed_at_;
-  std::optional<instant> withholds_since_;  // its actors could have started
-  std::uint64_t deferring_term_ = 0;        // the last one in which this node was elected …
-  instant defers_until_;                    // … and how long it leaves leadership to a node of the stored declaration
+  std::optional<instant> withholds_since_;  // since when withholds_actors() has been delaying the start of the actors
+  std::uint64_t deferring_term_ = 0;        // the latest term in which this node was elected
+  instant defers_until_;                    // until when this node waits for a node that runs the stored system definition to take over
 };
 
 }  // namespace crema::cluster

@@ -7,8 +7,11 @@ namespace crema::cluster {
 namespace {
 
 constexpr std::chrono::milliseconds poll_every{1};
-constexpr std::chrono::seconds finishing_max{2};  // a command that takes longer has an unknown outcome, unless it has a key
-// Transactions get this long to end by themselves. The rest is aborted, and all of it must fit into the time for which callers wait.
+// How long running commands get to finish during a leadership transfer. A command that takes longer has an unknown outcome, unless it has
+// an idempotency key, which allows a retry at the next leader.
+constexpr std::chrono::seconds finishing_max{2};
+// When the node stops, open transactions get `abort_after` to finish, and are then aborted. Finishing and aborting together are limited to
+// `ending_max`, so that waiting callers do not time out.
 constexpr std::chrono::milliseconds abort_after{1000}, ending_max{1500};
 constexpr std::chrono::seconds starting_max{2};  // after this, actors get requests even if they are not ready
 
@@ -25,25 +28,30 @@ instant actor_runner::step(command_forwarder& forwarder, const leadership_state&
     case phase::idle:
     case phase::serving: break;
     case phase::finishing:
-      if (lead.is_transferring && failure.empty() && forwarder.has_commands_here() && now - since_ < finishing_max) return now + poll_every;
+      if (lead.is_transferring && failure.empty() && forwarder.has_unrepeatable_command() && now - since_ < finishing_max)
+        return now + poll_every;
       enter(phase::ending_transactions, now);
       [[fallthrough]];
-    case phase::ending_transactions:  // without a successor, no leader would tell other shards to release their locks
+    // If no node takes over, there is no leader that could tell other shards to release the locks of open transactions. So end those
+    // transactions first.
+    case phase::ending_transactions:
       if (lead.is_stopping && failure.empty() && actors_.end_transactions && now - since_ < ending_max &&
           !actors_.end_transactions(now - since_ >= abort_after))
         return now + poll_every;
       return change(forwarder, lead, now);
-    case phase::starting:  // requests wait for a leader, and would be refused by one whose contexts are starting
+    // Keep the requests waiting until the actors are ready. Contexts that are still starting would reject them.
+    case phase::starting:
       if (since_ > now) since_ = now;
       if (actors_.facade && !actors_.facade->ready() && now - since_ < starting_max) return now + poll_every;
       if (actors_.facade) forwarder.serve(lead.term, actors_.facade);
-      telemetry::log(telemetry::level::info, "this node leads", {{"term", std::to_string(lead.term)}});
+      telemetry::log(telemetry::level::info, "this node is now the leader", {{"term", std::to_string(lead.term)}});
       enter(phase::serving, now);
   }
   return event_loop::when_woken;
 }
 
-// This takes a while, so the next phase counts from its first step.
+// Stops the old actors, and starts new actors if this node leads. Both can take a while, so the timeout for becoming ready starts only with
+// the next call of step().
 instant actor_runner::change(command_forwarder& forwarder, const leadership_state& lead, instant now) try {
   end(forwarder);
   enter(lead.is_here ? phase::starting : phase::idle, instant::max());

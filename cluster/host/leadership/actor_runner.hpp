@@ -1,8 +1,10 @@
 // Starts a shard's actors when the node becomes leader, stops them when it loses leadership, and updates the command forwarder.
 //
-//   leads ──▶ actors start ──▶ they are ready ──▶ update forwarder ──▶ … ──▶ update forwarder ──▶ they finish their commands ──▶ they end
+//   node leads ──▶ actors start ──▶ actors are ready ──▶ forwarder sends them commands
+//   node stops leading ──▶ forwarder stops sending ──▶ actors finish their commands ──▶ actors stop
 //
-// A step function with a loop of its own: starting and ending wait for commits, and Raft must not wait.
+// shard_host calls step() in a separate event loop, because starting and stopping actors waits for commits, and the loop that runs Raft
+// must not block.
 #pragma once
 
 #include <atomic>
@@ -19,8 +21,8 @@ namespace crema::cluster {
 /// A shard's actors, while this node leads it.
 struct running_actors {
   std::shared_ptr<shard_facade> facade;
-  std::function<void()> stop;                           ///< the facade then rejects requests
-  std::function<bool(bool aborts)> end_transactions{};  ///< as actors::shard::end_transactions(); may be empty
+  std::function<void()> stop;                           ///< stops the actors, after which the facade rejects requests
+  std::function<bool(bool aborts)> end_transactions{};  ///< see actors::shard::end_transactions(); may be empty
 };
 
 class actor_runner {
@@ -28,17 +30,19 @@ class actor_runner {
   struct ports {
     std::function<running_actors()> start;  ///< may throw
     std::function<void(std::uint64_t leadership_version)> on_ended;
-    /// Only the state machine can tell whether the cause was a loss of leadership.
+    /// Reports that the actors have failed to start, or have stopped by themselves. The runner does not decide whether this is fatal,
+    /// because only shard_machine can tell whether the cause was a loss of leadership.
     std::function<void(std::uint64_t leadership_version, const std::string& why)> on_failure;
   };
   explicit actor_runner(ports p) : ports_(std::move(p)) {}
 
-  /// `failure`: why the actors have ended by themselves; empty: they have not. Returns when the next step is due.
+  /// Starts or stops the actors according to `lead`, and returns when the next step is due. `failure` is the reason for which the actors
+  /// have stopped by themselves, or empty if they have not.
   instant step(command_forwarder& forwarder, const leadership_state& lead, std::uint64_t leadership_version, const std::string& failure,
                instant now);
-  /// Ends the actors, if any run.
+  /// Stops the actors, if they are running.
   void end(command_forwarder& forwarder);
-  /// The fence of their commits: the term of the actors that run, or that ran last. Any thread.
+  /// The term of the actors that are running, or that ran last. Their commits carry it as a fencing token. Any thread may call this.
   std::uint64_t term() const noexcept { return term_; }
 
  private:

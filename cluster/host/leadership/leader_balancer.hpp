@@ -1,4 +1,5 @@
-// Starts the leadership transfers that nobody has asked for: to a fitter node, to the preferred one, or to one with less load.
+// Starts automatic leadership transfers: to a healthier node, to the preferred leader, or to a node that leads fewer shards. Part of
+// shard_machine.
 #pragma once
 
 #include <string>
@@ -7,20 +8,23 @@
 
 namespace crema::cluster {
 
-/// It has no state. Each function does nothing unless this node leads, and no transfer is under way.
+/// This class has no state. Its functions do nothing unless this node leads and no transfer is in progress.
 class leader_balancer {
  public:
   leader_balancer(const shard_context& shard, const leader_ranking& ranking, transfer_coordinator& transfers)
       : shard_(shard), ranking_(ranking), transfers_(transfers) {}
 
-  /// Applies the fitness rule (cluster/fitness/fitness_view.hpp).
-  void yield_to_fitter_node();
-  /// A copy of the state has not reached the node.
+  /// Transfers leadership if this node is degraded and a healthier node can take over (see cluster/health/node_health_view.hpp).
+  void yield_to_healthier_node();
+  /// Call it when a snapshot could not be sent to `node`. Snapshots need a direct connection. So if `node` is reachable only through a
+  /// relay, this transfers leadership to a voter that is directly connected to `node`.
   void yield_to_relay_of(const std::string& node);
-  /// Hands over a spare shard.
+  /// If this shard was reserved for a future microservice, and that microservice has now been added, transfers leadership to one of its
+  /// nodes.
   void yield_to_added_microservice();
-  /// Follows drains, the placement and the load. `acts_since`: when the actors were started here.
-  void rebalance(instant acts_since);
+  /// Transfers leadership if this node is drained, is not the preferred leader, or leads more shards than another node. `actors_started_at`
+  /// is when the actors were started on this node.
+  void rebalance(instant actors_started_at);
 
  private:
   bool may_yield() const { return transfers_.keeps_leadership() && !transfers_.is_under_way(); }

@@ -1,5 +1,6 @@
-// Which nodes can lead a shard, and which are better at it: by their fitness (cluster/fitness/fitness_view.hpp), their declaration, their
-// connections and the placement. It has no state, and changes nothing.
+// Decides which nodes can lead a shard, and which nodes are the best choice. It considers their health
+// (cluster/health/node_health_view.hpp), the version of the system definition that they run, their connections and the placement of
+// replicas. It has no state and changes nothing. Part of shard_machine.
 #pragma once
 
 #include <optional>
@@ -14,29 +15,31 @@ class leader_ranking {
  public:
   explicit leader_ranking(const shard_context& shard) : shard_(shard) {}
 
-  /// The node's worst defect in this shard. Nothing: it has not reported.
+  /// Returns the node's worst defect that affects this shard, or nullopt if the node has no recent report.
   std::optional<defect> defect_of(const std::string& node) const;
-  /// Whether `node` is so much less fit than `to` that it must not lead in its place.
-  bool must_give_way(const std::string& node, const std::string& to) const;
-  /// Than this node.
-  bool has_fitter_voter() const;
-  /// Whether the node has a connection to each node that this node has one to.
+  /// Whether `node` must leave leadership to the node `to`, because `to` is healthier and the defect of `node` is worse than a slow disk.
+  bool must_transfer_leadership(const std::string& node, const std::string& to) const;
+  /// Whether any voter is healthier than this node.
+  bool has_healthier_voter() const;
+  /// Whether `node` has a direct connection to every node to which this node has a direct connection.
   bool reaches_as_many(const std::string& node) const;
 
-  // Leader only:
-  /// The node's replica, or why leadership cannot go there.
+  // Call the following functions only on the leader.
+  /// Returns the id of the node's replica if the node can become the leader, or else the reason why it cannot.
   result<replica_id> candidate(const std::string& node) const;
   /// The best successors, if this node must give up leadership.
   std::vector<replica_id> candidates() const;
-  /// Those of candidates() that are a reason to give it up.
-  std::vector<replica_id> fitter_candidates() const;
-  /// Whether the node is a candidate for a transfer that only improves the balance.
+  /// Returns the members of candidates() that are so much healthier than this node that it should transfer leadership to them.
+  std::vector<replica_id> healthier_candidates() const;
+  /// Whether `node` is fit for an optional leadership transfer, such as for load balancing: it can lead, has a recent health report, and is
+  /// as well connected as this node.
   bool can_take_over(const std::string& node) const;
-  /// The operator's choice, or else the first node of the placement. Empty: neither can lead now.
+  /// Returns the node that should lead: the node that an operator has chosen, or else the first of the nodes that should have a replica.
+  /// Returns an empty string if neither can lead now.
   std::string preferred_leader() const;
 
  private:
-  bool is_fitter(const std::string& node, const std::string& than) const;
+  bool is_healthier(const std::string& node, const std::string& than) const;
 
   const shard_context& shard_;
 };

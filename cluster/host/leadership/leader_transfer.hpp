@@ -1,12 +1,12 @@
-// One leadership transfer.
+// The state machine of one leadership transfer, which transfer_coordinator runs on the leader.
 //
-//   probing ──▶ a candidate proves that it is current ──▶ the actors end ──▶ Raft is asked ──▶ another node leads
+//   probe the candidates ──▶ a candidate proves that it is current ──▶ the actors stop ──▶ Raft transfers ──▶ another node leads
 //
 // A shard accepts no commands during a transfer, so a failed transfer is an outage. A recently seen node may by now be dead, unable to
 // receive, or far behind. So the leader keeps serving until a candidate answers a fresh probe. A candidate answers only after it has
 // reached the index that the leader had applied when it probed.
 //
-// Pure.
+// This class does no I/O and reads no clock.
 #pragma once
 
 #include <algorithm>
@@ -23,7 +23,8 @@ namespace crema::cluster {
 class leader_transfer {
  public:
   static constexpr std::chrono::milliseconds probe_interval{500}, reply_timeout{1000}, probe_time_max{2000}, election_time_max{2000};
-  /// The actors wait for their running steps, so this is longer than the default of runtime.stepTimeoutMs.
+  /// How long the actors may take to stop. They first finish the messages that they are handling, so this is longer than the default time
+  /// limit for one message (runtime.stepTimeoutMs).
   static constexpr std::chrono::milliseconds actors_time_max{15'000};
 
   /// What the leader has to do now.
@@ -38,11 +39,11 @@ class leader_transfer {
         probed_at_(now - probe_interval) {}
 
   const std::vector<replica_id>& candidates() const noexcept { return candidates_; }
-  /// The number of the latest probe: its time.
+  /// The number that identifies the latest probe. It is the time at which the probe was sent, so a reply shows its own age.
   std::uint64_t probe() const noexcept { return static_cast<std::uint64_t>(to_ms(probed_at_)); }
-  /// 0: none is chosen yet, and the actors go on.
+  /// The candidate that was chosen as the next leader, or 0 if no candidate is chosen yet. Until then, the actors keep running.
   replica_id successor() const noexcept { return successor_; }
-  /// After action::finish. Nothing: the successor leads.
+  /// Why the transfer failed, or nullopt if the successor is now the leader. Valid after step() has returned action::finish.
   const std::optional<rejection>& failure() const noexcept { return failure_; }
 
   void receive_response(const probe_reply& a, instant now) {
@@ -57,18 +58,22 @@ class leader_transfer {
   void drop(replica_id candidate) { std::erase(candidates_, candidate); }
 
   action step(const consensus_status& raft, bool has_actors, instant now) {
-    const bool leads = raft.as == role::leader && raft.term == term_;
+    const bool leads = raft.current_role == role::leader && raft.term == term_;
     if (has_asked_raft_) {
       if (raft.leader == successor_) return action::finish;
-      if (!leads && raft.leader != 0) return fail(rejection::conflict("Another node was elected meanwhile; try again."));
+      if (!leads && raft.leader != 0)
+        return fail(rejection::conflict("Another node was elected during the leadership transfer; try again."));
       if (now - since_ < (leads ? transfer_timeout_ : election_time_max)) return action::wait;
-      return fail(rejection::outcome_unknown("The node did not take over in time"));
+      return fail(rejection::outcome_unknown("The chosen node did not take over the leadership in time"));
     }
     if (!leads) return fail(rejection::stopped("This node is no longer the leader; try again."));
     if (successor_ == 0) return step_probing(now);
     if (!has(candidates_, successor_)) return fail(not_current());
     if (has_actors)
-      return now - since_ < actors_time_max ? action::wait : fail(rejection::overloaded("The leader is too busy; try again."));
+      return now - since_ < actors_time_max
+                 ? action::wait
+                 : fail(rejection::overloaded(
+                       "Leadership was not transferred, because the leader's actors did not stop in time; try again."));
     has_asked_raft_ = true;
     since_ = now;
     return action::ask_raft;
@@ -76,7 +81,8 @@ class leader_transfer {
 
  private:
   static rejection not_current() {
-    return rejection::conflict("The node does not answer, is behind, or does not reach a majority, so leadership was not transferred.");
+    return rejection::conflict(
+        "Leadership was not transferred, because the chosen node does not answer, is behind, or cannot reach a majority.");
   }
   action step_probing(instant now) {
     if (candidates_.empty() || now - since_ >= probe_time_max) return fail(not_current());
@@ -92,7 +98,7 @@ class leader_transfer {
   std::vector<replica_id> candidates_;
   std::uint64_t term_;
   std::chrono::milliseconds transfer_timeout_;
-  instant since_, probed_at_;  // since_: the present phase
+  instant since_, probed_at_;  // when the current phase began, and when the latest probe was sent
   replica_id successor_ = 0;
   bool has_asked_raft_ = false;
   std::optional<rejection> failure_;

@@ -8,22 +8,25 @@
 
 namespace crema::cluster {
 
-void member_registrar::consider(const announcement& a) {
+void member_registrar::handle_announcement(const announcement& a) {
   if (a.name != shard_.settings.node && shard_.peers.joins_only_itself()) {
-    if (std::exchange(last_refused_node_, a.name) != a.name)
+    if (std::exchange(last_rejected_node_, a.name) != a.name)
       telemetry::log(telemetry::level::error,
-                     "a node cannot join, as cluster.join names only this node; restart this one with the addresses of all nodes",
+                     "another node cannot join, because this node's cluster.join lists only its own address; restart this node with the "
+                     "addresses of all nodes",
                      {{"node", a.name}});
     return;
   }
   if (a.is_leaving) {
-    if (!transfers_.keeps_leadership()) return;                                             // it will ask again
-    const bool is_permanent = std::ranges::count(shard_.settings.join, a.row.address) > 0;  // a node need not list itself
-    if (!is_permanent) membership::let_leave(*shard_.replica, a, shard_.ports.peer_connections.reachable());
+    if (!transfers_.keeps_leadership()) return;  // the leaving node will repeat its announcement
+    // A node in cluster.join is a permanent member, and is not removed when it stops. The leader checks its own setting, because the
+    // stopping node's cluster.join may not list the node's own address.
+    const bool is_permanent = std::ranges::count(shard_.settings.join, a.row.address) > 0;
+    if (!is_permanent) membership::remove_leaving_node(*shard_.replica, a, shard_.ports.peer_connections.reachable());
     return metadata_.send_to(a.name);
   }
   shard_.peers.learn(a.name, a.row);
-  loss_.hear(a);
+  loss_.observe(a);
   const auto& announced = shard_.view().announced;
   if (const auto last = announced.find(a.name); last == announced.end() || last->second != a.row.replica)
     shard_.revise().view.announced[a.name] = a.row.replica;
@@ -33,10 +36,11 @@ void member_registrar::consider(const announcement& a) {
   }
   const bool begins_watch = a.is_watching && metadata_.watch(a.name);
   if (!a.has_metadata || begins_watch) metadata_.send_to(a.name);
-  if (shard_.members.consider(*shard_.replica, a, shard_.now)) return;
-  // The node will set its data aside, so this must not come from a deposed leader. A majority confirms leadership first.
+  if (shard_.members.handle_announcement(*shard_.replica, a, shard_.now)) return;
+  // A reset message makes the receiving node move its data aside, so a deposed leader must never send it. The leader therefore first has a
+  // majority confirm its leadership.
   reads_.ask_majority([this, a](const std::optional<rejection>& why) {
-    if (why || !shard_.replica->is_ready_to_lead() || is_member(shard_.replica->who(), a.row.replica)) return;
+    if (why || !shard_.replica->is_ready_to_lead() || is_member(shard_.replica->configuration(), a.row.replica)) return;
     const bool has_moved = shard_.settings.placement.replicas != 0 && read_nodes(*shard_.replica)[a.name].replica == a.row.replica;
     shard_.send(a.name, reset_channel,
                 encode(replica_reset{a.row.replica, has_moved ? replica_reset::reason::moved : replica_reset::reason::removed}));

@@ -1,4 +1,5 @@
-// Acts on the announcements of nodes (node_announcer), and on an operator's changes. membership.hpp has the rules by which members change.
+// Handles the announcements of nodes (see node_announcer) and the membership changes that an operator requests. The rules for changing the
+// members are in membership.hpp. Part of shard_machine.
 #pragma once
 
 #include <string>
@@ -14,11 +15,12 @@ class member_registrar {
                    total_loss_detector& loss)
       : shard_(shard), transfers_(transfers), reads_(reads), metadata_(metadata), loss_(loss) {}
 
-  /// The leader adds, promotes or removes the node, or tells it to rejoin as a new replica. A follower forwards the announcement.
-  void consider(const announcement& a);
-  /// Refuses unless this node leads.
+  /// Handles a node's request to join or leave the shard. The leader adds, promotes or removes the node, or tells it to rejoin as a new
+  /// replica. A follower forwards the request to the leader.
+  void handle_announcement(const announcement& a);
+  /// Executes an operator's request to remove, drain or add a node, or to make it the leader. Rejects the request unless this node leads.
   void change(input::change c);
-  /// Call it periodically. The leader removes replicas that are not needed, and nodes that have been silent for too long.
+  /// On the leader, removes replicas that are no longer needed, and nodes that have been unreachable for too long. Call it periodically.
   void prune();
 
  private:
@@ -27,7 +29,7 @@ class member_registrar {
   read_coordinator& reads_;
   metadata_publisher& metadata_;
   total_loss_detector& loss_;
-  std::string last_refused_node_;  // the last node that could not join
+  std::string last_rejected_node_;  // the last node that could not join, so that its error is logged only once
 };
 
 }  // namespace crema::cluster

@@ -17,10 +17,11 @@ namespace {
 constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.", chosen_leader_key = "chosenLeader",
                            first_voters_key = "firstVoters";  // FROZEN: docs/formats/log.md
 
-constexpr std::chrono::seconds silent_after{5};   // a replica of which nothing was heard may be replaced by another of its node's name
+// After this time without a message, a replica counts as not running, and a new replica with the same node name may replace it.
+constexpr std::chrono::seconds silent_after{5};
 constexpr std::chrono::seconds pause{2};          // a longer gap between checks means that this node was frozen or cut off
-constexpr std::chrono::seconds pair_within{1};    // a learner announces itself several times in this time
-constexpr std::uint64_t caught_up_within = 1000;  // entries
+constexpr std::chrono::seconds pair_within{1};    // a learner announces itself several times within this interval
+constexpr std::uint64_t caught_up_within = 1000;  // a learner that lags by at most this many log entries counts as caught up
 
 std::vector<replica_id> without(std::vector<replica_id> some, replica_id id) {
   std::erase(some, id);
@@ -39,7 +40,7 @@ void for_each_named(const storage::snapshot& state, std::string_view prefix, aut
     take(at->key().substr(prefix.size()), at->value());
 }
 
-// Without a value, it erases the row.
+// Returns the write set that stores `value` under the key `prefix + name`, or that erases the key if `value` is nullopt.
 std::string change_named(std::string_view prefix, const std::string& name, std::optional<std::string_view> value) {
   std::string changes;
   storage::append_change(changes, {storage::table::applied, std::string(prefix) + name, value});
@@ -99,18 +100,19 @@ std::string claimant_among(const node_rows& nodes) {
 }
 
 replica_placement replica_placement::as_claimed(const node_rows& nodes) const {
-  auto claimant = is_spare && microservice.empty() ? claimant_among(nodes) : std::string();
+  auto claimant = is_reserved && microservice.empty() ? claimant_among(nodes) : std::string();
   return claimant.empty() ? *this : replica_placement{shard, replicas, std::move(claimant), false, true, permanent};
 }
 
-std::vector<std::string> replica_placement::among(const node_rows& nodes, const std::set<std::string>& drained, const members& who) const {
-  if (is_spare && microservice.empty() && !claimant_among(nodes).empty()) return as_claimed(nodes).among(nodes, drained, who);
-  std::vector<std::string> ring, spare;
+std::vector<std::string> replica_placement::among(const node_rows& nodes, const std::set<std::string>& drained,
+                                                  const members& configuration) const {
+  if (is_reserved && microservice.empty() && !claimant_among(nodes).empty()) return as_claimed(nodes).among(nodes, drained, configuration);
+  std::vector<std::string> ring, drained_nodes;
   for (const auto& [name, row] : nodes)
-    if (admits(row)) (drained.contains(name) ? spare : ring).push_back(name);
+    if (admits(row)) (drained.contains(name) ? drained_nodes : ring).push_back(name);
   if (!ring.empty() && !one_per_microservice)
     std::rotate(ring.begin(), ring.begin() + static_cast<std::ptrdiff_t>(shard % ring.size()), ring.end());
-  ring.insert(ring.end(), spare.begin(), spare.end());
+  ring.insert(ring.end(), drained_nodes.begin(), drained_nodes.end());
   if (std::set<std::string> represented; one_per_microservice) {
     std::vector<std::string> first_of_each;
     for (auto& name : ring)
@@ -122,7 +124,8 @@ std::vector<std::string> replica_placement::among(const node_rows& nodes, const 
   // An even number of voters tolerates no more failures than one voter fewer, and has one more node that can fail.
   const auto rank = [&](const std::string& name) {
     const auto& row = nodes.at(name);
-    return std::tuple(drained.contains(name), std::ranges::count(permanent, row.address) == 0, !has(who.voters, row.replica), name);
+    return std::tuple(drained.contains(name), std::ranges::count(permanent, row.address) == 0, !has(configuration.voters, row.replica),
+                      name);
   };
   if (ring.size() == 2) return {std::ranges::min(ring, {}, rank)};
   ring.pop_back();
@@ -130,29 +133,33 @@ std::vector<std::string> replica_placement::among(const node_rows& nodes, const 
 }
 
 bool membership::is_running(replica_id id, time now) const {
-  const auto heard = heard_.find(id);
-  return heard != heard_.end() && now - heard->second < silent_after;
+  const auto heard = last_contact_.find(id);
+  return heard != last_contact_.end() && now - heard->second < silent_after;
 }
 
-bool membership::consider(replica& leader, const announcement& a, time now) {
+bool membership::handle_announcement(replica& leader, const announcement& a, time now) {
   assert_that(leader.is_ready_to_lead(), "only a leader with a current state changes the members");
   const auto nodes = read_nodes(leader);
   if (const auto claimant = a.row.claims_shard ? claimant_among(nodes) : std::string(); !claimant.empty() && claimant != a.row.microservice)
-    return true;  // the metadata tell that node of its mistake
+    // Ignore the request, because another microservice has already claimed this shard. The requesting node finds out from the leader's
+    // shard metadata that its settings are wrong.
+    return true;
   const auto known = nodes.find(a.name);
   const auto old = known == nodes.end() ? 0 : known->second.replica;
-  const bool has_moved = old != 0 && !is_member(leader.who(), old) && known->second.address == a.row.address;
+  const bool has_moved = old != 0 && !is_member(leader.configuration(), old) && known->second.address == a.row.address;
   if (old != a.row.replica && !has_moved && is_running(old, now)) return true;
-  // Only members receive a state, so this replica was a member.
-  if (a.applied != 0 && !is_member(leader.who(), a.row.replica)) return false;
+  // Only members receive the shard's data. So a replica that has data but is not a member must have been removed.
+  if (a.applied != 0 && !is_member(leader.configuration(), a.row.replica)) return false;
   if (known == nodes.end() || known->second != a.row) {
     auto changes = put_node(a.name, a.row);
     for (const auto& [name, row] : nodes)
-      if (name != a.name && row.replica == a.row.replica) changes += erase_node(name);  // its directory was given to this node
+      // If this replica id is listed under another node name, the node was renamed. Erase the old name.
+      if (name != a.name && row.replica == a.row.replica) changes += erase_node(name);
     leader.propose(changes, [](proposal_result) {});
   }
   if (placement_.replicas == 0 || (known != nodes.end() && has(placed(leader), old))) add_or_promote(leader, a, nodes, now);
-  if (placement_.replicas != 0 && !is_member(leader.who(), a.row.replica)) hear(a.row.replica, now);  // Raft does not talk to it
+  // A node that is not a member sends no Raft messages, so its announcements count as signs of life.
+  if (placement_.replicas != 0 && !is_member(leader.configuration(), a.row.replica)) record_contact(a.row.replica, now);
   return true;
 }
 
@@ -160,27 +167,30 @@ std::vector<replica_id> membership::placed(const replica& leader) const {
   const auto state = leader.state().read();
   const auto nodes = read_nodes(*state);
   std::vector<replica_id> ids;
-  for (const auto& name : placement_.among(nodes, read_drained(*state), leader.who())) ids.push_back(nodes.at(name).replica);
+  for (const auto& name : placement_.among(nodes, read_drained(*state), leader.configuration())) ids.push_back(nodes.at(name).replica);
   return ids;
 }
 
-// The leader's own replica is removed after another node takes over.
+// Never removes the leader's own replica. The next leader does that, after a leadership transfer.
 void membership::retire_replica(replica& here, time now) const {
   if (!here.is_ready_to_lead()) return;
   const auto wanted = placed(here);
-  const auto& who = here.who();
-  const auto works = [&](replica_id id) { return has(who.voters, id) && (id == here.id() || is_running(id, now)); };
+  const auto& configuration = here.configuration();
+  const auto works = [&](replica_id id) { return has(configuration.voters, id) && (id == here.id() || is_running(id, now)); };
   const bool are_enough = !wanted.empty() && std::all_of(wanted.begin(), wanted.end(), works);
   const auto nodes = read_nodes(here);
-  auto spare = who.learners;
-  for (const auto id : who.voters) {
-    const bool is_lost = std::none_of(nodes.begin(), nodes.end(), [&](const auto& n) { return n.second.replica == id; });  // with its disk
-    if (are_enough || is_lost) spare.push_back(id);
+  auto surplus = configuration.learners;
+  for (const auto id : configuration.voters) {
+    // No node has this replica id any more, because its node lost its disk and rejoined with a new id.
+    const bool is_lost = std::none_of(nodes.begin(), nodes.end(), [&](const auto& n) { return n.second.replica == id; });
+    if (are_enough || is_lost) surplus.push_back(id);
   }
-  std::erase_if(spare, [&](replica_id id) { return id == here.id() || has(wanted, id); });
-  // Those that do not run go first, or they could become half of the voters.
-  std::stable_partition(spare.begin(), spare.end(), [&](replica_id id) { return !is_running(id, now); });
-  if (!spare.empty()) (void)here.agreement().change_members(without(who.voters, spare[0]), without(who.learners, spare[0]));
+  std::erase_if(surplus, [&](replica_id id) { return id == here.id() || has(wanted, id); });
+  // Remove replicas that are not running first. Otherwise they could end up being half of the voters, and the shard would lose its
+  // majority.
+  std::stable_partition(surplus.begin(), surplus.end(), [&](replica_id id) { return !is_running(id, now); });
+  if (!surplus.empty())
+    (void)here.raft().change_members(without(configuration.voters, surplus[0]), without(configuration.learners, surplus[0]));
 }
 
 void membership::revoke_choice(replica& leader, const std::string& name) {
@@ -191,30 +201,33 @@ void membership::choose_leader(replica& leader, const std::string& name, const a
   leader.propose(put_chosen_leader(name), answered_by(done));
 }
 
-// If a replica only moves, the number of voters is even until the old replica is removed, which needs no further node.
+// Whether learners must be promoted two at a time, to keep the number of voters odd. If a replica only moves to another node, a single
+// promotion is fine, because the old replica is removed right afterwards.
 bool membership::gains_voters_in_pairs(const replica& leader, std::size_t voters) const {
   return !placement_.microservice.empty() && voters % 2 == 1 && voters + 2 <= placed(leader).size();
 }
 
 void membership::add_or_promote(replica& leader, const announcement& a, const node_rows& rows, time now) {
-  const auto& who = leader.who();
+  const auto& configuration = leader.configuration();
   const auto id = a.row.replica;
-  if (has(who.voters, id)) return;
+  if (has(configuration.voters, id)) return;
   const auto known = rows.find(a.name);
   const auto old = known != rows.end() && known->second.replica != id ? known->second.replica : 0;
-  const bool caught_up = has(who.learners, id) && a.applied != 0 && a.applied + caught_up_within >= leader.applied();
-  auto voters = without(who.voters, old), learners = without(who.learners, old);
+  const bool caught_up = has(configuration.learners, id) && a.applied != 0 && a.applied + caught_up_within >= leader.applied();
+  auto voters = without(configuration.voters, old), learners = without(configuration.learners, old);
   if (caught_up && gains_voters_in_pairs(leader, voters.size())) {
     const auto [other, announced_at] = std::exchange(unpaired_, {id, now});
     if (other == id || !has(learners, other) || now - announced_at >= pair_within) return;
     voters = with(voters, other);
     learners = without(learners, other);
   }
-  const bool asked = caught_up ? leader.agreement().change_members(with(voters, id), without(learners, id))
-                               : !has(who.learners, id) && leader.agreement().change_members(voters, with(learners, id));
+  const bool asked = caught_up ? leader.raft().change_members(with(voters, id), without(learners, id))
+                               : !has(configuration.learners, id) && leader.raft().change_members(voters, with(learners, id));
   if (asked)
-    telemetry::log(telemetry::level::info, caught_up ? "a node becomes a voter" : "a node joins, and follows until it has caught up",
-                   {{"node", a.name}, {"address", a.row.address}});
+    telemetry::log(
+        telemetry::level::info,
+        caught_up ? "a node has caught up and becomes a voter" : "a node joins as a learner, and becomes a voter once it has caught up",
+        {{"node", a.name}, {"address", a.row.address}});
 }
 
 void membership::remove(replica& leader, const std::string& name, time now, const answer& done) const {
@@ -226,40 +239,41 @@ void membership::remove(replica& leader, const std::string& name, time now, cons
   if (id == leader.id() || is_running(id, now))
     return done(rejection::conflict("The node '" + name +
                                     "' is running, and would join again. Stop it first; a few seconds later it can be removed."));
-  const auto& who = leader.who();
-  if ((has(who.voters, id) || has(who.learners, id)) &&
-      !leader.agreement().change_members(without(who.voters, id), without(who.learners, id)))
+  const auto& configuration = leader.configuration();
+  if ((has(configuration.voters, id) || has(configuration.learners, id)) &&
+      !leader.raft().change_members(without(configuration.voters, id), without(configuration.learners, id)))
     return done(rejection::overloaded("A membership change is already in progress; try again."));
-  // Proposed after the membership change, so its commit implies that of the change.
+  // This entry follows the membership change in the log, so once it is committed, the membership change is committed too.
   leader.propose(erase_node(name) + revoke_choice_of(leader, name), answered_by(done));
 }
 
-void membership::let_leave(replica& leader, const announcement& a, const std::vector<std::string>& reachable) {
+void membership::remove_leaving_node(replica& leader, const announcement& a, const std::vector<std::string>& reachable) {
   assert_that(leader.is_ready_to_lead(), "only a leader with a current state changes the members");
   const auto nodes = read_nodes(leader);
-  const auto& who = leader.who();
+  const auto& configuration = leader.configuration();
   const auto id = a.row.replica;
   if (id == leader.id()) return;
-  if (!is_member(who, id)) {
+  if (!is_member(configuration, id)) {
     if (const auto row = nodes.find(a.name); row != nodes.end() && row->second.replica == id)
       leader.propose(erase_node(a.name) + revoke_choice_of(leader, a.name), [](proposal_result) {});
     return;
   }
-  const auto voters = without(who.voters, id);
+  const auto voters = without(configuration.voters, id);
   const auto votes = [&](const std::string& name) { return nodes.contains(name) && has(voters, nodes.at(name).replica); };
   if (2 * (1 + std::ranges::count_if(reachable, votes)) > std::ssize(voters))
-    (void)leader.agreement().change_members(voters, without(who.learners, id));
+    (void)leader.raft().change_members(voters, without(configuration.learners, id));
 }
 
 void membership::remove_silent(replica& here, const std::map<std::string, node_report>& reports, const std::vector<std::string>& keep,
                                time::duration after, time now) {
-  if (here.agreement().status().leader == 0) return;
+  if (here.raft().status().leader == 0) return;
   if (now - std::exchange(checked_at_, now) > pause) silent_since_.clear();
   const bool leads = here.is_ready_to_lead();
   for (const auto& [name, row] : read_nodes(here)) {
     auto& since = silent_since_.try_emplace(row.replica, now).first->second;
-    if (const auto heard = heard_.find(row.replica); heard != heard_.end()) since = std::max(since, heard->second);
-    if (!leads && (reports.contains(name) || !is_member(here.who(), row.replica))) since = now;  // only members report
+    if (const auto heard = last_contact_.find(row.replica); heard != last_contact_.end()) since = std::max(since, heard->second);
+    // On a follower, a report resets the timer; a node that is not a member sends none, so it is never timed.
+    if (!leads && (reports.contains(name) || !is_member(here.configuration(), row.replica))) since = now;
     if (!leads || row.replica == here.id() || std::ranges::count(keep, row.address) > 0) continue;
     if (now - since < std::max<time::duration>(after, silent_after)) continue;
     return remove(here, name, now, [name = name](const std::optional<rejection>& why) {
@@ -284,8 +298,8 @@ result<replica_id> membership::transfer_target(const replica& leader, const std:
   if (read_drained(*state).contains(name))
     return rejection::conflict("The node '" + name + with_program_name("' is drained; 'crema cluster add ") + name +
                                "' returns it to service.");
-  if (!is_member(leader.who(), id)) return rejection::not_found("The node '" + name + "' has no replica of this shard.");
-  if (!has(leader.who().voters, id)) return rejection::conflict("The node '" + name + "' has not caught up yet.");
+  if (!is_member(leader.configuration(), id)) return rejection::not_found("The node '" + name + "' has no replica of this shard.");
+  if (!has(leader.configuration().voters, id)) return rejection::conflict("The node '" + name + "' has not caught up yet.");
   if (id != leader.id() && !is_running(id, now)) return rejection::conflict("The node '" + name + "' does not answer.");
   return id;
 }

@@ -19,44 +19,56 @@
 
 namespace crema::cluster {
 
+/// Reads the list of member nodes, with each node's replica id and address, from the shard's replicated state.
 node_rows read_nodes(const storage::snapshot& state);
 inline node_rows read_nodes(const replica& r) { return read_nodes(*r.state().read()); }
-/// The write set that stores a node's row.
+/// Returns the write set that stores a node's entry in the member list.
 std::string put_node(const std::string& name, const node_row& row);
-/// Also erases the node's drained mark.
+/// Returns the write set that erases a node from the member list, and clears its mark as drained.
 std::string erase_node(const std::string& name);
 
-/// Nodes that are to be stopped: they do not lead, and are not ready for requests.
+/// Reads the drained nodes. An operator drains a node before stopping it. A drained node gives up leadership and reports that it is not
+/// ready.
 std::set<std::string> read_drained(const storage::snapshot& state);
 std::string put_drained(const std::string& name, bool drained);
 
-/// The node that an operator has chosen to lead; empty: none.
+/// Reads the name of the node that an operator has chosen as the leader, or an empty string if there is no such choice.
 std::string read_chosen_leader(const storage::snapshot& state);
 std::string put_chosen_leader(const std::string& name);
 
-/// How many voters a new cluster waits for before it takes requests. Nothing: it has had them.
+/// Reads how many voters a new shard waits for before it accepts requests. Returns nullopt once the shard has reached that number.
 std::optional<std::uint64_t> read_first_voters(const storage::snapshot& state);
 std::string put_first_voters(std::optional<std::uint64_t> count);
 
-/// The added microservice that has claimed a spare shard; empty: none.
+/// A shard can be reserved for a microservice that is added later. Returns the microservice that has claimed the shard, or an empty string
+/// if no microservice has claimed it.
 std::string claimant_among(const node_rows& nodes);
 
 /// Assigns a shard's replicas and leader to nodes. Deterministic: the same nodes and voters always give the same placement.
 struct replica_placement {
   shard_id shard = 0;
-  std::uint32_t replicas = 0;               ///< 0: each node has one
-  std::string microservice = {};            ///< set: only nodes that run it have one
-  bool one_per_microservice = false;        ///< so that the loss of any microservice costs one vote. The gateways count as one
-  bool is_spare = false;                    ///< from the first start. `microservice` is then the added one, if this node knows of it
-  std::vector<std::string> permanent = {};  ///< the addresses of the nodes that stay, if the other nodes leave when they stop
+  std::uint32_t replicas = 0;     ///< the number of replicas; 0 means one on each node
+  std::string microservice = {};  ///< if not empty, only nodes that run this microservice get a replica
+  /// Whether each microservice gets exactly one replica, so that the loss of any microservice costs one vote. All gateways together count
+  /// as one microservice.
+  bool one_per_microservice = false;
+  /// Whether the shard was reserved for a microservice that is added later. If this node's settings already list that microservice,
+  /// `microservice` names it.
+  bool is_reserved = false;
+  /// The addresses of the permanent nodes, which stay members while they are stopped. Set only if all other nodes leave the cluster when
+  /// they stop.
+  std::vector<std::string> permanent = {};
 
-  /// The placement once a node of an added microservice has claimed a spare shard. So nodes that were set up before need no restart.
+  /// Returns the placement that applies once a newly added microservice has claimed this shard, which was reserved for it. The claim is
+  /// read from the member list `nodes`, so running nodes need no restart with new settings.
   replica_placement as_claimed(const node_rows& nodes) const;
   bool admits(const node_row& node) const noexcept { return microservice.empty() || node.microservice == microservice; }
-  /// Returns the preferred leader first. Nodes form a ring, sorted by name, and each shard starts one node further. A drained node gets a
-  /// replica only if there are too few others. A microservice gets an odd number of replicas, unless `replicas` is what limits their number
-  /// (ADR 175). `who`: the present members, since a single replica stays where it is.
-  std::vector<std::string> among(const node_rows& nodes, const std::set<std::string>& drained, const members& who = {}) const;
+  /// Returns the nodes that should have a replica, with the preferred leader first.
+  /// - The nodes form a ring, sorted by name, and each shard starts one node further along the ring.
+  /// - A drained node gets a replica only if there are too few other nodes.
+  /// - A microservice gets an odd number of replicas, unless `replicas` limits them to an even number (ADR 175).
+  /// - `configuration` lists the current members, so that a shard's only replica can stay on its node.
+  std::vector<std::string> among(const node_rows& nodes, const std::set<std::string>& drained, const members& configuration = {}) const;
 };
 
 /// The leader changes the membership, one step at a time.
@@ -73,26 +85,29 @@ class membership {
 
   explicit membership(replica_placement placement = {}) : placement_(placement) {}
 
-  /// A message came from this replica.
-  void hear(replica_id id, time now) { heard_[id] = now; }
+  /// Records that a message has arrived from this replica.
+  void record_contact(replica_id id, time now) { last_contact_[id] = now; }
 
-  // Leader only:
-  /// False: as far as this leader knows, the replica was a member, and is none any more.
-  [[nodiscard]] bool consider(replica& leader, const announcement& a, time now);
+  // Call the following functions only on the leader, unless their comment says otherwise.
+  /// Handles a node's request to join: stores the node in the member list, and adds its replica as a learner or promotes it to a voter.
+  /// Returns false if the replica was removed earlier. A removed replica must rejoin with a new id.
+  [[nodiscard]] bool handle_announcement(replica& leader, const announcement& a, time now);
   void remove(replica& leader, const std::string& name, time now, const answer& done) const;
-  /// Takes the next step for a node that asks to be removed: its replica goes first, and then its row. It stays a voter if the `reachable`
-  /// nodes would be no majority without it.
-  static void let_leave(replica& leader, const announcement& a, const std::vector<std::string>& reachable);
-  /// Removes a node that has been silent for `after`, unless its address is in `keep`. Call periodically on every replica:
-  /// followers measure silence by the recent `reports`, so that a new leader does not start over.
+  /// Takes the next step in removing a node that has asked to leave: first its replica is removed from Raft, and then the node from the
+  /// member list. The node stays a voter if the other `reachable` nodes would not form a majority without it.
+  static void remove_leaving_node(replica& leader, const announcement& a, const std::vector<std::string>& reachable);
+  /// On the leader, removes a node that has been unreachable for `after`, unless its address is in `keep`. Call it periodically on
+  /// followers too. They only measure how long each node has been missing from `reports`, so that a new leader need not start counting from
+  /// zero.
   void remove_silent(replica& here, const std::map<std::string, node_report>& reports, const std::vector<std::string>& keep,
                      time::duration after, time now);
-  /// Removes one replica that is lost, or outside the placement and no longer needed. Call periodically on every replica.
+  /// On the leader, removes one replica that has lost its disk, or whose node should no longer have a replica. It does nothing on a
+  /// follower. Call it periodically.
   void retire_replica(replica& here, time now) const;
   static void choose_leader(replica& leader, const std::string& name, const answer& done);
-  /// If the node is the chosen leader.
+  /// Clears the operator's choice of a leader, if `name` is the chosen node.
   static void revoke_choice(replica& leader, const std::string& name);
-  /// Either way, the node is no longer the chosen leader.
+  /// Marks the node as drained, or returns it to service. In both cases, the node is no longer the operator's chosen leader.
   static void drain(replica& leader, const std::string& name, bool drained, const answer& done);
   /// The named node's replica, if it is a valid transfer target: a voter that was seen recently.
   result<replica_id> transfer_target(const replica& leader, const std::string& name, time now) const;
@@ -104,9 +119,10 @@ class membership {
   bool gains_voters_in_pairs(const replica& leader, std::size_t voters) const;
 
   const replica_placement placement_;
-  std::map<replica_id, time> heard_;
+  std::map<replica_id, time> last_contact_;
   std::map<replica_id, time> silent_since_;
-  std::pair<replica_id, time> unpaired_{};  // a learner that waits for a second learner, and when it last said that it has caught up
+  // A learner that waits to be promoted together with a second learner, and when it last announced that it has caught up.
+  std::pair<replica_id, time> unpaired_{};
   time checked_at_{};
 };
 

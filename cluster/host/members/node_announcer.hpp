@@ -1,7 +1,8 @@
-// Announces this node to a shard's leader.
+// Announces this node to a shard's leader. Part of shard_machine.
 //
-// A non-member announces itself until the leader adds it: first as a learner, then as a voter once it has caught up. A node that was
-// removed while offline hears from no leader, so it also announces itself, and is told to rejoin as a new replica.
+// A node that is not a voter announces itself until the leader has added it: first as a learner, and then, once it has caught up, as a
+// voter. A node that was removed while it was offline receives nothing from any leader. So a node without a leader also announces itself,
+// and the leader then tells it to rejoin as a new replica.
 #pragma once
 
 #include "cluster/host/members/member_registrar.hpp"
@@ -12,11 +13,13 @@ class node_announcer {
  public:
   node_announcer(shard_context& shard, member_registrar& registrar) : shard_(shard), registrar_(registrar) {}
 
-  /// Call it periodically. A voter that knows its leader sends nothing, unless it asks to be removed with `is_leaving`.
+  /// Asks the leader to add this node to the shard, or to remove it if `is_leaving` is set. Call it periodically. A voter that knows its
+  /// leader and is not leaving sends nothing.
   void announce(bool is_leaving);
-  /// This node neither has nor needs a replica, and the leader knows it. So its announcements can be rare.
+  /// Whether this node neither has nor needs a replica, and the leader knows that. The node can then announce itself less often.
   bool only_needs_metadata() const;
-  /// This node has no replica, and its readers wait for events without the leader's knowing. So it should announce itself at once.
+  /// Whether this node must tell the leader now that local clients are waiting for events. Only a node without a replica does that, so that
+  /// the leader notifies it of each commit.
   bool has_unannounced_watch() const {
     return shard_.replica.leader_metadata() && announced_watching_at_ + heartbeat_interval * 4 < shard_.now && is_watching();
   }

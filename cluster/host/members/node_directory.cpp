@@ -19,8 +19,8 @@ void node_directory::update_nodes() {
   // Stored addresses may be stale: a node that has moved announces its address before a leader can store it.
   for (const auto& [name, row] : nodes)
     if (const auto before = view.nodes.find(name); before == view.nodes.end() || before->second != row) shard_.peers.learn(name, row);
-  if (!founder_.is_searching()) shard_.peers.drop_aliases();
-  // A reset replica uses the addresses from its old state until it receives the new state.
+  if (!bootstrapper_.is_searching()) shard_.peers.drop_aliases();
+  // A replica whose data were discarded has no member list. Keep the old addresses until it receives a snapshot.
   if (shard_.replica->cluster() == 0 && !leader_metadata) return;
   for (const auto& [name, row] : view.nodes)
     if (!nodes.contains(name)) shard_.peers.forget(name);
@@ -28,8 +28,8 @@ void node_directory::update_nodes() {
   view.placement = shard_.settings.placement.as_claimed(view.nodes);
   view.drained = leader_metadata ? leader_metadata->drained : read_drained(*state);
   view.chosen_leader = read_chosen_leader(*state);
-  refuse_second_cluster();
-  refuse_other_claim();
+  reject_second_cluster();
+  reject_other_claim();
 }
 
 void node_directory::update_routes() {
@@ -38,14 +38,14 @@ void node_directory::update_routes() {
   availability_.update();
 }
 
-void node_directory::report(const chunk_digest& piece, bool asks_for_repair, bool is_stopping) {
+void node_directory::report(const chunk_digest& chunk, bool asks_for_repair, bool is_stopping) {
   const auto usage = shard_.ports.usage();
   node_report own{.version = shard_.settings.version,
                   .up_ms = static_cast<std::uint64_t>(to_ms(shard_.now)),
                   .load_permille = usage.load_permille,
                   .disk_free_bytes = usage.disk_free_bytes,
                   .applied = shard_.replica->applied(),
-                  .piece = piece,
+                  .chunk = chunk,
                   .damaged = asks_for_repair ? shard_.replica->id() : 0,
                   .declaration = is_stopping ? 0 : shard_.settings.declaration,
                   .purged = shard_.replica->state().usage().purged,
@@ -53,7 +53,7 @@ void node_directory::report(const chunk_digest& piece, bool asks_for_repair, boo
   for (const auto& l : shard_.ports.peer_connections.port().state())
     if (l.up && l.node == l.reported_name) own.reachable_peers.insert(l.node);
   if (!shard_.replica.leader_metadata() || shard_.settings.placement.shard == 0 ||
-      shard_.replica->applied() != 0)  // else it adds nothing to what the first shard tells
+      shard_.replica->applied() != 0)  // a node without a replica reports only for shard 0, because the other reports would be identical
     shard_.peers.send_to_nodes(report_channel, encode(own));
   receive(shard_.settings.node, std::move(own));
   shard_.revise().view.reports = shard_.peers.reports(shard_.now);
@@ -61,19 +61,19 @@ void node_directory::report(const chunk_digest& piece, bool asks_for_repair, boo
 
 void node_directory::receive(const std::string& node, node_report r) {
   shard_.revise().view.reports[node] = r;
-  shard_.peers.take_report(node, std::move(r), shard_.now);
+  shard_.peers.record_report(node, std::move(r), shard_.now);
 }
 
 void node_directory::receive(shard_metadata leader_metadata) {
   const bool has_other_nodes = leader_metadata.nodes != shard_.view().nodes || leader_metadata.drained != shard_.view().drained;
-  auto history = leader_metadata.history;
+  auto timeline = leader_metadata.timeline;
   if (!shard_.replica.apply_metadata(std::move(leader_metadata), shard_.now)) return;
-  founder_.end_search();
-  availability_.hear_of_leader();
+  bootstrapper_.end_search();
+  availability_.on_leader_metadata();
   if (has_other_nodes) update_nodes();
-  if (shard_.status().reported_history == history) return;
-  shard_.revise().reported_history = std::move(history);
-  shard_.ports.publish(shard_.status());  // before this step lets reads go on
+  if (shard_.status().reported_timeline == timeline) return;
+  shard_.revise().reported_timeline = std::move(timeline);
+  shard_.ports.publish(shard_.status());  // publish the new timeline before this step resumes any reads
 }
 
 void node_directory::check_declaration() {
@@ -83,38 +83,41 @@ void node_directory::check_declaration() {
   if (std::exchange(checked_declaration_, stored) != stored) shard_.settings.check_declaration(*state);
 }
 
-// Otherwise it would take the other node's place during that node's next restart. The rightful one has been welcomed by some peer.
-void node_directory::refuse_duplicate_name() const {
+// A second process with the name of a running node must stop, or it would take that node's place during the node's next restart. The
+// original node keeps running, because at least one peer has accepted its handshake.
+void node_directory::reject_duplicate_name() const {
   const auto all = shard_.ports.peer_connections.port().state();
   const auto has_welcomed = [this](const peer_status& l) { return !l.reported_name.empty() && l.reported_name != shard_.settings.node; };
-  const auto has_refused = [](const peer_status& l) { return l.last_error.ends_with(name_guard::name_is_taken); };
-  if (std::ranges::any_of(all, has_refused) && std::ranges::none_of(all, has_welcomed))
+  const auto has_rejected = [](const peer_status& l) { return l.last_error.ends_with(name_guard::name_is_taken); };
+  if (std::ranges::any_of(all, has_rejected) && std::ranges::none_of(all, has_welcomed))
     throw std::invalid_argument("cluster.node is " + shard_.settings.node + ", but " + std::string(name_guard::name_is_taken) +
                                 "; choose another name");
 }
 
-// No shard of such a node hears its partners, so it would take them for dead, and serve. Each side refuses the other. A peer that has
-// ever welcomed this node counts for it, so a node that runs in its cluster does not give way to a single stranger.
-void node_directory::refuse_other_cluster() {
+// Stops this node if more peers reject it, as a member of another cluster, than have ever accepted it. If it kept running, it would assume
+// that the other nodes are down, and would serve data that may be outdated. Comparing the counts keeps a single foreign node from stopping
+// a valid member.
+void node_directory::reject_other_cluster() {
   if (shard_.settings.placement.shard != 0 || !std::exchange(has_dialled_, true)) return;
-  std::set<std::string> welcoming, refusing;
+  std::set<std::string> welcoming, rejecting;
   for (const auto& l : shard_.ports.peer_connections.port().state()) {
     if (!l.reported_name.empty() && l.reported_name != shard_.settings.node) welcoming.insert(l.reported_name);
-    if (!l.up && l.last_error.ends_with(another_cluster)) refusing.insert(l.address);
+    if (!l.up && l.last_error.ends_with(another_cluster)) rejecting.insert(l.address);
   }
-  if (refusing.size() > welcoming.size())
-    throw storage::not_current("it is of another history than the node at " + *refusing.begin() +
-                               ". It is from another cluster or restore, or precedes one");
+  if (rejecting.size() > welcoming.size())
+    throw storage::not_current("it is of another timeline than the node at " + *rejecting.begin() +
+                               ". The data comes from another cluster or another restore, or from before a restore");
 }
 
-void node_directory::refuse_second_cluster() const {
+void node_directory::reject_second_cluster() const {
   if (const auto nodes = shard_.view().nodes.size(); nodes > 1 && shard_.peers.joins_only_itself())
     throw std::invalid_argument("cluster.join names only this node, but its cluster has " + std::to_string(nodes) +
-                                " nodes. After losing its disk, it would bootstrap a second cluster. Name all nodes in cluster.join");
+                                " nodes. If this node lost its disk, it would bootstrap a second cluster. List all nodes in cluster.join");
 }
 
-// Otherwise it would send the commands of one microservice to another.
-void node_directory::refuse_other_claim() const {
+// Stops a node whose settings assign this reserved shard to a different microservice than the microservice that has claimed it. The node
+// would otherwise send the commands of one microservice to another.
+void node_directory::reject_other_claim() const {
   const auto& own = shard_.settings.placement.microservice;
   if (const auto claimant = claimant_among(shard_.view().nodes); !own.empty() && !claimant.empty() && claimant != own)
     throw std::invalid_argument("cluster.addedMicroservices lists '" + own + "' in the place of '" + claimant +

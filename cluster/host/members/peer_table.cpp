@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/fitness/fitness_report.hpp"
+#include "cluster/health/node_health_report.hpp"
 
 namespace crema::cluster {
 
 namespace {
 
-constexpr std::chrono::milliseconds noticed_within{200};  // by all nodes, that a process has ended
+constexpr std::chrono::milliseconds noticed_within{200};  // the time within which all nodes notice that a process has exited
 
 bool is_up(const std::vector<peer_status>& peer_connections, const std::string& node) {
   return std::ranges::any_of(peer_connections, [&](const auto& l) { return l.up && l.node == node; });
@@ -31,7 +31,7 @@ void peer_table::learn(const std::string& name, const node_row& row) {
   names_[row.replica] = name;
   if (name == settings_.node || std::exchange(addresses_[name], row.address) == row.address) return;
   peer_connections_.port().set_peer(name, row.address);
-  peer_connections_.port().remove_peer(row.address);  // a node that joins knows others by their addresses only
+  peer_connections_.port().remove_peer(row.address);  // the peer is now known by name, so drop the entry that was keyed by its address
 }
 
 void peer_table::forget(const std::string& name) {
@@ -69,7 +69,7 @@ void peer_table::send_to_nodes(host_channel channel, const std::string& message)
   for (const auto& [name, address] : addresses_) peer_connections_.send(name, channel, message);
 }
 
-// The transport may know a node by its name through another shard alone.
+// Iterates over the transport's peers instead of `addresses_`, because the transport also has the nodes that this shard does not know yet.
 void peer_table::send_to_all_peers(host_channel channel, const std::string& message) {
   for (const auto& l : peer_connections_.port().state()) peer_connections_.send(l.node, channel, message);
 }
@@ -86,7 +86,8 @@ std::optional<std::uint64_t> peer_table::declaration_of(const std::string& node)
   return found == reports_.end() ? std::nullopt : std::optional(found->second.report.declaration);
 }
 
-// A relay has said that it reaches the node after this one lost it. So nothing is relayed to a node that has ended.
+// A node qualifies as a relay only if it reported a connection to the target after this node lost its own connection. So nothing is relayed
+// to a node whose process has exited.
 std::vector<std::string> peer_table::update_routes(instant now) {
   const auto all = peer_connections_.port().state();
   route_table routes;
@@ -96,7 +97,7 @@ std::vector<std::string> peer_table::update_routes(instant now) {
     const auto before = routes_.find(l.node);
     const auto age_max = std::min<std::chrono::milliseconds>(report_age_max, l.since - noticed_within);
     std::string relay;
-    for (const auto& via : all) {  // a node that joins knows it by its address only
+    for (const auto& via : all) {  // look the report up by `reported_name`, because a joining node knows peers only by address
       const auto r = reports_.find(via.reported_name);
       const bool can_relay =
           via.up && r != reports_.end() && now - r->second.at < age_max && r->second.report.reachable_peers.contains(l.node);

@@ -6,36 +6,39 @@
 
 namespace crema::cluster {
 
-// A process that starts again is elected in a later term. Its metadata may arrive before this node has reconnected to it.
+// A restarted leader is elected in a later term, so shard metadata with a higher term show that the restart is over. The metadata may
+// arrive before this node has reconnected to the leader, so the restart counts as over only if is_down() is false as well.
 void shard_availability::update() {
   const auto& metadata = shard_.replica.leader_metadata();
-  if (leaders_stop_ && metadata && metadata->term > leaders_stop_->term && !is_down()) leaders_stop_.reset();
+  if (leader_shutdown_ && metadata && metadata->term > leader_shutdown_->term && !is_down()) leader_shutdown_.reset();
   auto& status = shard_.revise();
-  status.is_restarting = leaders_stop_ && metadata && shard_.now < leaders_stop_->awaited_until;
+  status.is_restarting = leader_shutdown_ && metadata && shard_.now < leader_shutdown_->awaited_until;
   status.is_down = !status.is_restarting && is_down();
 }
 
-void shard_availability::hear_of_leader() {
+void shard_availability::on_leader_metadata() {
   if (shard_.status().is_restarting) update();
   if (shard_.status().is_down && !shard_.awaits_handover()) shard_.revise().is_down = false;
 }
 
 void shard_availability::expect_restart(std::uint64_t term) {
-  if (!leaders_stop_ || leaders_stop_->term < term) leaders_stop_ = {term, shard_.now + shard_.settings.restart_time_limit};
+  if (!leader_shutdown_ || leader_shutdown_->term < term) leader_shutdown_ = {term, shard_.now + shard_.settings.restart_time_limit};
   update();
 }
 
-// A node that has never heard from the shard gives its nodes a moment to answer.
+// Only a shard that belongs to another microservice is ever reported as down. If this node knows no voters of the shard yet, it waits a
+// second after its start before it reports that.
 bool shard_availability::is_down() const {
   constexpr std::chrono::seconds answers_within{1};
   const auto& view = shard_.view();
   if (view.placement.microservice.empty() || view.placement.admits(shard_.own_row())) return false;
-  if (view.who.voters.empty()) return shard_.now - started_at_ >= answers_within;
+  if (view.configuration.voters.empty()) return shard_.now - started_at_ >= answers_within;
   if (shard_.awaits_handover()) return true;
-  if (view.is_voter(shard_.settings.node)) return false;  // of a spare shard that is being handed over
+  // This node is itself a voter, because the shard is still moving to a newly added microservice.
+  if (view.is_voter(shard_.settings.node)) return false;
   const auto reached = shard_.ports.peer_connections.reachable();
   const auto voters = std::ranges::count_if(reached, [&](const std::string& node) { return view.is_voter(node); });
-  return 2 * voters <= std::ssize(view.who.voters) && std::ranges::count(reached, shard_.leader_name()) == 0;
+  return 2 * voters <= std::ssize(view.configuration.voters) && std::ranges::count(reached, shard_.leader_name()) == 0;
 }
 
 void shard_availability::update_readiness(bool is_forming) {
@@ -51,7 +54,8 @@ bool shard_availability::takes_requests() {
   if (view.replicas == 0) return votes;
   if (has_been_ready_) return true;
   if (shard_.own_row().claims_shard && shard_.awaits_handover()) return false;
-  // A rolling restart waits for this. So after a start it is not ready while a shard lacks its vote.
+  // A rolling restart waits for readiness before it stops the next node. So a node that has just started is not ready while the shard still
+  // lacks its vote.
   const auto placed = view.placed();
   const auto voters = std::ranges::count_if(view.nodes, [&](const auto& n) { return view.is_voter(n.first); });
   const bool is_missed = voters < std::ssize(placed) && std::ranges::count(placed, shard_.settings.node) > 0;

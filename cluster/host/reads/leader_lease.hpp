@@ -6,25 +6,28 @@ namespace crema::cluster {
 
 /// The read lease: the period in which no other node can be leader, so that the leader can serve reads locally.
 ///
-/// A leader may have been replaced without knowing, but asking a majority for each read is expensive. A node that has just heard from a
-/// leader votes for no other within Raft's timeout of ten ticks, even across a restart. That is at least 400 ms, since a delayed thread may
-/// run two ticks at once. The lease is shorter, so it tolerates clock rates that differ by more than half.
+/// A leader may have been replaced without knowing it, but asking a majority before each read is expensive. The lease avoids that. A node
+/// that has just received a message from a leader votes for no other node within Raft's election timeout of ten ticks, even if it restarts.
+/// Ten ticks last at least 400 ms, allowing for a delayed thread that runs two ticks at once. The lease lasts only 250 ms, so it stays safe
+/// even if the clock rates of two nodes differ by half.
 ///
-/// A leadership transfer lets another node lead immediately. So does an aborted one, whose message may still be in flight. Either disables
-/// the lease for the rest of the term.
+/// A leadership transfer lets another node lead immediately, without that timeout. Even an aborted transfer can do so, because its message
+/// may still be in flight. So any transfer disables the lease for the rest of the term.
 ///
-/// Pure. `now_ms` must advance while the machine is suspended.
+/// This class does no I/O and reads no clock. The caller's `now_ms` must keep advancing while the machine is suspended.
 class leader_lease {
  public:
   static constexpr std::int64_t length_ms = 250;
 
   /// Records a request to a majority to confirm the leader of `term`. A retry may use the same number.
-  void asked(std::uint64_t question, std::uint64_t term, std::int64_t now_ms) {
-    if (question != asked_.number) asked_ = {question, term, now_ms};
+  void asked(std::uint64_t request_id, std::uint64_t term, std::int64_t now_ms) {
+    if (request_id != asked_.number) asked_ = {request_id, term, now_ms};
   }
-  void answered(std::uint64_t question) {
-    if (question == asked_.number) proven_ = asked_;
+  /// Records that a majority has confirmed the request. The lease counts from the time at which the request was first sent.
+  void answered(std::uint64_t request_id) {
+    if (request_id == asked_.number) proven_ = asked_;
   }
+  /// Records that a leadership transfer has begun in `term`.
   void handed_over(std::uint64_t term) { handed_over_in_ = term; }
   /// The end of the lease in `term`; 0 if there is none.
   std::int64_t until_ms(std::uint64_t term) const {
@@ -32,11 +35,11 @@ class leader_lease {
   }
 
  private:
-  struct question {
+  struct confirmation {
     std::uint64_t number = 0, term = 0;
     std::int64_t at_ms = 0;
   };
-  question asked_, proven_;
+  confirmation asked_, proven_;
   std::uint64_t handed_over_in_ = 0;
 };
 

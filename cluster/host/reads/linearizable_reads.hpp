@@ -4,7 +4,7 @@
 // A replica may lag, and a leader may have been replaced without knowing. So a majority confirms the index that a read must see (Raft's
 // ReadIndex), and the read proceeds once that index is applied locally. The request layer repeats a lost request.
 //
-// Threads: one at a time. `now` is steady.
+// linearizable_reads is not thread-safe, and shared_reads wraps it in a mutex. All times are from a steady clock.
 #pragma once
 
 #include <algorithm>
@@ -23,41 +23,45 @@
 
 namespace crema::cluster {
 
-/// Gets nullopt if the read may proceed, else why the state may be stale. Must not block or throw: it may run on the transport thread.
+/// Called with nullopt if the read may proceed, or else with a rejection that explains why the local state may be stale. It must not block
+/// or throw, because it may run on the transport thread.
 using read_handler = std::function<void(std::optional<rejection>)>;
 
-/// Requests a read index from the leader. The response goes to answer() with this number, but not before the function has returned.
-using read_index_asker = std::function<actors::request_handle(std::uint64_t number)>;
+/// Requests a read index from the leader. The response must be passed to answer() with the same number, but only after this function has
+/// returned.
+using read_index_requester = std::function<actors::request_handle(std::uint64_t number)>;
 
 class linearizable_reads {
  public:
   using time = std::chrono::steady_clock::time_point;
 
-  /// `seed`: random, so that Raft's answer to a question from before a restart matches nothing.
-  linearizable_reads(std::uint64_t seed, read_index_asker ask) : ask_(std::move(ask)), number_(seed) {}
+  /// `seed` is the random start of the request numbers. A late response to a request from before a restart then matches no current request.
+  linearizable_reads(std::uint64_t seed, read_index_requester ask) : ask_(std::move(ask)), number_(seed) {}
 
-  void add(read_handler go, time now) { new_.push_back({std::move(go), now}); }
+  void add(read_handler resume, time now) { new_.push_back({std::move(resume), now}); }
 
-  /// `applied`: the local applied index.
+  /// Resumes the reads whose read index is applied, rejects the reads that have waited too long, and requests a read index for new reads.
+  /// `applied` is the local applied index.
   void advance(std::uint64_t applied, time now) {
     std::erase_if(known_, [&](known& k) {
       if (k.index > applied) {
-        expire_overdue(k.reads, now, "This node's replica is behind the leader, so its data is stale.");
+        expire_overdue(k.reads, now, "This node's replica is behind the leader, so its data is stale. Try again, or use another node.");
         return k.reads.empty();
       }
-      for (auto& r : k.reads) r.go(std::nullopt);
+      for (auto& r : k.reads) r.resume(std::nullopt);
       return true;
     });
     expire_overdue(new_, now);
     expire_overdue(asked_, now);
-    if (!asked_.empty()) return;  // newer reads are for the next question
+    if (!asked_.empty()) return;  // only one request is in flight, so newer reads wait for the next request
     asked_ = std::exchange(new_, {});
-    question_ = asked_.empty() ? actors::request_handle() : ask_(++number_);
+    request_handle_ = asked_.empty() ? actors::request_handle() : ask_(++number_);
   }
   void answer(std::uint64_t number, std::uint64_t index) {
     if (number == number_ && !asked_.empty()) known_.push_back({index, std::exchange(asked_, {})});
   }
-  /// Call it for as long as a leader is expected back. No read expires until that leader has had a moment to answer.
+  /// Call it repeatedly while a leader is expected to restart. It extends the deadlines, so that no read expires before the restarted
+  /// leader has had time to answer.
   void postpone_expiry(time now) {
     for (auto* const some : {&new_, &asked_})
       for (auto& r : *some) r.since = std::max(r.since, now - wait_max + actors::answer_after_restart_within);
@@ -67,9 +71,10 @@ class linearizable_reads {
  private:
   static constexpr std::chrono::milliseconds wait_max{3000};
   struct read {
-    read_handler go;
+    read_handler resume;
     time since;
   };
+  /// Reads whose read index is known, and that wait until the local replica has applied it.
   struct known {
     std::uint64_t index = 0;
     std::vector<read> reads;
@@ -78,31 +83,32 @@ class linearizable_reads {
                              const char* why = "A majority of the nodes cannot be reached, so this node's data may be stale.") {
     std::erase_if(some, [&](read& r) {
       if (now - r.since < wait_max) return false;
-      r.go(rejection::overloaded(why));
+      r.resume(rejection::overloaded(why));
       return true;
     });
   }
 
-  read_index_asker ask_;
+  read_index_requester ask_;
   std::vector<read> new_, asked_;
   std::vector<known> known_;
   std::uint64_t number_;
-  actors::request_handle question_;  // for `asked_`
+  actors::request_handle request_handle_;  // the request in flight, for the reads in `asked_`
 };
 
-/// Thread-safe linearizable_reads, so that reads need not wait for the replica's thread. The thread with the reads sends the request, and
-/// the thread that receives the response resumes them. No handler runs under the lock.
+/// A thread-safe wrapper of linearizable_reads, so that reads need not wait for the replica's thread. The thread that submits the reads
+/// sends the request, and the thread that receives the response resumes them. No read handler runs while the mutex is held.
 class shared_reads {
  public:
-  /// `ask` is called under the lock.
-  shared_reads(std::uint64_t seed, read_index_asker ask) : reads_(seed, std::move(ask)) {}
+  /// `ask` is called while the mutex is held.
+  shared_reads(std::uint64_t seed, read_index_requester ask) : reads_(seed, std::move(ask)) {}
 
   /// Adds a read to the batch that the next close() ends.
-  void gather(read_handler go) {
+  void gather(read_handler resume) {
     const lock_guard lock(mutex_);
-    gathered_.push_back(std::move(go));
+    gathered_.push_back(std::move(resume));
   }
-  /// Ends the batch; its reads share one request. `now_ms`: on the clock of current_at_ms().
+  /// Ends the current batch of reads, which then share one request for a read index. `now_ms` is the current time, on the clock that
+  /// current_at_ms() reports.
   void close(linearizable_reads::time now, std::int64_t now_ms) {
     const lock_guard lock(mutex_);
     if (gathered_.empty()) return;
@@ -121,7 +127,8 @@ class shared_reads {
     const lock_guard lock(mutex_);
     reads_.postpone_expiry(now);
   }
-  /// `applied`: the applied index, or nullopt if unchanged.
+  /// Resumes the reads that may proceed, rejects overdue reads, and requests a read index for new reads. `applied` is the local applied
+  /// index, or nullopt if it has not changed.
   void advance(linearizable_reads::time now, std::optional<std::uint64_t> applied = {}) {
     unique_lock lock(mutex_);
     applied_ = applied.value_or(applied_);
@@ -129,10 +136,11 @@ class shared_reads {
     const auto ended = std::exchange(ended_, {});
     lock.unlock();
     for (const auto& [all, why] : ended)
-      for (const auto& go : all) go(why);
+      for (const auto& resume : all) resume(why);
   }
 
-  /// Before an empty state takes the place of the present one.
+  /// Resets the applied index, and the time at which the state was last known to be current. Call it before the replica's state is replaced
+  /// by an empty state.
   void forget_state() {
     const lock_guard lock(mutex_);
     applied_ = 0;

@@ -13,11 +13,13 @@ namespace crema::cluster {
 
 /// What a shard's state machine shares with readers, so that they need not wait for its next step (ADR 138). Thread-safe.
 struct read_access {
-  /// `has_partners`: there are other shards, which must confirm that this one is current.
-  read_access(std::uint64_t seed, read_index_asker ask, bool has_partners = false)
+  /// `has_partners` tells whether the system has other shards. If so, reads wait until those shards have confirmed that this shard's disk
+  /// was not reverted to an older state; see unconfirmed_reads.
+  read_access(std::uint64_t seed, read_index_requester ask, bool has_partners = false)
       : reads(seed, std::move(ask)), unconfirmed(!has_partners) {}
 
-  /// Whether this node may answer a read without asking anybody. A lease that is used is renewed.
+  /// Returns true if this node holds the leader's lease, and may therefore serve a read without contacting other nodes. Using the lease
+  /// also requests its renewal.
   bool use_lease(std::int64_t now_ms) noexcept {
     if (now_ms >= lease_until_ms) return false;
     is_lease_wanted = true;
@@ -27,16 +29,21 @@ struct read_access {
   shared_state state;
   shared_reads reads;
   unconfirmed_reads unconfirmed;
-  /// False: `state` is not to be read, as the shard's replicas are on other nodes, or this one is being copied anew.
+  /// Whether `state` may be read. False if the shard's replicas are on other nodes, or if the local replica is being replaced by a copy.
   std::atomic<bool> has_replica{true};
-  std::atomic<std::uint64_t> reported_next_sequence{1};  ///< of the journal, for a node without a replica
-  std::atomic<std::uint64_t> readable_up_to{0};          ///< no reader of a leader's state has seen an entry behind it
-  std::atomic<std::uint64_t> question_for_raft{0};       ///< that this node, as the leader, has put to itself; 0: there is none
-  std::atomic<bool> is_advancing{false};                 ///< the machine is about to look at that question, and need not be woken for it
+  /// The journal's next sequence as the leader last reported it. A node without a replica uses this value.
+  std::atomic<std::uint64_t> reported_next_sequence{1};
+  /// An upper bound on the log index that any reader of the leader's state has seen. It is raised just before an entry is applied.
+  std::atomic<std::uint64_t> readable_up_to{0};
+  /// The number of a read index request that this node, as the leader, has yet to pass to Raft, or 0 if there is no such request.
+  std::atomic<std::uint64_t> pending_read_request{0};
+  /// Whether shard_machine is about to check `pending_read_request`, so that it need not be woken.
+  std::atomic<bool> is_advancing{false};
   std::atomic<std::int64_t> lease_until_ms{0};
+  /// Set by readers to request a round trip to a majority. It renews the leader's lease, or measures how far the local state lags.
   std::atomic<bool> is_lease_wanted{false}, is_age_wanted{false};
-  state_listeners subscribers;                 ///< are woken when the state advances
-  std::atomic<bool> are_events_polled{false};  ///< since the last announcement
+  state_listeners subscribers;                 ///< the listeners that are woken when the state advances
+  std::atomic<bool> are_events_polled{false};  ///< whether a client has polled for events since this node last reported that to the leader
 };
 
 }  // namespace crema::cluster

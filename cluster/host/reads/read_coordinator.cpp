@@ -18,24 +18,27 @@ bool read_coordinator::advance() {
   readers.reads.advance(shard_.now, readable);
   readers.is_advancing = false;
   readers.unconfirmed.advance(shard_.now);
-  const auto question = readers.question_for_raft.exchange(0);
-  if (question == 0 || shard_.raft().as != role::leader) return false;  // the request goes on to the next leader
-  lease_.asked(question, shard_.raft().term, to_ms(shard_.now));
-  // A new leader takes no question before it has committed in its term. The next step tries again, unless there is a later question.
-  if (auto none = std::uint64_t{0}; !replica->agreement().read_index(question))
-    readers.question_for_raft.compare_exchange_strong(none, question);
+  const auto request_id = readers.pending_read_request.exchange(0);
+  // If this node is no longer the leader, drop the request here. The request layer resends it to the next leader.
+  if (request_id == 0 || shard_.raft().current_role != role::leader) return false;
+  lease_.asked(request_id, shard_.raft().term, to_ms(shard_.now));
+  // A new leader accepts no read index request until it has committed an entry in its term. In that case, put the request back for the next
+  // step, unless a newer request has arrived.
+  if (auto none = std::uint64_t{0}; !replica->raft().read_index(request_id))
+    readers.pending_read_request.compare_exchange_strong(none, request_id);
   return true;
 }
 
 void read_coordinator::answer(const read_state& s) {
-  assert_that(shard_.raft().as != role::leader || s.index <= shard_.raft().committed, "a leader's read index is committed");
+  assert_that(shard_.raft().current_role != role::leader || s.index <= shard_.raft().committed, "a leader's read index is committed");
   lease_.answered(s.read);
   shard_.readers.reads.answer(s.read, s.index);
 }
 
 void read_coordinator::receive(const actors::responder<read_index_response>& respond) {
   const auto reply = [this, respond](const std::optional<rejection>& why) {
-    if (why || !shard_.replica->is_ready_to_lead()) return respond.decline();  // a replica that has begun anew meanwhile would tell index 0
+    // Check the leadership again. If the replica's data were discarded in the meantime, the response would wrongly be index 0.
+    if (why || !shard_.replica->is_ready_to_lead()) return respond.decline();
     if (const auto& node = *respond.origin().node; !shard_.view().is_voter(node)) metadata_.send_to(node);
     respond({shard_.replica->applied()});
   };
@@ -46,16 +49,16 @@ void read_coordinator::receive(const actors::responder<read_index_response>& res
   reply(std::nullopt);
 }
 
-void read_coordinator::ask_majority(read_handler go) {
-  shard_.readers.reads.gather([this, go = std::move(go)](const std::optional<rejection>& why) {
-    shard_.ports.post(input::quorum_reply{go, why});
+void read_coordinator::ask_majority(read_handler resume) {
+  shard_.readers.reads.gather([this, resume = std::move(resume)](const std::optional<rejection>& why) {
+    shard_.ports.post(input::quorum_reply{resume, why});
   });
 }
 
 void read_coordinator::check_leadership(input::leadership_check q) {
   ask_majority([this, q = std::move(q)](const std::optional<rejection>& why) {
     const auto raft = shard_.raft();
-    const bool leads = raft.as == role::leader && raft.term == q.term;
+    const bool leads = raft.current_role == role::leader && raft.term == q.term;
     q.done(leads && why ? std::nullopt : std::optional(leads));
   });
 }

@@ -1,4 +1,5 @@
-// The state machine's part in linearizable reads: it asks Raft or the leader for read indexes, answers other nodes, and keeps the lease.
+// The part of shard_machine that serves linearizable reads. It requests read indexes from Raft or from the leader, answers the requests of
+// other nodes, and maintains the leader's lease.
 #pragma once
 
 #include <cstdint>
@@ -13,26 +14,29 @@ class read_coordinator {
  public:
   read_coordinator(const shard_context& shard, metadata_publisher& metadata) : shard_(shard), metadata_(metadata) {}
 
-  /// Call it in each step. It resumes the reads that the state allows, and asks for the others. Returns true if it has asked Raft.
+  /// Resumes the reads for which the state is recent enough, and requests a read index for the new reads. Call it in each step. Returns
+  /// true if it has passed a request to Raft.
   bool advance();
-  /// Raft has found a read index.
+  /// Handles a read index that Raft has confirmed.
   void answer(const read_state& s);
-  /// Another node asks for a read index.
+  /// Handles another node's request for a read index.
   void receive(const actors::responder<read_index_response>& respond);
-  /// Calls `go` in a later step, once a majority has confirmed the leader.
-  void ask_majority(read_handler go);
-  /// Answers in a later step.
+  /// Calls `resume` in a later step, once a majority has confirmed the leader.
+  void ask_majority(read_handler resume);
+  /// Asks a majority whether this node still leads in the given term. Calls `q.done` in a later step.
   void check_leadership(input::leadership_check q);
-  /// Asks a majority although no read waits, if `is_wanted` is set. That renews the lease, and the known age of the state.
+  /// If `is_wanted` is set, clears it and asks a majority for a read index, even though no read is waiting. The response renews the
+  /// leader's lease, and shows how far the local state lags.
   void refresh_if(std::atomic<bool>& is_wanted);
 
-  /// Call it in each tick. A follower asks for a read index until it gets one, which only a confirmed leader gives. So it knows that the
-  /// shard is current, and need not wait for the other shards after a failover.
+  /// Lets a follower find out that the shard's data were not reverted to an older state. Call it at each tick. It requests a read index
+  /// until one arrives, because a leader gives one out only after the other shards have confirmed its data. If the follower later becomes
+  /// the leader, it need not wait for that confirmation again.
   void seek_confirmation();
 
-  /// As in leader_lease.
+  /// The end of the lease in `term`; see leader_lease::until_ms().
   std::int64_t lease_until_ms(std::uint64_t term) const { return lease_.until_ms(term); }
-  /// Call it before another node is allowed to lead.
+  /// Ends the lease for the rest of `term`. Call it before another node is allowed to lead.
   void give_up_lease(std::uint64_t term);
 
  private:

@@ -20,7 +20,7 @@ class held_snapshot final : public storage::snapshot {
   }
 
  private:
-  const std::shared_lock<std::shared_mutex> lock_;  // released after the snapshot
+  const std::shared_lock<std::shared_mutex> lock_;  // declared first, so that it is released after the snapshot
   const std::unique_ptr<storage::snapshot> of_;
 };
 

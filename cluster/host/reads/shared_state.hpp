@@ -12,28 +12,28 @@
 
 namespace crema::cluster {
 
-/// Each reader holds a lock for as long as its snapshot lives; replacing() waits for that. A backup, which takes
-/// long, is stopped instead.
+/// Each reader holds a shared lock for the lifetime of its snapshot, and replacing() waits until all readers have finished. A backup would
+/// take too long to wait for, so replacing() cancels it instead.
 class shared_state final : public storage::store {
  public:
   /// Call before the first read. `now` returns the current store.
   void follow(std::function<storage::store&()> now) { now_ = std::move(now); }
-  /// For one thread.
+  /// Excludes all readers until the returned lock is released, so that the caller can replace the store. Only one thread may call this.
   std::unique_lock<std::shared_mutex> replacing();
 
   std::unique_ptr<storage::snapshot> read() const override;
-  std::unique_ptr<storage::transaction> write() override { return now_().write(); }
+  std::unique_ptr<storage::write_transaction> write() override { return now_().write(); }
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override {
     until_replaced(stop, [&](const std::stop_token& any) { now_().copy_to(directory, any); });
   }
   storage::store_usage usage() const override { return locked()->usage(); }
   storage::shortage current_shortage() const noexcept override { return locked()->current_shortage(); }
   void reclaim_space() noexcept override { locked()->reclaim_space(); }
-  storage::scrubbed scrub(storage::scrub_position& from, std::uint64_t bytes) const override { return locked()->scrub(from, bytes); }
+  storage::scrub_result scrub(storage::scrub_position& from, std::uint64_t bytes) const override { return locked()->scrub(from, bytes); }
   void trim() noexcept override { locked()->trim(); }
 
  private:
-  // The present store, which is not replaced before the end of the expression.
+  // The current store, with a shared lock that keeps the store from being replaced until the end of the calling expression.
   struct locked_store {
     std::shared_lock<std::shared_mutex> lock;
     storage::store* present;
@@ -51,7 +51,7 @@ class shared_state final : public storage::store {
   }
 
   std::function<storage::store&()> now_;
-  std::stop_source replaced_;  // by a newer state
+  std::stop_source replaced_;  // cancels a running copy when the state is about to be replaced
   mutable std::shared_mutex mutex_;
 };
 

@@ -1,7 +1,8 @@
-// Holds back the reads of a shard until the shard has shown that it is current (recovery/protocol/partner_shards.hpp). Raft cannot tell
-// that: a majority whose disks were all reverted agrees with itself.
+// Delays the reads of a shard until the other shards have confirmed that its data are current (recovery/protocol/partner_shards.hpp). Raft
+// alone cannot detect outdated data: if the disks of a majority were all reverted to an older state, those replicas still agree with each
+// other.
 //
-// Thread-safe. No handler runs under the lock.
+// Thread-safe. No read handler runs while the mutex is held.
 #pragma once
 
 #include <atomic>
@@ -21,18 +22,19 @@ class unconfirmed_reads {
   explicit unconfirmed_reads(bool is_confirmed) : is_confirmed_(is_confirmed) {}
 
   bool is_confirmed() const noexcept { return is_confirmed_; }
-  /// It holds until the process ends. The waiting reads go on with the next advance().
+  /// Records that the other shards have confirmed this shard's data as current. This holds until the process ends. The next advance()
+  /// resumes the waiting reads.
   void confirm() noexcept { is_confirmed_ = true; }
 
-  /// Calls `go` at once if the shard is confirmed.
-  void add(read_handler go, time now) {
+  /// Calls `resume` at once if the shard's data are confirmed as current. Otherwise the read waits, for at most `wait_max`.
+  void add(read_handler resume, time now) {
     unique_lock lock(mutex_);
-    if (!is_confirmed_) return waiting_.push_back({std::move(go), now});
+    if (!is_confirmed_) return waiting_.push_back({std::move(resume), now});
     lock.unlock();
-    go(std::nullopt);
+    resume(std::nullopt);
   }
 
-  /// Resumes the reads if the shard is confirmed, and otherwise rejects those that are overdue.
+  /// Resumes the waiting reads if the shard's data are confirmed as current, and otherwise rejects the reads that are overdue.
   void advance(time now) {
     unique_lock lock(mutex_);
     const bool may_read = is_confirmed_;
@@ -40,13 +42,16 @@ class unconfirmed_reads {
     for (auto& r : std::exchange(waiting_, {})) (may_read || now - r.since >= wait_max ? ended : waiting_).push_back(std::move(r));
     lock.unlock();
     for (const auto& r : ended)
-      r.go(may_read ? std::nullopt
-                    : std::optional(rejection::overloaded("The other shards have not yet confirmed that these data are current.")));
+      r.resume(
+          may_read
+              ? std::nullopt
+              : std::optional(rejection::overloaded(
+                    "The other shards have not yet confirmed that this shard's data is current, so it cannot be read yet; try again.")));
   }
 
  private:
   struct read {
-    read_handler go;
+    read_handler resume;
     time since;
   };
 

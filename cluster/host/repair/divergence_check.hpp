@@ -1,4 +1,5 @@
-// Runs the comparison of a shard's replicas (state_comparison.hpp), and marks those as damaged that differ from the majority.
+// Runs the comparison of a shard's replicas (state_comparison.hpp), and marks each replica that differs from the majority as damaged. Part
+// of shard_machine.
 #pragma once
 
 #include <string_view>
@@ -12,9 +13,11 @@ class divergence_check {
  public:
   divergence_check(shard_context& shard, state_comparison& comparison) : shard_(shard), comparison_(comparison) {}
 
-  /// The state has these changes, and no later ones. Hashes a piece if they ask for that.
+  /// Call it right after `changes` were applied to the state, before any later entry. If the changes request a digest, it hashes the
+  /// requested chunk of the state.
   void on_applied(std::string_view changes);
-  /// Call it periodically. A node that `leads` compares the reported digests, and asks for the next piece.
+  /// If this node `leads`, compares the digests that the replicas have reported, and requests the digest of the next chunk. Call it
+  /// periodically.
   void compare(bool leads);
 
  private:

@@ -16,18 +16,19 @@ using storage::table;
 
 constexpr std::string_view piece_key = "piece";
 
-// What a replica keeps about itself (replica.hpp, storage::state_position).
+// Whether the row describes the local replica and is not replicated (see replica.hpp and storage::state_position). Such rows differ between
+// replicas, so the digest leaves them out.
 bool is_own(table t, std::string_view key) noexcept { return t == table::applied && (key == "place" || key == "replica.identity"); }
 
 std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept { return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed); }
 
 }  // namespace
 
-void layout(auto& io, is<state_chunk> auto& piece) { io(piece.number, piece.begin.where, piece.begin.key); }
+void layout(auto& io, is<state_chunk> auto& chunk) { io(chunk.number, chunk.begin.where, chunk.begin.key); }
 
-std::string put_state_chunk(const state_chunk& piece) {
+std::string put_state_chunk(const state_chunk& chunk) {
   std::string changes;
-  storage::append_change(changes, {table::applied, piece_key, encode(piece)});
+  storage::append_change(changes, {table::applied, piece_key, encode(chunk)});
   return changes;
 }
 
@@ -42,60 +43,62 @@ state_chunk read_state_chunk(const storage::snapshot& state) {
   return row ? decode<state_chunk>(*row) : state_chunk{1, {}};
 }
 
-hashed_chunk hash_chunk(const storage::snapshot& state, const state_chunk& piece, std::uint64_t bytes) {
+hashed_chunk hash_chunk(const storage::snapshot& state, const state_chunk& chunk, std::uint64_t bytes) {
   std::uint64_t digest = 0, seen = 0;
-  for (auto t = static_cast<std::size_t>(piece.begin.where); t < storage::table_count; ++t) {
+  for (auto t = static_cast<std::size_t>(chunk.begin.where); t < storage::table_count; ++t) {
     const auto where = static_cast<table>(t);
     const auto at = state.open(where);
-    for (bool there = at->seek(seen == 0 && where == piece.begin.where ? piece.begin.key : std::string()); there; there = at->next()) {
-      if (seen >= bytes) return {{piece.number, digest}, {piece.number + 1, {where, std::string(at->key())}}};
+    for (bool there = at->seek(seen == 0 && where == chunk.begin.where ? chunk.begin.key : std::string()); there; there = at->next()) {
+      if (seen >= bytes) return {{chunk.number, digest}, {chunk.number + 1, {where, std::string(at->key())}}};
       if (is_own(where, at->key())) continue;
       digest = hash(at->value(), hash(at->key(), digest + t));
       seen += at->key().size() + at->value().size();
     }
   }
-  return {{piece.number, digest}, {piece.number + 1, {}}};
+  return {{chunk.number, digest}, {chunk.number + 1, {}}};
 }
 
-digest_verdict compare_digests(const std::map<std::string, std::uint64_t>& digests, std::size_t voters) {
+digest_comparison compare_digests(const std::map<std::string, std::uint64_t>& digests, std::size_t voters) {
   std::map<std::uint64_t, std::size_t> counts;
   for (const auto& [node, digest] : digests) ++counts[digest];
   const auto commonest = std::ranges::max_element(counts, {}, [](const auto& c) { return c.second; });
   if (commonest == counts.end() || commonest->second <= voters / 2) {
-    if (counts.size() <= 1) return {digest_verdict::kind::incomplete};
+    if (counts.size() <= 1) return {digest_comparison::kind::incomplete};
     const auto missing = voters - std::min(voters, digests.size());
-    return {commonest->second + missing > voters / 2 ? digest_verdict::kind::disputed : digest_verdict::kind::diverged};
+    return {commonest->second + missing > voters / 2 ? digest_comparison::kind::disputed : digest_comparison::kind::diverged};
   }
-  digest_verdict verdict;
+  digest_comparison comparison;
   for (const auto& [node, digest] : digests)
-    if (digest != commonest->first) verdict.odd.insert(node);
-  return verdict;
+    if (digest != commonest->first) comparison.outliers.insert(node);
+  return comparison;
 }
 
 bool state_comparison::hash(const storage::snapshot& state) {
   constexpr std::uint64_t bytes = 512U << 10U;  // hashed in 1 to 3 ms
-  const auto piece = read_state_chunk(state);
+  const auto chunk = read_state_chunk(state);
   try {
-    hashed_ = hash_chunk(state, piece, bytes);
+    hashed_ = hash_chunk(state, chunk, bytes);
     return true;
   } catch (const storage::storage_error& e) {
-    telemetry::log(telemetry::level::error, "a part of this node's data cannot be read", {{"error", e.what()}});
+    telemetry::log(telemetry::level::error, "a part of this node's data cannot be read; check the node's disk", {{"error", e.what()}});
     forget();
     return e.code() != storage::storage_errc::corrupt;
   }
 }
 
-bool state_comparison::take_turn(std::chrono::steady_clock::time_point now, std::uint64_t shards_led) {
+bool state_comparison::begin_round(std::chrono::steady_clock::time_point now, std::uint64_t shards_led) {
   if (now < compares_at_) return false;
-  compares_at_ = now + std::chrono::seconds(2 * shards_led);  // the same bytes per second for each node
+  compares_at_ = now + std::chrono::seconds(2 * shards_led);  // a node hashes at the same rate, however many shards it leads
   return true;
 }
 
-state_chunk state_comparison::next_chunk(const storage::snapshot& state, const digest_verdict& last) {
+state_chunk state_comparison::next_chunk(const storage::snapshot& state, const digest_comparison& last) {
   const auto present = read_state_chunk(state);
-  const bool differs = !last.odd.empty() || last.is == digest_verdict::kind::disputed || last.is == digest_verdict::kind::diverged;
+  const bool differs =
+      !last.outliers.empty() || last.is == digest_comparison::kind::disputed || last.is == digest_comparison::kind::diverged;
   auto next = hashed_.digest.number == 0 || differs ? present : hashed_.next;
-  next.number = asked_ = std::max(present.number, asked_) + 1;  // never twice: digests of one number are of one moment
+  // A number is never reused, so that all digests with the same number describe the state at the same log index.
+  next.number = asked_ = std::max(present.number, asked_) + 1;
   return next;
 }
 

@@ -1,10 +1,11 @@
-// Delays and batches the notices of a busy leader.
+// Delays and batches the commit notices and the shard metadata that a busy leader sends. raft_link and metadata_publisher use it.
 //
-// Raft notifies followers of each commit at once; nodes that watch the shard receive its metadata. Each message costs both
-// ends a wake-up and a write. A large entry indicates that the next one will follow soon. So its commit notice is sent with the next entry,
-// and metadata are sent less often. Small entries cause no delay. Heartbeats make up for lost notices.
+// Raft notifies the followers of each commit at once, and nodes that watch the shard receive its metadata after each commit. Each of these
+// messages costs a wake-up and a write at both ends. A large entry indicates a busy shard, in which the next entry will follow soon. So the
+// commit notice of a large entry is sent together with the next entry, and metadata are sent less often. Small entries cause no delay. If a
+// notice is lost, the next heartbeat carries the commit index.
 //
-// Pure. `now` is steady.
+// This class does no I/O. All times are from a steady clock.
 #pragma once
 
 #include <algorithm>
@@ -24,14 +25,17 @@ class leader_pacing {
     friend bool operator==(const notice&, const notice&) = default;
   };
 
-  /// Shards commit together, so each one's entry counts as large from its share on. That of a single command does not.
+  /// An entry above a size threshold marks the shard as busy. A node's load is spread over the `shards_led` shards that it leads, so their
+  /// entries are smaller, and the threshold is divided by that number. It always stays above the size of a single command's entry.
   explicit leader_pacing(std::size_t shards_led = 1) : large_bytes_(std::max(large_entry_bytes / shards_led, large_entry_bytes / 4)) {}
 
-  /// An entry has reached the state. What Raft sends from now until end_round() follows from its commit.
+  /// Call it when an entry was applied to the state. The messages that Raft sends from now until end_round() result from that entry's
+  /// commit.
   void applied(std::size_t entry_bytes, bool leads) { holds_ = is_busy_ = leads && entry_bytes >= large_bytes_; }
   void end_round() { holds_ = false; }
 
-  /// Whether a Raft message may be passed to hold(). Any other message is sent at once, after the held ones.
+  /// Whether a Raft message of this size may be delayed with hold(). If not, the caller must first send the delayed messages, and then this
+  /// message.
   bool may_hold(std::size_t payload_bytes) const { return holds_ && payload_bytes <= notice_bytes_max; }
   void hold(notice n, time now) {
     if (held_.empty()) due_at_ = now + notices_wait_max;
@@ -50,9 +54,9 @@ class leader_pacing {
     metadata_sent_at_ = now;
     return true;
   }
-  /// When to claim metadata that were refused as too early; time::max() if there are none.
+  /// When to call claim_metadata_send() again after it returned false because it was too early; time::max() if no metadata are pending.
   time metadata_due_at() const { return metadata_due_at_; }
-  /// Nobody waits for them.
+  /// Cancels the pending metadata, because no node is watching the shard.
   void drop_metadata() { metadata_due_at_ = time::max(); }
 
  private:
@@ -60,8 +64,8 @@ class leader_pacing {
   static constexpr std::chrono::milliseconds notices_wait_max{5}, metadata_interval{20}, busy_metadata_interval{80};
 
   std::size_t large_bytes_;
-  bool is_busy_ = false;  // this one leads, and its last entry was large
-  bool holds_ = false;    // and was committed in this round
+  bool is_busy_ = false;  // whether this node leads, and its last entry was large
+  bool holds_ = false;    // whether a large entry was committed since the last end_round(), so that commit notices are delayed
   std::vector<notice> held_;
   time due_at_, metadata_sent_at_, metadata_due_at_ = time::max();
   std::uint64_t metadata_sent_for_ = 0;

@@ -1,13 +1,15 @@
-// An idle shard sends no heartbeats of its own, and takes a step only with those of its node (docs/adr/0151).
+// Lets an idle shard stop sending Raft heartbeats, so that many idle shards cost little. Such a shard is quiescent: it relies on the
+// heartbeat of its node, and takes a step only at the interval of that heartbeat (docs/adr/0151). Part of shard_machine.
 //
-// A node's heartbeat names the term and the last index of each replica that is idle there (fitness_report). To a follower, that of its
-// leader counts as a Raft heartbeat. A leader sends none while those of all members come. If one is missing, Raft's own timers go on.
+// A node heartbeat (node_health_report) lists the term and the last index of each idle replica on the node. A follower treats the node
+// heartbeat of its leader as a Raft heartbeat. A leader sends no Raft heartbeats as long as node heartbeats arrive from all members. If a
+// node heartbeat is missing, Raft's own timers resume.
 //
-// Raft's heartbeats go only to members, but those of a node go to all nodes. So one counts only for a replica that has applied everything
-// that the sender has, and thereby every change of the members. Any other replica hears from its leader through Raft or not at all, just as
-// in a busy shard. A leader is idle only while the members are those of the placement.
+// Raft heartbeats go only to members, but node heartbeats go to all nodes, including nodes that were removed from the shard. So a replica
+// accepts a node heartbeat only if it has applied every entry that the sender has, and thus every membership change. Any other replica
+// depends on Raft's messages alone, just as in a busy shard. A leader counts as idle only while the members match the placement.
 //
-// A node's heartbeat commits nothing and grants no lease. So it can only delay an election.
+// A node heartbeat commits nothing and grants no lease. At worst, it delays an election.
 #pragma once
 
 #include <cstdint>
@@ -21,12 +23,13 @@ class quiescence {
  public:
   quiescence(shard_context& shard, const transfer_coordinator& transfers) : shard_(shard), transfers_(transfers) {}
 
-  /// Lets the nodes' heartbeats stand in for these ticks, if they can. Call it before the step's inputs, which may reset Raft's timer.
+  /// Advances Raft's time by `ticks` without sending Raft heartbeats, if the shard is idle and the heartbeats between the nodes can replace
+  /// them. Call it before handling any input, because an input may reset Raft's election timer.
   void pass_ticks(std::uint32_t ticks) { is_quiescent_ = skip_ticks(ticks); }
-  /// False: Raft must take the last tick itself.
+  /// Whether the last pass_ticks() has covered all ticks. If not, the caller must run the last tick as a normal Raft tick.
   bool is_quiescent() const noexcept { return is_quiescent_; }
-  /// Tells the node what its heartbeat is to say of this replica. Call it in each step.
-  void update_signs();
+  /// Updates whether this replica is idle, and at which log index, for the node's next heartbeat. Call it in each step.
+  void update_flags();
   /// Whether Raft needs no tick before the node's next heartbeat.
   bool may_sleep() const;
 
@@ -39,8 +42,8 @@ class quiescence {
   shard_context& shard_;
   const transfer_coordinator& transfers_;
   bool is_quiescent_ = false;
-  bool has_placed_members_ = false;     // as of …
-  std::uint64_t checked_revision_ = 0;  // … this revision of the status
+  bool has_placed_members_ = false;     // whether the Raft members are exactly the nodes that should have a replica
+  std::uint64_t checked_revision_ = 0;  // the status revision for which `has_placed_members_` was computed
 };
 
 }  // namespace crema::cluster

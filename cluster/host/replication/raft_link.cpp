@@ -32,7 +32,7 @@ void raft_link::send_notices() {
 envelope raft_link::open(const std::string& node, std::string_view message) {
   auto e = decode<envelope>(message);
   shard_.peers.learn(node, e.from);
-  shard_.members.hear(e.from.replica, shard_.now);
+  shard_.members.record_contact(e.from.replica, shard_.now);
   return e;
 }
 
@@ -42,14 +42,15 @@ void raft_link::receive_offer(const std::string& node, std::string_view message,
   const auto e = open(node, message);
   // Actors that are stopping still write to the current state. The leader will offer the snapshot again.
   if (has_actors) return;
-  // The received state replaces the current one at once, before another arrives, and with all readers excluded.
+  // Install the received state right away, before another snapshot can overwrite its file. All readers are excluded meanwhile.
   const auto alone = shard_.readers.state.replacing();
   shard_.replica->receive(e.payload, shard_.settings.replica.directory / "incoming", e.snapshot);
   shard_.replica->advance();
 }
 
 void raft_link::keep_snapshot(const std::filesystem::path& file) const {
-  // After a change of the leader, a second snapshot can replace the first before that is taken. The first report then takes the second.
+  // After a change of leader, a second snapshot can overwrite the first file before it was moved. The first notification then moves the
+  // second snapshot, and the second notification finds no file.
   if (!std::filesystem::exists(file)) return;
   const auto incoming = shard_.settings.replica.directory / "incoming";
   storage::make_private_directories(incoming);

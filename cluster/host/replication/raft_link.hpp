@@ -1,4 +1,4 @@
-// Carries Raft's messages and snapshots between the local replica and the other nodes.
+// Carries Raft's messages and snapshots between the local replica and the other nodes. Part of shard_machine.
 #pragma once
 
 #include <cstdint>
@@ -15,22 +15,22 @@ class raft_link {
  public:
   raft_link(shard_context& shard, leader_pacing& pacing) : shard_(shard), pacing_(pacing) {}
 
-  /// A busy leader holds small messages back (leader_pacing).
+  /// Sends a Raft message, or starts the transfer of the snapshot that it offers. A busy leader delays small messages; see leader_pacing.
   void send(const outgoing& o);
-  /// Call it after the replica has advanced. It sends the held messages if they are due.
+  /// Sends the delayed messages if they are due. Call it after the replica has advanced.
   void end_round() {
     pacing_.end_round();
     if (shard_.now >= pacing_.notices_due_at()) send_notices();
   }
   /// The number of calls of send() so far.
   std::uint64_t sent() const noexcept { return sent_; }
-  /// Throws decode_error.
+  /// Passes a Raft message from another node to the replica. Throws decode_error.
   void receive(const std::string& node, std::string_view message);
-  /// The message that follows a snapshot. Throws decode_error.
+  /// Handles the Raft message that offers a snapshot. The sender sends it after the snapshot's file has arrived. Throws decode_error.
   void receive_offer(const std::string& node, std::string_view message, bool has_actors);
-  /// Keeps a received snapshot until its offer arrives.
+  /// Stores a received snapshot file until the Raft message that offers this snapshot arrives.
   void keep_snapshot(const std::filesystem::path& file) const;
-  /// Sends the offer of a snapshot that has arrived, and tells Raft the result.
+  /// Handles the end of a snapshot's transfer. If the file has arrived, sends the offer to the receiver. Reports the result to Raft.
   void finish_snapshot(input::snapshot_sent s);
 
  private:

@@ -5,7 +5,7 @@
 
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
-#include "recovery/tables/history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
@@ -21,7 +21,7 @@ std::string first_changes_for(std::size_t voters) {
   return erase_node(standalone_node_name) + (voters > 1 ? put_first_voters(voters) : std::string());
 }
 
-// Opening and closing a state take several syncs. So the state of this directory is not opened again while it is open.
+// Wraps `open` so that the state in `directory` is reused while it is open, because opening and closing a state take several syncs.
 auto sharing_open_state(decltype(replica_dependencies::open_state) open, std::filesystem::path directory) {
   return [open = std::move(open), directory = std::move(directory),
           last = std::make_shared<std::weak_ptr<storage::store>>()](const std::filesystem::path& at) {
@@ -39,12 +39,12 @@ replica_slot::replica_slot(const host_settings& settings, replica_dependencies p
   parts_.consensus.id = parts_.storage.new_log_id = settings_.seed | 1U;
   parts_.storage = storage::with_node_log(std::move(parts_.storage), parts_.directory);
   readers_.state.follow([this]() -> storage::store& { return replica_->state(); });
-  std::filesystem::remove_all(parts_.directory / "moved");  // where renew() did not get to its end
-  std::filesystem::remove_all(parts_.directory / "mended");
+  std::filesystem::remove_all(parts_.directory / "moved");  // left over if renew() was interrupted
+  std::filesystem::remove_all(parts_.directory / "repaired");
   noted_cluster_ = storage::no_replica_marker.read(parts_.directory).value_or(0);
   *parts_.is_damaged = has_damage_file_ = storage::damaged_marker.exists(parts_.directory);
   parts_.open_state = sharing_open_state(std::move(parts_.open_state), parts_.directory);
-  auto state = parts_.open_state(parts_.directory);  // it stays open for all attempts
+  auto state = parts_.open_state(parts_.directory);  // keeps the store open, so that the code below does not open it several times
   try {
     replica_ = std::make_unique<replica>(parts_);
   } catch (const storage::storage_error& e) {
@@ -72,7 +72,8 @@ bool replica_slot::was_standalone() const {
   return row != nodes.end() && row->second.address.empty();
 }
 
-// No other node has known that cluster, so its data may begin a new one, on the same conditions as restored data.
+// Turns the data of a standalone node into the data of a cluster node. No other node has ever had these data, so they may bootstrap a new
+// cluster, just as restored data may.
 void replica_slot::leave_standalone_cluster() {
   const auto stream = replica_->leave_log();
   replica_.reset();
@@ -80,7 +81,8 @@ void replica_slot::leave_standalone_cluster() {
   parts_.storage.node_log->end_stream(stream);
 }
 
-// Only data bootstrap a cluster by themselves. An empty directory may be a member that lost its disk.
+// Creates the replica in a directory that has none. A cluster node bootstraps here only if it has data. An empty directory may belong to a
+// member that has lost its disk, so it gets an empty replica that waits to join.
 void replica_slot::begin_without_replica() {
   const bool may_found = noted_cluster_ == 0;
   if (may_found && settings_.is_standalone) return begin({{parts_.consensus.id}}, put_node(settings_.node, {parts_.consensus.id, {}}));
@@ -97,17 +99,18 @@ void replica_slot::begin_without_replica() {
         "cluster.join is not set, and this node has no data: list the peer addresses of all initial nodes, or of some nodes of an "
         "existing cluster. A single-node cluster lists its own address");
   if (!has_data || !(join.empty() || is_restored)) return begin({});
-  // It waits for the other nodes, so it takes no request beside a cluster that they still have.
+  // Bootstrap a new cluster from the local data. It accepts no requests until the other nodes have joined, so it never serves at the same
+  // time as their old cluster.
   const auto replicas = settings_.placement.replicas;
   begin({{parts_.consensus.id}}, first_changes_for(replicas == 0 ? join.size() : std::min<std::size_t>(replicas, join.size())));
 }
 
-void replica_slot::begin(const members& who, std::string_view first_changes) {
-  make_replica(parts_, who, first_changes);
+void replica_slot::begin(const members& configuration, std::string_view first_changes) {
+  make_replica(parts_, configuration, first_changes);
   replica_ = std::make_unique<replica>(parts_);
 }
 
-void replica_slot::found(std::size_t voters, const std::filesystem::path& state) {
+void replica_slot::initialize(std::size_t voters, const std::filesystem::path& state) {
   const auto alone = readers_.state.replacing();
   parts_.consensus.id = replica_->id();
   const auto stream = replica_->leave_log();
@@ -120,7 +123,7 @@ void replica_slot::found(std::size_t voters, const std::filesystem::path& state)
   parts_.storage.node_log->end_stream(stream);
 }
 
-void replica_slot::succeed_lost_replicas(std::uint64_t cluster) {
+void replica_slot::replace_lost_replicas(std::uint64_t cluster) {
   const auto alone = readers_.state.replacing();
   parts_.consensus.id = replica_->id();
   const auto stream = replica_->leave_log();
@@ -135,20 +138,21 @@ void replica_slot::prepare_to_keep(const std::filesystem::path& kept) const {
   storage::make_private_directories(kept);
   storage::write_contents(kept, storage::read_contents(parts_.directory).value_or(storage::directory_contents{}));
   if (const auto purged = storage::purged_marker.read(parts_.directory))
-    storage::purged_marker.write(kept, *purged);  // so only a later erasure deletes it
+    // Records that earlier erasures are done, so that only a later erasure deletes the kept data.
+    storage::purged_marker.write(kept, *purged);
 }
 
-// No reader sees the state before it has caught up again.
+// Readers are excluded until the repaired state has caught up again.
 bool replica_slot::repair(std::uint64_t index) {
   const auto kept = parts_.directory / "differing";
   const auto keep_damaged = [&] {
     prepare_to_keep(kept);
-    std::error_code unsupported;  // then there is no diagnosis
+    std::error_code unsupported;  // if the link fails, the damaged data are simply not kept
     std::filesystem::create_hard_link(parts_.directory / storage::data_file_name, kept / storage::data_file_name, unsupported);
   };
   const auto alone = readers_.state.replacing();
-  if (!replica_->repair(replica_->mended_state(), index, keep_damaged)) {
-    std::filesystem::remove_all(replica_->mended_state());
+  if (!replica_->repair(replica_->repaired_state(), index, keep_damaged)) {
+    std::filesystem::remove_all(replica_->repaired_state());
     return false;
   }
   replica_.reset();
@@ -181,7 +185,7 @@ void replica_slot::renew(replica_reset::reason why) {
   const auto stream = replica_->leave_log();
   replica_.reset();
   prepare_to_keep(kept);
-  storage::write_contents(directory, {});  // if this ends in the middle, the next start finds nothing that counts
+  storage::write_contents(directory, {});  // if the next steps are interrupted, the next start treats the directory as empty
   storage::rename_durably(directory / storage::data_file_name, kept / storage::data_file_name);
   storage::sync_path(directory);
   parts_.consensus.id = parts_.storage.new_log_id += 2;
@@ -200,7 +204,7 @@ void replica_slot::track_damage(bool has_intact_leader) try {
   if (std::exchange(has_damage_file_, is_damaged) == is_damaged) return;
   is_damaged ? storage::damaged_marker.write(parts_.directory) : storage::damaged_marker.remove(parts_.directory);
 } catch (const storage::storage_error& e) {
-  telemetry::log(telemetry::level::warn, "cannot store whether a replica is damaged", {{"reason", e.what()}});
+  telemetry::log(telemetry::level::warn, "cannot store whether a replica is damaged; check the node's disk", {{"reason", e.what()}});
 }
 
 void replica_slot::drop_unpurged_snapshot() {
@@ -210,29 +214,34 @@ void replica_slot::drop_unpurged_snapshot() {
 
 bool replica_slot::has_fresh_metadata(instant now) const {
   constexpr std::chrono::seconds age_max{1};  // the leader sends shard metadata at least twice a second
-  return leader_metadata_ && now - metadata_received_at_ < age_max && replica_->agreement().status().as != role::leader;
+  return leader_metadata_ && now - metadata_received_at_ < age_max && replica_->raft().status().current_role != role::leader;
 }
 
 consensus_status replica_slot::status(instant now) const {
-  if (!has_fresh_metadata(now)) return replica_->agreement().status();
+  if (!has_fresh_metadata(now)) return replica_->raft().status();
   return {leader_metadata_->term, leader_metadata_->leader, role::follower, leader_metadata_->applied, leader_metadata_->applied};
 }
 
 shard_metadata replica_slot::make_metadata() const {
-  const auto history = storage::find_history(replica_->state()).value_or("");
+  const auto timeline = storage::find_timeline(replica_->state()).value_or("");
   const auto now = replica_->state().read();
-  return {replica_->cluster(), replica_->agreement().status().term,
-          replica_->applied(), storage::next_sequence(*now),
-          replica_->id(),      history,
-          replica_->who(),     read_nodes(*now),
-          read_drained(*now),  settings_.placement.replicas};
+  return {replica_->cluster(),
+          replica_->raft().status().term,
+          replica_->applied(),
+          storage::next_sequence(*now),
+          replica_->id(),
+          timeline,
+          replica_->configuration(),
+          read_nodes(*now),
+          read_drained(*now),
+          settings_.placement.replicas};
 }
 
 bool replica_slot::apply_metadata(shard_metadata leader_metadata, instant now) {
   if (cluster_id() != 0 && cluster_id() != leader_metadata.cluster) return false;
   if (leader_metadata_ && (leader_metadata.term < leader_metadata_->term || leader_metadata.applied < leader_metadata_->applied))
-    return false;  // of a leader that was replaced
-  if (readers_.has_replica && has(leader_metadata.who.voters, replica_->id())) return false;
+    return false;  // the metadata come from a deposed leader
+  if (readers_.has_replica && has(leader_metadata.configuration.voters, replica_->id())) return false;
   readers_.reported_next_sequence = std::max(readers_.reported_next_sequence.load(), leader_metadata.next_sequence);
   leader_metadata_ = std::move(leader_metadata);
   metadata_received_at_ = now;
@@ -241,14 +250,14 @@ bool replica_slot::apply_metadata(shard_metadata leader_metadata, instant now) {
   return true;
 }
 
-// A read that waited for shard metadata, or for the previous replica, may continue in this one. So it becomes readable only after it has
-// caught up with both.
+// Makes the replica readable only after it has caught up with the leader's last metadata, and with any replica that it has replaced. A
+// waiting read may already have been promised a state that recent.
 void replica_slot::update_readers() {
   if (noted_cluster_ != 0 && replica_->cluster() != 0) {
     storage::no_replica_marker.remove(parts_.directory);
     noted_cluster_ = 0;
   }
-  const bool votes = has(replica_->who().voters, replica_->id());
+  const bool votes = has(replica_->configuration().voters, replica_->id());
   if (leader_metadata_ && votes && replica_->applied() >= leader_metadata_->applied) leader_metadata_.reset();
   const bool has_caught_up = replica_->applied() >= applied_before_renewal_;
   if (leader_metadata_ || is_bypassed_ || !(votes || (settings_.placement.replicas == 0 && noted_cluster_ == 0 && has_caught_up)))
@@ -256,16 +265,17 @@ void replica_slot::update_readers() {
   readers_.has_replica = true;
 }
 
-// From now on, released reads go to the leader.
+// Makes the local replica unreadable. From now on, reads go to the leader.
 void replica_slot::hide_replica() {
   if (!readers_.has_replica) return;
   try {
     readers_.reported_next_sequence = std::max(readers_.reported_next_sequence.load(), storage::next_sequence(*replica_->state().read()));
-  } catch (const storage::storage_error&) {}  // it is damaged, and that is why it goes
+  } catch (const storage::storage_error&) {}  // the replica is damaged, which is why it is being hidden
   readers_.has_replica = false;
 }
 
-// Without this marker, nodes that start with no data of the shard could mistake it for a new one, and bootstrap it again.
+// Writes a marker file that says that the shard's replicas are on other nodes. Without it, a restarted node with no data could mistake the
+// shard for a new one, and bootstrap it again.
 void replica_slot::mark_no_replica() {
   noted_cluster_ = cluster_id() != 0 || !leader_metadata_ ? cluster_id() : leader_metadata_->cluster;
   storage::no_replica_marker.write(parts_.directory, noted_cluster_);

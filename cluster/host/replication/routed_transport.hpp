@@ -1,7 +1,7 @@
-// A shard's peer connections, with routing around a failed one.
+// A shard's peer connections, with routing around a failed connection.
 //
-// A node that has lost only its connection to the leader would be useless, although a majority reaches both. So its messages go through a
-// third node. Any two majorities share a node, so one relay is always enough. Files are not relayed.
+// A node that has lost only its connection to the leader could not serve requests, although the other nodes reach both. So its messages are
+// relayed through a third node. Any two majorities share a node, so one relay is always enough. Files are not relayed.
 //
 // Thread-safe.
 #pragma once
@@ -21,7 +21,7 @@ using route_table = std::map<std::string, std::string>;  ///< disconnected node 
 
 class routed_transport {
  public:
-  /// Before any other call.
+  /// Sets the local node's name and the transport. Call it before any other function.
   void open(std::string node, std::unique_ptr<peer_transport> port) {
     node_ = std::move(node);
     port_ = std::move(port);
@@ -41,7 +41,7 @@ class routed_transport {
     const lock_guard lock(mutex_);
     routes_ = std::move(routes);
   }
-  /// Other nodes, directly or by a relay.
+  /// Returns the other nodes that are reachable, directly or through a relay.
   std::vector<std::string> reachable() const {
     std::vector<std::string> nodes;
     const auto all = port_->state();

@@ -4,7 +4,7 @@ use std::ptr::null;
 
 use raft::eraftpb::{ConfState, Entry, EntryType, Snapshot};
 
-/// Of bytes, or of an array.
+/// A borrowed array, as a pointer and a length. It represents `crema_raft_bytes` and the other array types of the C ABI.
 #[repr(C)]
 pub struct Slice<T> {
     data: *const T,
@@ -17,7 +17,7 @@ impl<T> Slice<T> {
     }
 
     /// # Safety
-    /// What it points to lives as long as the result is used.
+    /// The memory that this slice points to must stay valid for as long as the result is used.
     pub unsafe fn get<'a>(&self) -> &'a [T] {
         if self.size == 0 {
             return &[];

@@ -1,4 +1,4 @@
-//! raft-rs behind a C ABI. Start with crema_raft.h; each function here is the one of that name there.
+//! raft-rs behind a C ABI. Start with crema_raft.h, which declares each exported function under the same name.
 
 mod abi;
 mod log;
@@ -19,7 +19,8 @@ pub struct Handle {
     shown: Shown,
 }
 
-/// All pointers in a Work lead here, or to the payloads in the log.
+/// Owns the data of the last `Work` that was returned to the caller. Every pointer in that `Work` points into this struct, or to a payload
+/// in the log.
 #[derive(Default)]
 struct Shown {
     found: Found,
@@ -63,7 +64,8 @@ fn encode(messages: &[Message], encoded: &mut Vec<Vec<u8>>) -> Vec<AbiMessage> {
 }
 
 /// # Safety
-/// For all functions here: pointers are as crema_raft.h says, and one thread at a time calls for a replica.
+/// These rules apply to all functions in this file. Pointers must be valid as crema_raft.h describes, and only one thread at a time may
+/// call functions for the same replica.
 #[no_mangle]
 pub unsafe extern "C" fn crema_raft_open(options: *const Options) -> *mut Handle {
     Box::into_raw(Box::new(Handle { replica: Replica::open(&*options), shown: Shown::default() }))

@@ -1,7 +1,8 @@
 //! The log storage for raft-rs, in memory: the latest entries, and the terms of all entries.
 //!
-//! Holds every entry not yet returned as committed, so raft-rs never waits for a disk, and up to `recent_bytes_max` of the others. For a
-//! follower that lags further, the replica's owner is asked to supply entries from disk, or a snapshot.
+//! It holds every entry that has not been returned as committed yet, so raft-rs never waits for a disk. It also holds up to
+//! `recent_bytes_max` of committed entries. If a follower lags further behind, the replica's owner is asked to supply entries from disk,
+//! or a snapshot.
 
 use std::cell::Cell;
 use std::collections::VecDeque;
@@ -10,7 +11,7 @@ use raft::eraftpb::{ConfState, Entry, HardState, Snapshot};
 use raft::storage::{RaftState, Storage};
 use raft::{Error, GetEntriesContext, Result, StorageError};
 
-/// From the entry `first` on, up to the next run, the term is this one.
+/// A range of entries with the same term. It begins at the index `first`, and ends where the next run begins.
 struct Run {
     first: u64,
     term: u64,
@@ -19,7 +20,7 @@ struct Run {
 pub struct Log {
     pub members: ConfState,
     vote: HardState,
-    /// Entries up to this one are in the state only.
+    /// The index up to which the log is compacted. Those entries exist only as part of the applied state.
     start: u64,
     last: u64,
     runs: Vec<Run>,
@@ -33,7 +34,7 @@ pub struct Log {
 }
 
 impl Log {
-    /// `state`: what all entries up to its index made.
+    /// `state` describes the applied state, and `entries` are the log entries that follow it.
     pub fn new(state: &Snapshot, vote: HardState, entries: Vec<Entry>, recent_bytes_max: usize) -> Self {
         let mut log = Log {
             members: ConfState::default(),
@@ -54,7 +55,7 @@ impl Log {
         log
     }
 
-    /// Nothing remains of what was there.
+    /// Discards the whole log, and starts an empty log after the snapshot `state`.
     pub fn restart(&mut self, state: &Snapshot) {
         let at = state.get_metadata();
         self.members = at.get_conf_state().clone();
@@ -66,7 +67,7 @@ impl Log {
         self.supplied.clear();
     }
 
-    /// They replace what is there from the first of them on.
+    /// Appends the entries. They replace any existing entries from the index of the first new entry onwards.
     pub fn append(&mut self, entries: Vec<Entry>) {
         let Some(first) = entries.first().map(|e| e.index) else {
             return;
@@ -87,14 +88,15 @@ impl Log {
         }
     }
 
-    /// Entries up to `committed` were handed out, and are needed only by lagging followers.
+    /// Drops the oldest entries from memory while the log exceeds `recent_bytes_max`. It drops only entries up to `committed`, which were
+    /// already returned to the owner, so only lagging followers still need them.
     pub fn trim(&mut self, committed: u64) {
         while self.recent_bytes > self.recent_bytes_max && self.recent.front().is_some_and(|e| e.index <= committed) {
             self.recent_bytes -= self.recent.pop_front().map_or(0, |e| e.data.len());
         }
     }
 
-    /// The latest first.
+    /// Iterates over the entries in memory, from the newest to the oldest.
     pub fn latest(&self) -> impl Iterator<Item = &Entry> {
         self.recent.iter().rev()
     }
@@ -108,7 +110,8 @@ impl Log {
         self.recent.front().map_or(self.last + 1, |e| e.index)
     }
 
-    /// An empty list means that the requested entries no longer exist.
+    /// Stores entries that the owner has read from disk for a lagging follower. An empty list means that the requested entries no longer
+    /// exist.
     pub fn supply(&mut self, entries: Vec<Entry>) {
         if entries.is_empty() {
             self.start = self.first_recent() - 1;
@@ -121,7 +124,7 @@ impl Log {
     }
 }
 
-/// The first of them, and as many more as have room.
+/// Returns as many of the leading entries as fit into `bytes_max`, but always at least the first entry.
 fn first_of<'a>(entries: impl Iterator<Item = &'a Entry>, bytes_max: Option<u64>) -> Vec<Entry> {
     let mut bytes = 0;
     let has_room = |e: &&Entry| {
@@ -179,11 +182,14 @@ impl Storage for Log {
         Ok(self.last)
     }
 
-    /// Each snapshot is sent once, since it is prepared for one receiver. A receiver rejects a snapshot that does not list it, so a state
-    /// from before the change that added it is copied anew. Adding the receiver to the snapshot's members instead would give it other
-    /// members than all others have at that index, and it would store them.
+    /// Returns the supplied snapshot, or asks the owner for a snapshot. Each snapshot is returned only once, because it is prepared for one
+    /// receiver.
+    ///
+    /// A receiver rejects a snapshot that does not list it as a member. So if the supplied snapshot is older than the change that added the
+    /// receiver, a new snapshot is requested. Adding the receiver to the old snapshot's members would be wrong: the receiver would store a
+    /// configuration that differs from the configuration of all other replicas at that index.
     fn snapshot(&self, least: u64, to: u64) -> Result<Snapshot> {
-        // A leader may already use a change that is not committed. No copy of the state would have that change yet.
+        // A leader may already use a membership change that is not committed. No copy of the state would include that change yet.
         if !is_member(&self.members, to) {
             return Err(Error::Store(StorageError::SnapshotTemporarilyUnavailable));
         }

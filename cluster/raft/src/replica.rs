@@ -13,11 +13,11 @@ use crate::log::Log;
 pub enum Heard {
     Taken,
     OfNoUse,
-    /// What the sender knows to be committed is not in this log: its disk lost what was synced, or something else wrote to it.
+    /// The local log lacks entries that the sender knows to be committed: its disk has lost synced data, or something else wrote to it.
     Contradiction,
 }
 
-/// What take_work found, as its caller is shown it.
+/// The work that `take_work` returns, before it is converted to the types of the C ABI.
 #[derive(Default)]
 pub struct Found {
     pub number: u64,
@@ -31,10 +31,10 @@ pub struct Found {
     pub reads: Vec<(u64, u64)>,
 }
 
-/// The extra timeouts that a replica waits if it prefers not to lead.
+/// How many additional election timeouts a replica waits before it campaigns, if it prefers not to lead.
 const WAITS_LONGER: usize = 3;
 
-/// The term that a cluster begins with. Nobody leads in it.
+/// The term in which a cluster is bootstrapped. This term never has a leader.
 const FOUNDED_IN: u64 = 1;
 
 pub struct Replica {
@@ -44,15 +44,16 @@ pub struct Replica {
     time_out: usize,
     time_out_of: (u64, StateRole),
     defers_elections: bool,
-    /// Ticks during which it grants no vote. After a restart, it may have forgotten a leader whose lease relies on it (leader_lease).
+    /// The remaining ticks during which this replica grants no vote. Before a restart, it may have acknowledged a leader whose lease relies
+    /// on it not voting (see leader_lease).
     silent_ticks: usize,
-    /// While raft-rs has the newest members of the log: those that are known to be committed.
+    /// The committed configuration, saved while raft-rs uses a newer configuration that is not known to be committed.
     committed_members: Option<ProgressTracker>,
-    /// Term and vote that were last given out to be made durable.
+    /// The term and the vote that were last returned to the owner to be made durable.
     vote: (u64, u64),
     /// The snapshot that is being installed, and the number of the work that asked for it.
     installing: Option<(u64, u64)>,
-    /// Numbers of works: the last one of which something had to be made durable, and the last one of which it was.
+    /// The number of the latest work that waits for the disk. `last_persisted` is the number of the latest work that is durable.
     last_waiting: u64,
     last_persisted: u64,
     reads_named: u64,
@@ -62,7 +63,7 @@ fn read_of(name: &[u8]) -> Option<u64> {
     Some(u64::from_le_bytes(name.get(8..)?.try_into().ok()?))
 }
 
-/// False for an election that a leadership transfer started.
+/// Whether the message requests a vote or a pre-vote. False if a leadership transfer has started the election.
 fn asks_for_vote(m: &Message) -> bool {
     matches!(m.get_msg_type(), MessageType::MsgRequestVote | MessageType::MsgRequestPreVote) && m.context != CAMPAIGN_TRANSFER
 }
@@ -74,7 +75,7 @@ impl Replica {
         let state = o.state.to_raft();
         let start = state.get_metadata().index;
         let entries: Vec<_> = o.entries.get().iter().map(|e| e.to_raft()).collect();
-        // Entries that were written together with the ballot may not have come to the disk.
+        // Entries that were written together with the ballot may not have reached the disk, so limit the commit index to the log.
         let committed = o.ballot.committed.min(entries.last().map_or(start, |e| e.index)).max(start);
         let vote = HardState { term: o.ballot.term, vote: o.ballot.vote, commit: committed };
         let log = Log::new(&state, vote, entries, o.recent_bytes_max as usize);
@@ -94,7 +95,7 @@ impl Replica {
         };
         let node = match RawNode::new(&config, log, &slog::Logger::root(slog::Discard, slog::o!())) {
             Ok(node) => node,
-            Err(e) => panic!("a replica with these settings cannot be: {e}"),
+            Err(e) => panic!("the Raft settings of a replica are invalid: {e}"),
         };
         let time_out_of = (node.raft.term, node.raft.state);
         let mut replica = Replica {
@@ -144,7 +145,7 @@ impl Replica {
         }
     }
 
-    /// While a snapshot is being installed there is no log that an election could rest on.
+    /// Ignores ticks while a snapshot is being installed, because the replica has no durable log to base an election on.
     pub fn tick(&mut self) {
         if self.installing.is_none() {
             self.silent_ticks = self.silent_ticks.saturating_sub(1);
@@ -162,12 +163,13 @@ impl Replica {
         raft.election_elapsed = (raft.election_elapsed + ticks).min(silence_max);
         if raft.state == StateRole::Leader {
             let id = raft.id;
-            raft.mut_prs().quorum_recently_active(id); // forgets who was active, so that the next check counts from here
+            raft.mut_prs().quorum_recently_active(id); // clears the activity flags, so that the next quorum check starts from now
         }
     }
 
-    /// Called before campaigning. raft-rs applies a membership change once it knows that it is committed, and a power failure loses that
-    /// knowledge. The replica would then ask former members for votes, of whom no majority may be left.
+    /// Switches to the newest configuration in the log, even if it is not known to be committed. Called before campaigning. raft-rs applies
+    /// a membership change only once it knows that the change is committed, and a power failure can erase that knowledge. The replica would
+    /// then ask the former members for votes, and a majority of them may no longer exist.
     fn use_newest_members(&mut self) {
         if self.is_leader() {
             return;
@@ -180,13 +182,13 @@ impl Replica {
         if self.node.apply_conf_change(&change).is_ok() {
             self.committed_members = Some(committed);
         }
-        // A leaving member may be the only one with this change. It must then be elected once more, by both sets of members.
+        // A leaving member may be the only replica that has this change. It must then be elected once more, by both sets of members.
         if change.leave_joint() && !self.node.raft.promotable() {
             self.use_committed_members();
         }
     }
 
-    /// Votes are not kept: they may be those of an earlier term.
+    /// Switches back to the committed configuration. The saved votes are discarded, because they may belong to an earlier term.
     fn use_committed_members(&mut self) {
         if let Some(mut committed) = self.committed_members.take() {
             committed.reset_votes();
@@ -195,7 +197,8 @@ impl Replica {
         }
     }
 
-    /// The change of the members that is in the log, and not known to be committed. There is one at most, as each waits for the one before it.
+    /// Returns the membership change that is in the log but not known to be committed. There is at most one, because each change is
+    /// proposed only after the previous change was committed.
     fn open_change(&self) -> Option<ConfChangeV2> {
         let log = &self.node.raft.raft_log;
         let stored = self.node.store().latest().skip_while(|e| e.index >= log.unstable.offset);
@@ -232,13 +235,13 @@ impl Replica {
             && (m.term, m.index, m.index) == (self.node.raft.term, log.last_index(), log.persisted);
         let (queued, index) = (self.node.raft.msgs.len(), m.index);
         let heard = self.node.step(m);
-        // A notice of a commit needs no answer: this replica has acknowledged the entries. If that was lost, the leader's next message
-        // for them is no news, and is answered.
+        // A commit notice needs no response, because this replica has already acknowledged the entries. If that acknowledgement was lost,
+        // the leader's next message does not advance the commit index, so it is not a commit notice and gets a response.
         if is_notice && matches!(&self.node.raft.msgs[queued..], [answer] if !answer.reject && answer.index == index) {
             self.node.raft.msgs.pop();
         }
         if self.node.raft.raft_log.unstable.snapshot.is_some() {
-            self.committed_members = None; // raft-rs has the snapshot's
+            self.committed_members = None; // raft-rs now uses the snapshot's configuration
         }
         self.keep_time_out();
         if heard.is_ok() {
@@ -248,7 +251,8 @@ impl Replica {
         }
     }
 
-    /// Where raft-rs would panic, or not notice.
+    /// Whether the message proves that the local log has lost or changed acknowledged entries. raft-rs would panic on such a message, or
+    /// would not notice the problem.
     fn contradicts(&self, m: &Message) -> bool {
         let log = &self.node.raft.raft_log;
         let is_known = log.first_index()..=log.committed;
@@ -277,7 +281,8 @@ impl Replica {
             reads: ready.take_read_states().iter().filter_map(|r| Some((read_of(&r.request_ctx)?, r.index))).collect(),
             ..Default::default()
         };
-        // raft-rs lets a leader send at once, also where it became one by its own vote alone, which is not durable yet.
+        // raft-rs lets a leader send messages at once, even if it was elected by its own vote alone and that vote is not durable yet. So
+        // these messages are delayed until the ballot is durable.
         if found.ballot.is_some() {
             found.send_when_durable.append(&mut found.send);
         }
@@ -304,8 +309,9 @@ impl Replica {
         Some(found)
     }
 
-    /// Not only when the vote has changed. A change of the members is in the log only once the one before it is committed; it must not come
-    /// to the disk without that knowledge, or a restart would go back to members of two changes ago, whose majority may be another one.
+    /// Returns a ballot to store if the term or the vote has changed, or if `append` contains a membership change. A membership change
+    /// enters the log only after the previous change is committed, and the ballot's commit index records that fact. Without it, a restart
+    /// could fall back to the configuration of two changes ago, whose majority need not overlap with the current majority.
     fn new_ballot(&mut self, append: &[Entry]) -> Option<Ballot> {
         let raft = &self.node.raft;
         let now = (raft.term, raft.vote);
@@ -314,7 +320,7 @@ impl Replica {
         (is_new || changes_members).then_some(Ballot { term: now.0, vote: now.1, committed: raft.raft_log.committed })
     }
 
-    /// A change of the members holds from when it is handed out.
+    /// Applies a committed entry if it is a membership change. The change takes effect when the entry is returned to the owner.
     fn apply(&mut self, e: Entry) -> (Entry, Option<ConfState>) {
         if e.get_entry_type() != EntryType::EntryConfChangeV2 {
             return (e, None);
@@ -329,7 +335,8 @@ impl Replica {
         };
         if let Some(members) = &changed {
             self.node.mut_store().members = members.clone();
-            // A leader that is no voter any more would panic when it counts its own vote for an entry.
+            // A leader that is no longer a voter must step down, because raft-rs would panic when it counts the leader's own
+            // acknowledgement.
             if self.is_leader() && !self.node.raft.promotable() {
                 let term = self.node.raft.term;
                 self.node.raft.become_follower(term, 0);
@@ -338,7 +345,7 @@ impl Replica {
         (e, changed)
     }
 
-    /// This work and all before it.
+    /// Records that the work with this number, and all earlier work, is durable.
     pub fn persisted(&mut self, number: u64) {
         self.last_persisted = number;
         self.node.on_persist_ready(number);
@@ -388,8 +395,9 @@ impl Replica {
         true
     }
 
-    /// A leader knows reads by these bytes, and a majority that confirms one confirms all before it. So a read that is asked for again gets a
-    /// new name: else a late answer to the first question would confirm reads that came since, perhaps after another leader's writes.
+    /// Returns a unique context for a ReadIndex request. The leader identifies requests by their context, and when a majority confirms a
+    /// request, it also confirms all earlier requests. So a retry must get a new context. Otherwise a late response to the first attempt
+    /// would confirm the reads that arrived since then, although another leader may have committed writes in between.
     fn name_read(&mut self, read: u64) -> Vec<u8> {
         self.reads_named += 1;
         [self.reads_named.to_le_bytes(), read.to_le_bytes()].concat()

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <stdexcept>
 
-// core/base/rust/src/cron.rs
+// These functions are defined in core/base/rust/src/cron.rs.
 extern "C" {
 struct crema_cron;
 crema_cron* crema_cron_parse(const char* text, std::size_t size);
@@ -47,7 +47,8 @@ std::optional<std::int64_t> cron_calendar::find(std::int64_t ms, bool forward) c
   const auto& zone = parts_->zone;
   const auto from = floor<seconds>(sys_time<milliseconds>(milliseconds(ms)));
   auto local = cctz::convert(from, zone);
-  // While an hour is repeated, all of it was due already.
+  // When clocks go back, an hour of local time occurs twice, but its due times count only in the first occurrence. So during the second
+  // occurrence, the search starts from the end of that hour.
   if (const auto twice = zone.lookup(local); twice.kind == cctz::time_zone::civil_lookup::REPEATED && from >= twice.trans)
     local = cctz::convert(twice.trans - seconds(1), zone);
   const cctz::civil_second epoch(1970);

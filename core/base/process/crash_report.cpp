@@ -1,4 +1,4 @@
-// The handler must not allocate or use the logger: the crash may be in either.
+// The signal handler must not allocate memory or use the logger, because the crash may have happened in the allocator or the logger.
 #include "core/base/process/crash_report.hpp"
 
 #include <unistd.h>
@@ -24,7 +24,8 @@ constexpr unsigned crash_report_limit_s = 5;
 
 std::atomic<int> crash_signal{0};
 
-// One write per line, so that the output of other threads cannot split it. `entry`: the quarantine's file, or -1.
+// Writes a line to standard error and to `entry`, which is the descriptor of the quarantine file, or -1. The line takes one write(), so
+// that the output of other threads cannot split it.
 void write_crash_line(int entry, std::initializer_list<std::string_view> parts) {
   stack_trace::line line{};
   std::size_t size = 0;
@@ -45,11 +46,13 @@ void on_fatal_signal(int signal, siginfo_t* origin, void*) {
   if (int none = 0; !crash_signal.compare_exchange_strong(none, signal))
     for (;;) ::pause();  // another thread crashed first, and will end the process
 
-  // Standard error may be a full pipe, and dladdr takes the loader's lock. Neither may keep a crashed process alive.
+  // This signal handler can block: standard error may be a full pipe, and dladdr() takes the dynamic loader's lock. The alarm makes sure
+  // that the crashed process still exits.
   std::signal(SIGALRM, [](int) { ::_exit(128 + crash_signal); });
   ::alarm(crash_report_limit_s);
 
-  // A signal from another process hits any thread.
+  // Blame this thread's current step (call of application code) only if this process caused the signal. A signal from another process is
+  // delivered to an arbitrary thread.
   const auto* const culprit = origin->si_code > 0 || origin->si_pid == ::getpid() ? step::current : nullptr;
   const int entry = culprit != nullptr ? quarantine::begin_entry(*culprit) : -1;
   write_crash_heading(entry, signal, culprit);
@@ -58,7 +61,7 @@ void on_fatal_signal(int signal, siginfo_t* origin, void*) {
   for (std::size_t i = 0; i < stack.size(); ++i) write_crash_line(entry, {"  at ", stack.frame(i).data()});
 
   for (const int fatal : fatal_signals) std::signal(fatal, SIG_DFL);
-  std::raise(signal);  // delivered when this handler returns
+  std::raise(signal);  // the signal is delivered when this handler returns
 }
 
 }  // namespace

@@ -1,9 +1,9 @@
 // Protects an object from concurrent callbacks during its destruction.
 //
-// Each callback enters the gate, and the object closes the gate before it is destroyed. Closing waits for running callbacks; later ones do
-// nothing.
+// Each callback enters the guard before it uses the object, and the object closes the guard before it is destroyed. Closing waits for
+// running callbacks to finish. Callbacks that start later do nothing.
 //
-// Thread-safe, except that only one thread may call close(), and not from inside the gate.
+// Thread-safe, except that only one thread may call close(), and not from a guarded callback.
 #pragma once
 
 #include <future>
@@ -17,23 +17,23 @@ class lifetime_guard {
   lifetime_guard() {
     auto empty = std::make_shared<std::promise<void>>();
     is_empty_ = empty->get_future();
-    entrance_ = open_ = std::shared_ptr<void>(this, [empty = std::move(empty)](void*) { empty->set_value(); });
+    token_ = open_ = std::shared_ptr<void>(this, [empty = std::move(empty)](void*) { empty->set_value(); });
   }
   ~lifetime_guard() { close(); }
   lifetime_guard(const lifetime_guard&) = delete;
   lifetime_guard& operator=(const lifetime_guard&) = delete;
 
-  /// The caller is inside the gate while it holds the result. Null if the gate is closed.
-  std::shared_ptr<void> enter() const noexcept { return entrance_.lock(); }
+  /// Returns a token that delays close() for as long as the caller keeps it. Returns null if the guard is already closed.
+  std::shared_ptr<void> enter() const noexcept { return token_.lock(); }
 
-  /// Wraps `call` so that it runs inside the gate, or not at all. The wrapper may outlive the gate.
+  /// Wraps `call` so that it runs only while the guard is open, and delays close() while it runs. The wrapper may outlive the guard.
   auto guard(auto call) const {
-    return [entrance = entrance_, call = std::move(call)]<class... Arguments>(Arguments&&... arguments) {
-      if (const auto inside = entrance.lock()) call(std::forward<Arguments>(arguments)...);
+    return [token = token_, call = std::move(call)]<class... Arguments>(Arguments&&... arguments) {
+      if (const auto inside = token.lock()) call(std::forward<Arguments>(arguments)...);
     };
   }
 
-  /// Refuses new callers, and waits until all have left.
+  /// Prevents new callers from entering, and waits until all current callers have left.
   void close() {
     open_.reset();
     is_empty_.wait();
@@ -41,7 +41,7 @@ class lifetime_guard {
 
  private:
   std::shared_ptr<void> open_;
-  std::weak_ptr<void> entrance_;
+  std::weak_ptr<void> token_;
   std::future<void> is_empty_;
 };
 

@@ -24,7 +24,7 @@ class loop_pool::loop final : public event_loop {
     if (!is_due) pool_->enqueue(*this);
     if (!is_due || is_running || pool_->sleepers_ == 0) return;
     lock.unlock();
-    wake_batch::wake(pool_->called_.get(), [called = pool_->called_] { called->notify_one(); });
+    wake_batch::wake(pool_->work_available_.get(), [called = pool_->work_available_] { called->notify_one(); });
   }
 
   void stop() override {
@@ -43,7 +43,7 @@ class loop_pool::loop final : public event_loop {
   }
 
   const step_function step;
-  // A loop that is due while it runs joins the queue after that step.
+  // A loop that becomes due while its step is running is queued when that step returns.
   bool is_due GUARDED_BY(&loop_pool::mutex_) = false;
   bool is_running GUARDED_BY(&loop_pool::mutex_) = false, is_stopped GUARDED_BY(&loop_pool::mutex_) = false;
   instant timer GUARDED_BY(&loop_pool::mutex_) = when_woken;
@@ -55,7 +55,7 @@ class loop_pool::loop final : public event_loop {
 loop_pool::loop_pool(options o) : options_(std::move(o)) {
   watchdog::add(*this);
   const lock_guard lock(mutex_);
-  while (workers_.size() < options_.threads) hire();
+  while (workers_.size() < options_.threads) add_worker();
 }
 
 loop_pool::~loop_pool() {
@@ -64,7 +64,7 @@ loop_pool::~loop_pool() {
     const lock_guard lock(mutex_);
     has_stopped_ = true;
   }
-  called_->notify_all();
+  work_available_->notify_all();
   for (auto& w : workers_) w.thread.join();
 }
 
@@ -89,17 +89,17 @@ void loop_pool::work(worker& w) {
   if (options_.is_background) schedule_as_batch();
   current = &w;
   {
-    const watched_thread watched(options_.name);  // a step may run an author's code
+    const watched_thread watched(options_.name);  // the watchdog must watch this thread, because a loop may run application code
     unique_lock lock(mutex_);
-    while (auto* const l = w.is_replaced ? nullptr : take(lock)) run(w, *l, lock);
-    if (!due_.empty() || !timers_.empty() || !deferred_.empty()) called_->notify_one();
+    while (auto* const l = w.is_replaced ? nullptr : next_due_loop(lock)) run(w, *l, lock);
+    if (!due_.empty() || !timers_.empty() || !deferred_.empty()) work_available_->notify_one();
   }
   const lock_guard lock(mutex_);
   w.has_ended = true;
 }
 
-// Null: the pool has stopped.
-loop_pool::loop* loop_pool::take(unique_lock& lock) {
+// Waits until a loop is due, and returns it. Returns null if the pool has stopped.
+loop_pool::loop* loop_pool::next_due_loop(unique_lock& lock) {
   while (left_in_round_ == 0) {
     if (!deferred_.empty()) {
       auto ended = std::exchange(deferred_, {});
@@ -115,24 +115,24 @@ loop_pool::loop* loop_pool::take(unique_lock& lock) {
       if (!l.is_due) enqueue(l);
     }
     left_in_round_ = due_.size();
-    if (due_.empty()) sleep(lock);
+    if (due_.empty()) wait_for_work(lock);
   }
   --left_in_round_;
   auto* const next = due_.front();
   due_.pop_front();
-  if (!due_.empty() && sleepers_ > 0) called_->notify_one();
+  if (!due_.empty() && sleepers_ > 0) work_available_->notify_one();
   return next;
 }
 
-// Only one thread waits for the next timer.
-void loop_pool::sleep(unique_lock& lock) {
+// Waits for work. Only one of the sleeping threads waits with a timeout for the next timer.
+void loop_pool::wait_for_work(unique_lock& lock) {
   ++sleepers_;
   if (const auto next = timers_.empty() ? instant::max() : timers_.begin()->first; next < wakes_at_) {
     wakes_at_ = next;
-    called_->wait_until(lock, next);
+    work_available_->wait_until(lock, next);
     if (wakes_at_ == next) wakes_at_ = instant::max();
   } else {
-    called_->wait(lock);
+    work_available_->wait(lock);
   }
   --sleepers_;
 }
@@ -155,7 +155,7 @@ void loop_pool::run(worker& w, loop& l, unique_lock& lock) {
   if (l.is_due || next == event_loop::at_once) enqueue(l);
 }
 
-void loop_pool::hire() {
+void loop_pool::add_worker() {
   auto& w = workers_.emplace_back(worker{this});
   try {
     w.thread = std::thread([this, &w] { work(w); });
@@ -167,9 +167,9 @@ void loop_pool::hire() {
 
 void loop_pool::replace(worker& w) try {
   if (w.is_replaced || loops_ <= 1) return;
-  hire();
+  add_worker();
   w.is_replaced = true;
-} catch (const std::system_error&) {}  // the watchdog tries again
+} catch (const std::system_error&) {}  // no thread could be started; the watchdog will try again
 
 void loop_pool::before_blocking() {
   wake_batch::flush();
@@ -185,7 +185,7 @@ bool loop_pool::supervise() {
   bool has_long_step = false;
   for (auto at = workers_.begin(); at != workers_.end();) {
     const bool is_blocked = !at->is_replaced && at->busy_since < now - options_.step_time_max;
-    if (is_blocked && has_work) sleepers_ > 0 ? called_->notify_one() : replace(*at);
+    if (is_blocked && has_work) sleepers_ > 0 ? work_available_->notify_one() : replace(*at);
     has_long_step = has_long_step || is_blocked;
     if (at->has_ended) at->thread.join();
     at = at->has_ended ? workers_.erase(at) : std::next(at);

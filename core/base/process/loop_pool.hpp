@@ -1,7 +1,7 @@
 // Runs many event loops on a few threads (docs/adr/0138).
 //
-// The loops that are due take their steps in rounds, in the order in which they became due. A step that blocks holds up only its own loop:
-// another thread replaces the blocked one, which ends after that step.
+// The pool works in rounds. In each round, every loop that is due runs one step, in the order in which the loops became due. A step that
+// blocks delays only its own loop: the pool starts a replacement thread, and the blocked thread exits after that step.
 //
 // Thread-safe.
 #pragma once
@@ -25,28 +25,32 @@ namespace crema::process {
 class loop_pool : public std::enable_shared_from_this<loop_pool> {
  public:
   struct options {
-    std::string name;  ///< of its threads
+    std::string name;  ///< the name of the pool's threads
     std::size_t threads = 1;
-    std::chrono::milliseconds step_time_max{50};  ///< then its thread is replaced, if another loop is due
-    /// Defers the steps' wake-ups to the end of their round (wake_batch.hpp). A step must then call before_blocking() before it waits for
-    /// another thread.
+    /// If one loop's step runs for longer than this while another loop is due, the pool replaces the blocked thread with a new thread.
+    std::chrono::milliseconds step_time_max{50};
+    /// Whether the wake-ups that steps send to other threads are deferred to the end of the round (wake_batch.hpp). If so, a step must call
+    /// before_blocking() before it waits for another thread.
     bool batches_wake_ups = false;
-    bool is_background = false;  ///< see schedule_as_batch()
+    bool is_background = false;  ///< whether the pool's threads get batch scheduling; see schedule_as_batch()
   };
 
-  /// Each loop shares the ownership, so make it with std::make_shared.
+  /// Create the pool with std::make_shared, because each loop shares the ownership of its pool.
   explicit loop_pool(options o);
   ~loop_pool();
   loop_pool(const loop_pool&) = delete;
   loop_pool& operator=(const loop_pool&) = delete;
 
-  /// The step function returns times of the steady clock. The first step follows the first wake().
+  /// Creates a loop that calls `step`. `step` returns the steady-clock time at which it must be called next. The first call happens after
+  /// the loop's first wake().
   std::unique_ptr<event_loop> make_loop(event_loop::step_function step);
 
-  /// Runs the calling thread's deferred wake-ups. If the thread is one of a pool, it is replaced at once.
+  /// Call this before waiting for another thread. It sends the wake-ups that the calling thread has deferred. If the calling thread belongs
+  /// to a loop pool, the pool also starts a replacement thread, so that the other loops keep running.
   static void before_blocking();
 
-  /// By the watchdog's thread. Returns whether a step is taking long.
+  /// Replaces blocked threads and joins threads that have exited. Called by the watchdog's thread. Returns whether a step has exceeded
+  /// `step_time_max`.
   bool supervise();
 
  private:
@@ -59,28 +63,30 @@ class loop_pool : public std::enable_shared_from_this<loop_pool> {
   };
 
   void work(worker& w);
-  loop* take(unique_lock& lock) REQUIRES(mutex_);
+  loop* next_due_loop(unique_lock& lock) REQUIRES(mutex_);
   void run(worker& w, loop& l, unique_lock& lock) REQUIRES(mutex_);
-  void sleep(unique_lock& lock) REQUIRES(mutex_);
+  void wait_for_work(unique_lock& lock) REQUIRES(mutex_);
   void enqueue(loop& l) REQUIRES(mutex_);
   void set_timer(loop& l, instant at) REQUIRES(mutex_);
-  void hire() REQUIRES(mutex_);
+  void add_worker() REQUIRES(mutex_);
   void replace(worker& w) REQUIRES(mutex_);
 
   static constinit inline thread_local worker* current = nullptr;
 
   const options options_;
-  const std::shared_ptr<std::condition_variable> called_ =
-      std::make_shared<std::condition_variable>();  // a wake_batch may outlive the pool
+  const std::shared_ptr<std::condition_variable> work_available_ =
+      std::make_shared<std::condition_variable>();  // shared, because a deferred wake-up may outlive the pool
   mutex mutex_;
   std::condition_variable step_ended_;
   std::list<worker> workers_ GUARDED_BY(mutex_);
   std::deque<loop*> due_ GUARDED_BY(mutex_);
-  std::size_t left_in_round_ GUARDED_BY(mutex_) = 0;  // of the first due loops
+  // How many loops at the front of `due_` belong to the current round.
+  std::size_t left_in_round_ GUARDED_BY(mutex_) = 0;
   std::set<std::pair<instant, loop*>> timers_ GUARDED_BY(mutex_);
   wake_batch::wake_ups deferred_ GUARDED_BY(mutex_);
   std::size_t loops_ GUARDED_BY(mutex_) = 0, sleepers_ GUARDED_BY(mutex_) = 0;
-  instant wakes_at_ GUARDED_BY(mutex_) = instant::max();  // one of the sleepers
+  // When the one sleeping thread that waits for a timer will wake up.
+  instant wakes_at_ GUARDED_BY(mutex_) = instant::max();
   bool has_stopped_ GUARDED_BY(mutex_) = false;
 };
 

@@ -1,8 +1,9 @@
 // The standard mutexes and locks, annotated for Clang's thread safety analysis (https://clang.llvm.org/docs/ThreadSafetyAnalysis.html).
 // They add no state and no work, and std::condition_variable accepts `unique_lock`.
 //
-// A member that a mutex protects is GUARDED_BY it, and a function that is called under it REQUIRES it. A lambda counts as a function of its
-// own, so one that runs under the lock needs REQUIRES too. Constructors and destructors are not checked.
+// Mark a member that a mutex protects with GUARDED_BY, and a function that must be called with the mutex locked with REQUIRES. The analysis
+// treats a lambda as a separate function, so a lambda that runs under the lock needs REQUIRES too. Constructors and destructors are not
+// checked.
 #pragma once
 
 #include <mutex>
@@ -26,7 +27,8 @@ namespace crema {
 class CREMA_THREAD_SAFETY(capability("mutex")) mutex : public std::mutex {
  public:
   bool try_lock() CREMA_THREAD_SAFETY(try_acquire_capability(true)) { return std::mutex::try_lock(); }
-  /// For a lambda that one of Crema's templates calls under the lock: the template could not satisfy REQUIRES.
+  /// Tells Clang's thread safety analysis that this mutex is locked. Use it in a lambda that a template calls under the lock. Such a lambda
+  /// cannot be marked REQUIRES, because the template does not know the mutex.
   void assume_held() const CREMA_THREAD_SAFETY(assert_capability(this)) {}
 };
 
@@ -62,7 +64,8 @@ class CREMA_THREAD_SAFETY(scoped_lockable) unique_lock : public std::unique_lock
   void lock() ACQUIRE() { base::lock(); }
   void unlock() RELEASE() { base::unlock(); }
 
-  /// For a function that receives the lock by reference, where the analysis does not know which mutex it holds.
+  /// Use these overloads in a function that receives the lock by reference. In such a function, Clang's thread safety analysis cannot tell
+  /// which mutex the lock holds, so the caller names the mutex.
   void lock([[maybe_unused]] crema::mutex& own) ACQUIRE(own) NO_THREAD_SAFETY_ANALYSIS { base::lock(); }
   void unlock([[maybe_unused]] crema::mutex& own) RELEASE(own) NO_THREAD_SAFETY_ANALYSIS { base::unlock(); }
 };

@@ -28,7 +28,7 @@ namespace crema::process {
 
 namespace {
 
-constexpr int keep_environment = 0;  // systemd's variables are read more than once
+constexpr int keep_environment = 0;  // tells libsystemd not to unset its environment variables, which are read more than once
 
 const char* state_of(phase p) noexcept {
   switch (p) {
@@ -39,7 +39,8 @@ const char* state_of(phase p) noexcept {
   return "STOPPING=1";
 }
 
-// Set before any thread is started. False for a service, which has no terminal, and under nohup.
+// Whether the process stops when its terminal is closed. False for a service, which has no terminal, and under nohup. Set before any thread
+// is started.
 bool ends_with_terminal = false;
 
 bool has_terminal() noexcept {
@@ -49,7 +50,7 @@ bool has_terminal() noexcept {
   return true;
 }
 
-// Some terminals send SIGHUP shortly before they close.
+// Waits briefly to see whether the terminal closes, because some terminals send SIGHUP shortly before they close.
 bool is_terminal_closing() noexcept {
   constexpr std::chrono::milliseconds limit{500}, pause{10};
   for (const auto end = std::chrono::steady_clock::now() + limit; has_terminal(); std::this_thread::sleep_for(pause))
@@ -57,7 +58,7 @@ bool is_terminal_closing() noexcept {
   return true;
 }
 
-// SIGHUP asks for a reload, unless it says that the terminal was closed.
+// SIGHUP requests a reload, unless it was sent because the terminal was closed.
 request meaning_of(int signal) noexcept {
   return signal == SIGHUP && !(ends_with_terminal && is_terminal_closing()) ? request::reload : request::end;
 }
@@ -77,26 +78,28 @@ std::uint64_t raise_descriptor_limit() {
 
 void pause_soon(std::chrono::milliseconds time) {
   const auto self = ::getpid();
-  constexpr timespec a_moment{0, 200'000'000};  // lets the response to the pause request go out
+  constexpr timespec a_moment{0, 200'000'000};  // a delay, so that the response to the pause request is sent before the process stops
   const timespec lasts{time.count() / 1000, time.count() % 1000 * 1'000'000};
-  // A stopped process cannot resume itself, so a child does. After fork() with threads, only async-signal-safe calls are allowed.
+  // A stopped process cannot resume itself, so a child process sends SIGCONT. The parent has threads, so the child may make only
+  // async-signal-safe calls.
   const auto waker = ::fork();
   if (waker == 0) {
-    ::close_range(0, ~0U, 0);  // should this process be killed meanwhile, its port and its data are free at once
+    // Close the inherited descriptors, so that the port and the data directory are released if the parent is killed during the pause.
+    ::close_range(0, ~0U, 0);
     ::nanosleep(&a_moment, nullptr);
     ::kill(self, SIGSTOP);
     ::nanosleep(&lasts, nullptr);
     ::kill(self, SIGCONT);
     ::_exit(0);
   }
-  if (waker < 0) throw std::runtime_error("cannot make the process that would end the pause");
+  if (waker < 0) throw std::runtime_error("cannot pause the process: the helper process that resumes it could not be created");
   std::thread([waker] { ::waitpid(waker, nullptr, 0); }).detach();
 }
 
 void open_standard_streams() {
   for (int stream = STDIN_FILENO; stream <= STDERR_FILENO; ++stream) {
     if (fcntl(stream, F_GETFD) >= 0 || errno != EBADF) continue;
-    if (open("/dev/null", O_RDWR) != stream) std::abort();  // the lowest free number is the closed one
+    if (open("/dev/null", O_RDWR) != stream) std::abort();  // open() returns the lowest free descriptor
   }
 }
 
@@ -107,7 +110,7 @@ void schedule_as_batch() noexcept {
   (void)sched_setscheduler(0, SCHED_BATCH, &none);
 }
 
-// On Linux, each thread has its own nice value. Ten steps leave it a tenth of another thread's share.
+// On Linux, each thread has its own nice value. An increase by 10 gives this thread about a tenth of another thread's CPU share.
 void lower_thread_priority() noexcept { [[maybe_unused]] const int now = nice(10); }
 
 unsigned available_cores() noexcept {
@@ -155,7 +158,8 @@ std::optional<std::chrono::milliseconds> watchdog_limit() {
 
 void notify_watchdog() { ::sd_notify(keep_environment, "WATCHDOG=1"); }
 
-// SIGURG asks a stuck thread for its stack.
+// The signals listed below stay unblocked, because each is directed at one particular thread. For example, the watchdog sends SIGURG to a
+// stuck thread to get its stack.
 blocked_signals::blocked_signals() noexcept {
   sigset_t blocked;
   sigfillset(&blocked);
@@ -188,7 +192,7 @@ std::optional<request> signals::wait_for(std::chrono::milliseconds time) const {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(left);
     const timespec limit{seconds.count(), (left - seconds).count()};
     if (const int signal = sigtimedwait(&set_, nullptr, &limit); signal > 0) return meaning_of(signal);
-    if (std::chrono::steady_clock::now() >= end) return std::nullopt;  // else it was interrupted
+    if (std::chrono::steady_clock::now() >= end) return std::nullopt;  // if time is left, the wait was only interrupted, and is repeated
   }
 }
 

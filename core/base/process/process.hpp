@@ -12,8 +12,8 @@ namespace crema::process {
 /// Raises the soft limit of file descriptors to the hard limit, and returns the resulting limit.
 std::uint64_t raise_descriptor_limit();
 
-/// For drills: suspends the whole process for `time`. Returns at once; all threads stop shortly afterwards. Throws std::runtime_error if
-/// the helper process that resumes it cannot be created.
+/// Suspends the whole process for `time`, for fault injection. Returns immediately; all threads stop shortly afterwards. Throws
+/// std::runtime_error if the helper process that resumes this process cannot be created.
 void pause_soon(std::chrono::milliseconds time);
 
 /// Opens /dev/null for each standard stream that the parent has closed. Otherwise the next file would get that descriptor and receive
@@ -23,39 +23,41 @@ void open_standard_streams();
 /// Names this thread for `top -H` and debuggers. Linux keeps 15 characters.
 void name_thread(const std::string& name) noexcept;
 /// Gives this thread batch scheduling (docs/adr/0138): it may wait for a free core instead of preempting the thread that wakes it. Its CPU
-/// share is unchanged. Does nothing if the OS refuses.
+/// share is unchanged. Does nothing if the OS rejects the change.
 void schedule_as_batch() noexcept;
-/// Gives this thread a smaller share of a busy core than the other threads. Does nothing if the OS refuses.
+/// Gives this thread a smaller share of a busy core than the other threads. Does nothing if the OS rejects the change.
 void lower_thread_priority() noexcept;
 
-/// The cores that this process may keep busy, as at the first call: the machine's, or fewer by its affinity or a container's limit. A limit
-/// is rounded down, but not below 1.
+/// The number of cores that this process may use: the cores of the machine, or fewer if CPU affinity or a container limits the process. A
+/// fractional limit is rounded down, but not below 1. The number is computed at the first call, and then cached.
 unsigned available_cores() noexcept;
 
-/// An unpredictable number. Other components receive randomness only as seeds and ids derived from it.
+/// Returns an unpredictable number. Other components do not generate randomness themselves: they receive seeds and ids that are derived
+/// from this function's results.
 std::uint64_t random_number();
-/// 32 hexadecimal digits from the kernel's generator. Any thread.
+/// Returns 32 random hexadecimal digits from the kernel's generator. Thread-safe.
 std::string random_token();
 
-/// A listening socket that the parent hands down, as systemd's socket activation does:
-/// the first of LISTEN_FDS sockets, where they are for this process (LISTEN_PID).
+/// The listening socket that the parent process has passed on, as in systemd's socket activation. It is the first of the LISTEN_FDS
+/// sockets, if LISTEN_PID names this process.
 std::optional<int> inherited_socket();
-/// The inherited socket's address: "127.0.0.1:8080", "[::]:8080". Empty where there is none, or it is no TCP socket.
+/// The address of the inherited socket, such as "127.0.0.1:8080" or "[::]:8080". Empty if no TCP socket was inherited.
 std::string inherited_address();
 
-// Notifications to a service manager such as systemd (sd_notify). They do nothing without one. Thread-safe.
+// Notifications to a service manager such as systemd (sd_notify). They do nothing if there is no service manager. Thread-safe.
 
 enum class phase { ready, reloading, stopping };
 
-/// `status`: a line for people, which `systemctl status` shows.
+/// Reports the phase of this process. `status` is one line of text, which `systemctl status` shows.
 void notify_service_manager(phase now, const std::string& status);
 
-/// The watchdog timeout (WatchdogSec), after which the service manager restarts a silent process; nullopt if there is none.
+/// The timeout (WatchdogSec) after which the service manager restarts a process that has not called notify_watchdog(). Returns nullopt if
+/// no timeout is set.
 std::optional<std::chrono::milliseconds> watchdog_limit();
 void notify_watchdog();
 
-/// Threads that are started while it exists leave the process's signals to other threads, and get write errors instead of SIGPIPE and
-/// SIGXFSZ. No handler changes.
+/// Blocks signals in the calling thread while this object exists. Threads that are started meanwhile inherit the mask: they do not receive
+/// the process's signals, and get write errors instead of SIGPIPE and SIGXFSZ. No signal handler is changed.
 class blocked_signals {
  public:
   blocked_signals() noexcept;
@@ -67,16 +69,17 @@ class blocked_signals {
   sigset_t before_{};
 };
 
-/// What a signal asks for.
+/// The action that a signal requests from the server.
 enum class request {
   end,     ///< SIGTERM, SIGINT
-  reload,  ///< SIGHUP: open the log files anew, read secrets and certificates again
+  reload,  ///< SIGHUP: reopen the log files, and read secrets and certificates again
 };
 
 /// Receives the server's signals synchronously, on one thread.
 class signals {
  public:
-  /// Threads started afterwards leave these signals to wait(). SIGPIPE and SIGXFSZ become write errors instead of killing the process.
+  /// Blocks SIGTERM, SIGINT and SIGHUP in this thread and in threads that it starts later, so that only wait() receives them. SIGPIPE and
+  /// SIGXFSZ become write errors instead of killing the process.
   signals();
 
   request wait() const;

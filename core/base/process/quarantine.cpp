@@ -1,4 +1,5 @@
-// An entry of the file is a line "step BUILD NAMES IDENTITY SENDER TIME", in hexadecimal, and then the lines of its report.
+// Each entry in the quarantine file is a line "step BUILD NAMES IDENTITY SENDER TIME", with hexadecimal numbers, followed by the lines of
+// the crash report.
 #include "core/base/process/quarantine.hpp"
 
 #include <fcntl.h>
@@ -27,13 +28,15 @@ constexpr std::size_t recent_crashes_max = 8;
 
 struct quarantine_state {
   crema::mutex mutex;
-  std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> reports GUARDED_BY(mutex);  // by names and identity
-  std::deque<std::pair<std::uint64_t, std::uint64_t>> returned GUARDED_BY(mutex);            // of those, oldest first
+  // The failure report of each quarantined step, by entry::names and entry::identity.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> reports GUARDED_BY(mutex);
+  // The keys in `reports` of the steps that returned after their timeout, oldest first.
+  std::deque<std::pair<std::uint64_t, std::uint64_t>> returned GUARDED_BY(mutex);
   std::vector<quarantine::entry> recent GUARDED_BY(mutex);
   std::string file GUARDED_BY(mutex);
 };
 
-// Never destroyed: a lost thread may still run while the process exits.
+// The state is never destroyed, because a thread that the watchdog has abandoned after a timeout may still use it while the process exits.
 quarantine_state& the_quarantine() {
   static auto* const state = new quarantine_state;
   return *state;
@@ -52,7 +55,7 @@ std::int64_t crash_clock_ms() noexcept {
   return std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
 }
 
-// The first object is the program.
+// A callback for dl_iterate_phdr. It stops after the first object, which is the program itself.
 int find_build_id(dl_phdr_info* program, std::size_t, void* found) {
   for (const auto& segment : std::span(program->dlpi_phdr, program->dlpi_phnum)) {
     const auto padded = [&](std::size_t bytes) { return (bytes + segment.p_align - 1) / segment.p_align * segment.p_align; };
@@ -86,7 +89,8 @@ void quarantine::check(const step_label& label) {
   auto& all = the_quarantine();
   const lock_guard lock(all.mutex);
   if (const auto at = all.reports.find({names_of(label), label.identity}); at != all.reports.end()) throw quarantined(at->second);
-  if (label.sender.has_budget() && sender_quarantine::of_process().bars(label.sender, names_of(label), sender_quarantine::steady_ms()))
+  if (label.sender.has_quota() &&
+      sender_quarantine::of_process().blocks_step(label.sender, names_of(label), sender_quarantine::steady_ms()))
     throw quarantined(std::string(label.message) + " of " + std::string(label.context) +
                       " was not run, because it has crashed or not returned for other requests of the same sender.");
 }
@@ -97,19 +101,19 @@ void quarantine::add(entry e) {
   const lock_guard lock(all.mutex);
   if (!all.reports.try_emplace({e.names, e.identity}, e.report).second) return;
   marks_[e.identity % marks_.size()] = true;
-  if (e.age_ms < 0) return;  // the clock was set back, so the crash may be of any age
+  if (e.age_ms < 0) return;  // the clock was set back, so the age of the crash is unknown; do not penalize the client
   const auto reason = e.report.substr(0, std::min(e.report.find(" Stack trace:"), e.report.find('\n')));
   sender_quarantine::of_process().add(e.sender, {e.names, e.identity, true}, reason, sender_quarantine::steady_ms() - e.age_ms);
 }
 
-void quarantine::note_exception(const step_label& label) {
-  if (!label.sender.has_budget()) return;
+void quarantine::record_exception(const step_label& label) {
+  if (!label.sender.has_quota()) return;
   sender_quarantine::of_process().add(label.sender, {names_of(label), label.identity, false},
                                       std::string(label.message) + " of " + std::string(label.context) + " threw an exception.",
                                       sender_quarantine::steady_ms());
 }
 
-void quarantine::note_return(std::uint64_t names, std::uint64_t identity) {
+void quarantine::record_return(std::uint64_t names, std::uint64_t identity) {
   auto& all = the_quarantine();
   const lock_guard lock(all.mutex);
   all.returned.emplace_back(names, identity);
@@ -149,12 +153,12 @@ std::vector<quarantine::entry> quarantine::recent_crashes() {
   return all.recent;
 }
 
-// No sync: the file has to outlast the process, not the machine.
+// The file is not synced, because it only has to survive a crash of the process, not of the machine.
 int quarantine::begin_entry(const step_label& label) noexcept {
   const auto* const path = crash_file.load();
   const int file = path == nullptr ? -1 : ::open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (file < 0) return file;
-  std::array<char, 96> line{'\n'};  // the previous entry may have been cut off
+  std::array<char, 96> line{'\n'};  // start with a line break, because the file's previous entry may be incomplete
   auto* end = std::ranges::copy(entry_head, line.data() + 1).out;
   const auto now_ms = static_cast<std::uint64_t>(crash_clock_ms());
   for (const auto number : {build_id(), names_of(label), label.identity, label.sender.bits, now_ms}) {

@@ -1,7 +1,9 @@
-// The steps that this process must not run again, because they crashed a process or did not return. Thread-safe.
+// The quarantine lists the steps (step.hpp) that this process must not run again, because they crashed a process or did not return. Without
+// it, one bad message would crash every node that retries the message. Each step checks the quarantine when it starts. Thread-safe.
 //
-// A crash is stored in a file, and is passed on to the other nodes. It applies only to the build that crashed, so a corrected program runs
-// the step again. A timeout is kept in memory only. Both count against the sender, as exceptions do (sender_quarantine.hpp).
+// A crash is stored in a file, and is sent to the other nodes. The entry applies only to the build that crashed, so a corrected program
+// runs the step again. A timeout is kept in memory only. Crashes, timeouts and exceptions also count against the client that sent the
+// request (sender_quarantine.hpp).
 #pragma once
 
 #include <array>
@@ -17,7 +19,7 @@
 
 namespace crema::process {
 
-/// Thrown in place of running a step. what() is the report of its crash or timeout: one sentence, then a stack trace.
+/// Thrown instead of running a quarantined step. what() is the report of the step's crash or timeout: one sentence, then a stack trace.
 struct quarantined : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
@@ -26,37 +28,43 @@ class quarantine {
  public:
   struct entry {
     std::uint64_t build = 0;  ///< build_id() of the program that failed
-    std::uint64_t names = 0;  ///< names_of() the step
+    std::uint64_t names = 0;  ///< a hash of the names of the step's context and message; see names_of()
     std::uint64_t identity = 0;
     std::string report;
-    sender_id sender = {};  ///< only of a step that has failed on this node, like its age
+    /// The client whose request caused the failure. `sender` and `age_ms` are set only if the step failed on this node.
+    sender_id sender = {};
     std::int64_t age_ms = 0;
   };
 
-  /// False for almost every step, without a lock.
+  /// A lock-free test of whether the step might be quarantined. It returns false for almost every step. If it returns true, call check()
+  /// for the exact result.
   static bool may_contain(const step_label& label) noexcept {
-    return marks_[label.identity % marks_.size()].load(std::memory_order_relaxed) || sender_quarantine::may_bar(label.sender);
+    return marks_[label.identity % marks_.size()].load(std::memory_order_relaxed) || sender_quarantine::may_block(label.sender);
   }
   /// Throws quarantined if the step must not run.
   static void check(const step_label& label);
-  /// Ignores an entry of another build.
+  /// Quarantines a step. Does nothing if the entry is from another build of the program.
   static void add(entry e);
-  /// Counts against the step's sender. The step itself may run again.
-  static void note_exception(const step_label& label);
-  /// A step that had timed out has returned. It is forgotten once `returned_max` others have returned, too.
-  static void note_return(std::uint64_t names, std::uint64_t identity);
+  /// Records that a step threw an exception. The step is not quarantined, but the exception counts against the client that sent the request
+  /// (sender_quarantine.hpp).
+  static void record_exception(const step_label& label);
+  /// Records that a step has returned after its timeout. The step stays quarantined until `returned_max` other timed-out steps have
+  /// returned after it.
+  static void record_return(std::uint64_t names, std::uint64_t identity);
   static constexpr std::size_t returned_max = 64;
 
-  /// Adds the crashes of earlier runs from this file, and has the crash handler append to it. Call it once, before any step runs.
+  /// Loads the crashes of earlier processes from this file, and makes the crash handler append to the file. Call this function once, before
+  /// any step runs.
   static void open(const std::filesystem::path& file);
-  /// The newest crashes of earlier runs, for the other nodes.
+  /// The newest crashes that open() has loaded. The node sends them to the other nodes.
   static std::vector<entry> recent_crashes();
 
-  // These may be called in a signal handler.
-  /// Appends the head of an entry to the file, and returns the descriptor for its report, or -1.
+  // The following functions may be called in a signal handler.
+  /// Appends the first line of an entry to the file. Returns the descriptor to which the caller writes the report, or -1 on failure.
   static int begin_entry(const step_label& label) noexcept;
+  /// A hash of the step's context and message.
   static std::uint64_t names_of(const step_label& label) noexcept;
-  /// From the program's GNU build id; 0 if it has none.
+  /// A hash of the program's GNU build id, or 0 if the program has no build id.
   static std::uint64_t build_id() noexcept;
 
  private:

@@ -12,7 +12,7 @@ namespace crema::process {
 
 namespace {
 
-// An arena of jemalloc that has its usual hooks, except that it refuses huge pages for new memory.
+// Creates a jemalloc arena that behaves like the default arena, except that it disables huge pages for new memory.
 std::optional<unsigned> make_small_page_arena() {
   static extent_hooks_t* usual = nullptr;
   std::size_t size = sizeof(void*);
@@ -27,12 +27,12 @@ std::optional<unsigned> make_small_page_arena() {
   unsigned arena = 0;
   size = sizeof arena;
   if (mallctl("arenas.create", &arena, &size, &given, sizeof(void*)) != 0) return std::nullopt;
-  ssize_t at_once = 0;  // calloc() would touch all pages of freed memory that it reuses
+  ssize_t at_once = 0;  // return freed pages to the OS immediately, because calloc() would have to touch a reused page to zero it
   mallctl(("arena." + std::to_string(arena) + ".dirty_decay_ms").c_str(), nullptr, nullptr, &at_once, sizeof at_once);
   return arena;
 }
 
-// Returns the one that the thread used before.
+// Switches this thread to `arena`. Returns the arena that the thread used before.
 std::optional<unsigned> use_arena(std::optional<unsigned> arena) {
   unsigned before = 0;
   std::size_t size = sizeof before;

@@ -4,8 +4,8 @@
 
 namespace crema::process {
 
-/// While it lives, this thread allocates from memory without huge pages. That is for large blocks of which little is ever touched: with
-/// huge pages, all of such a block becomes resident. It does nothing in a program without jemalloc.
+/// While this object exists, the calling thread allocates from memory without huge pages. Use it for large blocks of which only a small
+/// part is ever touched: with huge pages, the whole block would become resident. It does nothing in a program without jemalloc.
 class small_pages {
  public:
   small_pages();

@@ -10,7 +10,7 @@
 
 namespace crema::process {
 
-/// A list that is linked by `ai_next`.
+/// Owns the result of getaddrinfo(): a list that is linked by `ai_next`.
 using socket_addresses = std::unique_ptr<addrinfo, c_deleter<::freeaddrinfo>>;
 
 /// The TCP addresses of "HOST:PORT" or "[IPV6]:PORT". Null if the host is unknown. It may block while it looks up a name.

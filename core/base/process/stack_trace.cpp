@@ -21,7 +21,8 @@ void stack_trace::prepare() {
 }
 
 stack_trace::line stack_trace::frame(std::size_t i) const noexcept {
-  const auto* const address = static_cast<const char*>(frames_[interrupted + i]) - (i == 0 ? 0 : 1);  // the others follow a call
+  // All frames but the first are return addresses, which point behind the call instruction. Subtracting 1 points into the call.
+  const auto* const address = static_cast<const char*>(frames_[interrupted + i]) - (i == 0 ? 0 : 1);
   Dl_info file{};
   if (::dladdr(address, &file) == 0) return {"an unknown address"};
   std::array<char, 20> offset{};

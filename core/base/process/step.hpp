@@ -1,12 +1,14 @@
-// A step is one call of an author's code: a rule, a policy, a projection, a reader. Start here for how a real bug is contained
-// (docs/adr/0136).
+// A step is one call of application code, such as a rule, a policy, a projection or a reader. Start here to learn how the engine limits the
+// damage of a bug in such code (docs/adr/0136).
 //
-// The watchdog sees a step that does not end, and the crash handler sees the one that crashed. Both put it into quarantine. From then on
-// that step throws instead of running, so each caller needs only its usual handling of an exception.
+// The watchdog detects a step that does not return, and the crash handler detects which step crashed. Both put the step into quarantine.
+// From then on, that step throws instead of running, so each caller needs only its usual exception handling.
 //
-// An abandoned step never returns to its caller, and no destructor on its stack runs: if it ends, its thread ends. So a lock or a snapshot
-// around a step needs a critical_section, and everything that the author's code can see must be kept alive by the stack, or by an object
-// that is then never destroyed. Nothing may refer to that stack afterwards.
+// The watchdog abandons a step that exceeds its timeout. An abandoned step never returns to its caller, and no destructor on its stack
+// runs: if the application code ever finishes, the thread jumps back to watched_thread::run(). This has three consequences:
+// - Code that holds a lock or a snapshot around a step needs a critical_section.
+// - Everything that the application code can access must be kept alive by the stack, or by an object that is then never destroyed.
+// - Nothing may refer to the stack of an abandoned step.
 #pragma once
 
 #include <stdexcept>
@@ -20,7 +22,7 @@ namespace crema::process {
 /// Marks the current thread as running a step. Prefer run_step().
 class step {
  public:
-  /// Throws quarantined.
+  /// Throws `quarantined` if the step must not run.
   explicit step(const step_label& label) {
     if (quarantine::may_contain(label)) quarantine::check(label);
     current = &label;
@@ -33,7 +35,7 @@ class step {
   step(const step&) = delete;
   step& operator=(const step&) = delete;
 
-  /// Of this thread; null outside a step.
+  /// The step that this thread is running, or null outside a step.
   static constinit inline thread_local const step_label* current = nullptr;
 
  private:
@@ -41,22 +43,24 @@ class step {
   watched_thread* const thread_ = watched_thread::current;
 };
 
-/// Returns `code()`. Whatever that throws becomes a std::exception.
+/// Runs `code` as a step, and returns its result. If `code` throws something that is not a std::exception, a std::runtime_error is thrown
+/// instead.
 template <class Code>
 decltype(auto) run_step(const step_label& label, const Code& code) {
   const step running(label);
   try {
     return code();
   } catch (const std::exception&) {
-    quarantine::note_exception(label);
+    quarantine::record_exception(label);
     throw;
   } catch (...) {
-    quarantine::note_exception(label);
-    throw std::runtime_error("it threw an object that is not a std::exception");
+    quarantine::record_exception(label);
+    throw std::runtime_error("application code threw an object that is not a std::exception");
   }
 }
 
-/// Held while a step calls back into the engine. The step is not abandoned meanwhile, and an abandoned one gets no further.
+/// Create an engine_call while application code (a step) calls back into the engine. While this object exists, the watchdog does not
+/// abandon the step. If the watchdog has already abandoned the step, the constructor does not return, so the step cannot touch the engine.
 class engine_call {
  public:
   engine_call() {
@@ -72,7 +76,8 @@ class engine_call {
   watched_thread* const thread_ = watched_thread::current;
 };
 
-/// Held around steps while the engine holds a lock or a snapshot. They cannot be abandoned, so a timeout ends the process, as a crash does.
+/// Create a critical_section around application code that runs while the engine holds a lock or a snapshot. If that code times out, the
+/// process ends as in a crash. The watchdog cannot simply abandon the thread, because the lock would never be released.
 class critical_section {
  public:
   critical_section() {

@@ -9,7 +9,7 @@
 
 namespace crema::process {
 
-/// A step that has held its thread for too long.
+/// Describes a step that has blocked its thread for too long, for logs and reports.
 struct stuck_step {
   std::string message, context;
   std::uint64_t aggregate = 0;
@@ -20,11 +20,11 @@ struct stuck_step {
   static stuck_step of(const step_label& label, std::vector<std::string> stack) {
     return {std::string(label.message), std::string(label.context), label.aggregate, std::move(stack)};
   }
-  /// "drink/17", or only the context.
+  /// The aggregate, such as "drink/17", or only the context if the step has no aggregate.
   std::string subject() const { return aggregate == 0 ? context : context + "/" + std::to_string(aggregate); }
-  /// "make_drink of drink/17"
+  /// The message and its subject, such as "make_drink of drink/17".
   std::string name() const { return message + " of " + subject(); }
-  /// One indented line for each frame, each after a line break.
+  /// The stack as text to append to a message. Each frame is a line break followed by an indented line.
   std::string stack_text() const {
     std::string text;
     for (const auto& frame : stack) text.append("\n  at ").append(frame);

@@ -21,7 +21,9 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds busy_interval{5}, idle_interval{100}, idle_after{1000};
-constexpr milliseconds stack_wait_max{500};  // a thread may block signals, or wait in the kernel
+// How long the watchdog waits for a stuck thread's stack trace. The trace may never arrive, because the thread may block signals or wait in
+// the kernel.
+constexpr milliseconds stack_wait_max{500};
 
 class watch {
  public:
@@ -31,16 +33,16 @@ class watch {
   };
   struct lost_thread {
     stuck_step step;
-    const void* owner;  // null once that has ended
+    const void* owner;  // the owner of the job that ran the step; null after the owner was destroyed
     const watched_thread* thread;
-    std::uint64_t names, identity;  // as in the quarantine
+    std::uint64_t names, identity;  // hashes that identify the step, as in quarantine::entry
   };
 
   watch() {
     std::thread([this] { run(); }).detach();
   }
 
-  crema::mutex mutex;  // locked before a pool's
+  crema::mutex mutex;  // must be locked before the mutex of any pool
   watchdog::settings settings GUARDED_BY(mutex);
   std::list<thread_entry> threads GUARDED_BY(mutex);
   std::vector<worker_pool*> pools GUARDED_BY(mutex);
@@ -80,7 +82,7 @@ class watch {
     }
     const bool was_reported = std::exchange(e.stuck, thread.describe_step()).has_value();
     if (e.stuck && !was_reported && settings.on_stuck) settings.on_stuck(*e.stuck);
-    // A step that has lost its priority must not time out only because of that.
+    // A step that is starved of processor time does not time out, because the cause may be that the pool has lowered its thread's priority.
     const bool has_timed_out = thread.step_age() >= settings.step_timeout + (e.stuck ? milliseconds(0) : stack_wait_max) &&
                                !thread.is_starved(settings.step_timeout / 20);
     const auto* const label = has_timed_out || is_in_the_way ? thread.abandon_step() : nullptr;
@@ -106,7 +108,7 @@ class watch {
   }
 };
 
-// Never destroyed, like its thread.
+// The object is never destroyed, because its thread runs until the process exits.
 watch& the_watch() {
   static auto* const only = new watch;
   return *only;
@@ -139,13 +141,13 @@ bool watchdog::is_exhausted() {
   return the_watch().is_exhausted;
 }
 
-void watchdog::give_back(const watched_thread& thread) {
+void watchdog::recover_thread(const watched_thread& thread) {
   auto& w = the_watch();
   unique_lock lock(w.mutex);
   while (std::ranges::count(w.lost, &thread, &watch::lost_thread::thread) == 0) w.has_lost.wait(lock);
   const auto own = std::ranges::find(w.lost, &thread, &watch::lost_thread::thread);
-  quarantine::note_return(own->names, own->identity);
-  if (w.settings.on_given_back) w.settings.on_given_back(own->step);
+  quarantine::record_return(own->names, own->identity);
+  if (w.settings.on_recovered) w.settings.on_recovered(own->step);
   w.lost.erase(own);
 }
 

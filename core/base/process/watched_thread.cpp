@@ -20,11 +20,12 @@ namespace crema::process {
 
 namespace {
 
-constexpr int stack_request_signal = SIGURG;  // ignored by default, and unused without out-of-band data
+constexpr int stack_request_signal = SIGURG;  // SIGURG is ignored by default, and is otherwise sent only for a socket's out-of-band data
 constexpr std::size_t signal_stack_bytes = std::size_t{64} * 1024;
 constexpr std::chrono::milliseconds spinning_after{10};
 
-// exit() destroys the calling thread's variables first.
+// Turns a call of exit() inside a step into a crash, so that the step is reported and quarantined. This works because exit() first destroys
+// the calling thread's thread-local variables.
 struct exit_guard {
   ~exit_guard() {
     if (step::current != nullptr) std::abort();
@@ -38,7 +39,8 @@ watched_thread::watched_thread(const std::string& name, const worker_pool* pool)
   static std::once_flag is_prepared;
   std::call_once(is_prepared, stack_trace::prepare);
   thread_local const exit_guard guard;
-  if (stack_t existing{}; ::sigaltstack(nullptr, &existing) == 0 && existing.ss_flags == SS_DISABLE) {  // a sanitizer has its own
+  // Install an alternate stack for signal handlers, unless a sanitizer has already installed one.
+  if (stack_t existing{}; ::sigaltstack(nullptr, &existing) == 0 && existing.ss_flags == SS_DISABLE) {
     signal_stack_.resize(signal_stack_bytes);
     const stack_t own{signal_stack_.data(), 0, signal_stack_.size()};
     ::sigaltstack(&own, nullptr);
@@ -48,23 +50,24 @@ watched_thread::watched_thread(const std::string& name, const worker_pool* pool)
 }
 
 watched_thread::~watched_thread() {
-  assert_that(::pthread_equal(handle_, ::pthread_self()) != 0, "a watched thread ends its own watch");
+  assert_that(::pthread_equal(handle_, ::pthread_self()) != 0, "a watched_thread is destroyed by the thread that created it");
   watchdog::remove(*this);
   current = nullptr;
   if (const stack_t none{nullptr, SS_DISABLE, 0}; !signal_stack_.empty()) ::sigaltstack(&none, nullptr);
 }
 
-// NOLINTBEGIN(cert-err52-cpp): an exception would run the destructors, whose objects now belong to other threads
+// NOLINTBEGIN(cert-err52-cpp): an exception would run destructors of objects that now belong to other threads
 bool watched_thread::run(const std::function<void()>& code) {
   if (setjmp(in_run_) != 0) return false;
   code();
   return true;
 }
 
-// Outside a pool, the watchdog ends the process instead of letting this go on.
-void watched_thread::give_back() noexcept {
+// Jumps back to run() after an abandoned step has finished. Only threads of a pool recover: if another thread times out, the watchdog ends
+// the process.
+void watched_thread::recover_thread() noexcept {
   state_ &= ~in_engine;
-  watchdog::give_back(*this);
+  watchdog::recover_thread(*this);
   step::current = nullptr;
   std::longjmp(in_run_, 1);
 }
@@ -81,7 +84,8 @@ bool watched_thread::sample(std::chrono::milliseconds elapsed) {
   }
   if (const auto* const of_job = owner(); std::exchange(seen_owner_, of_job) != of_job || !is_in_step) samples_in_steps_ = 0;
   if (!is_in_step) return now != before;
-  const bool waits_for_engine = now == before && (now & in_engine) != 0;  // a slow disk is not the step's fault
+  // Time spent waiting for the engine, such as for a slow disk, does not count toward the step's timeout.
+  const bool waits_for_engine = now == before && (now & in_engine) != 0;
   if (samples_in_this_step_++ > 0 && !waits_for_engine) step_age_ += elapsed;
   ++samples_in_steps_;
   return true;
@@ -96,7 +100,7 @@ void watched_thread::on_stack_request(int /*signal*/) {
   errno = saved_errno;
 }
 
-// The signal is taken only once a step is stuck, and not from a program that uses it.
+// The signal handler is installed only when a step is stuck, and never replaces a handler of the application.
 void watched_thread::request_stack() const {
   struct sigaction action = {};
   ::sigaction(stack_request_signal, nullptr, &action);
@@ -137,7 +141,7 @@ bool watched_thread::is_spinning() noexcept {
   return processor_time_ >= spinning_after;
 }
 
-// The state follows the thread's name, which is in parentheses (proc(5)).
+// In the stat file, the thread's state follows its name, which is in parentheses (proc(5)). "R" means runnable.
 bool watched_thread::is_starved(std::chrono::nanoseconds processor_time_min) const {
   if (!processor_time_before_ || processor_time_ >= processor_time_min) return false;
   std::string status;

@@ -1,4 +1,5 @@
-// A thread whose steps (step.hpp) the watchdog sees. The thread only updates one word; the watchdog samples it.
+// Makes the steps (step.hpp) of one thread visible to the watchdog. To keep steps cheap, the thread only updates an atomic state word,
+// which the watchdog's thread samples.
 #pragma once
 
 #include <pthread.h>
@@ -23,20 +24,22 @@ class worker_pool;
 
 class watched_thread {
  public:
-  /// Watches the calling thread, which must also destroy this object. Names the thread, and gives it a stack for the crash handler.
-  /// Without a pool that replaces the thread, a step that times out ends the process, as a crash does.
+  /// Registers the calling thread with the watchdog. The same thread must destroy this object. Also names the thread, and gives it a stack
+  /// for the crash handler. If there is no `pool` that can replace the thread, a step that times out ends the process, as a crash does.
   explicit watched_thread(const std::string& name, const worker_pool* pool = nullptr);
   ~watched_thread();
   watched_thread(const watched_thread&) = delete;
   watched_thread& operator=(const watched_thread&) = delete;
 
-  /// Null if this thread is not watched.
+  /// The calling thread's watched_thread, or null if the thread is not watched.
   static constinit inline thread_local watched_thread* current = nullptr;
 
-  /// A thread of a pool runs all its steps in here. Returns false if one of them was abandoned, and has ended.
+  /// Runs `code`. A thread of a pool runs all its steps inside this function. If the watchdog abandons a step and that step finishes later,
+  /// the rest of `code` is skipped, and the result is false.
   bool run(const std::function<void()>& code);
 
-  // By the thread itself. If its step was abandoned, these return from run() instead.
+  // The following functions are called by the watched thread itself. If the watchdog has abandoned the thread's step, those that call
+  // change_state() do not return, but jump back to run().
   void set_owner(const void* of_job) noexcept { owner_.store(of_job, std::memory_order_relaxed); }
   void enter_step(const step_label& label) noexcept {
     label_.store(&label, std::memory_order_relaxed);
@@ -47,7 +50,8 @@ class watched_thread {
   void leave_engine() noexcept { change_state(-in_engine); }
   void enter_critical_section() noexcept { ++critical_sections_; }
   void leave_critical_section() noexcept { --critical_sections_; }
-  // The engine may hold a lock around an inner step.
+  // Enters a step that is nested in another step's call into the engine. The nested step counts as a critical section (it cannot be
+  // abandoned), because the engine may hold a lock around it.
   void enter_inner_step(const step_label& label) noexcept {
     label_ = &label;
     enter_critical_section();
@@ -59,39 +63,41 @@ class watched_thread {
     label_ = &outer;
   }
 
-  // By the watchdog's thread.
-  /// Takes a sample, `elapsed` after the last one. Returns whether any step has run meanwhile.
+  // The following functions are called by the watchdog's thread.
+  /// Takes a sample. `elapsed` is the time since the previous sample. Returns whether any step has run since then.
   bool sample(std::chrono::milliseconds elapsed);
-  /// How many samples in a row have seen a step, and how many have seen the present one.
+  /// The number of consecutive samples that found the thread in any step, and the number that found it in the current step.
   std::uint32_t samples_in_steps() const noexcept { return samples_in_steps_; }
   std::uint32_t samples_in_this_step() const noexcept { return samples_in_this_step_; }
   std::chrono::milliseconds step_age() const noexcept { return step_age_; }
   const worker_pool* pool() const noexcept { return pool_; }
-  /// Of the job that it runs for its pool.
+  /// The owner of the job that the thread is running for its pool.
   const void* owner() const noexcept { return owner_.load(std::memory_order_relaxed); }
 
-  /// Interrupts the thread to get its stack, once for each step. Returns nullopt until the thread has answered.
+  /// Interrupts the thread with a signal to get its stack, once for each step. Returns nullopt until the thread has delivered the stack.
   std::optional<stuck_step> describe_step();
-  /// Makes sure that the present step never returns. Returns its label once the thread can no longer touch the engine; else null.
+  /// Makes sure that the current step never returns to its caller. Returns the step's label on success. Returns null if the step has
+  /// already ended, or is still inside a call into the engine.
   const step_label* abandon_step() noexcept;
   bool is_in_critical_section() const noexcept { return critical_sections_ > 0; }
   /// Crashes the process in this thread, so that the step is quarantined.
   void abort_step() const noexcept;
-  /// Whether the present step keeps a core busy. It is measured from the first call on, so call it with each sample.
+  /// Whether the current step keeps a core busy. The measurement starts at the first call, so call this function with each sample.
   bool is_spinning() noexcept;
-  /// Whether the present step waits for a core, and has had less processor time than this.
+  /// Whether the current step is waiting for a core, and has had less processor time than `processor_time_min`.
   bool is_starved(std::chrono::nanoseconds processor_time_min) const;
-  /// Sets its nice value. Without privileges, that cannot be lowered again.
+  /// Lowers the thread's priority by setting its nice value. Without privileges, the priority cannot be raised again.
   void demote(int nice) const noexcept;
 
  private:
-  // The low half of the state counts the calls into the engine, and the high half the steps.
+  // The layout of `state_`: the lowest three bits are flags, the rest of the low half counts calls into the engine, and the high half
+  // counts steps.
   static constexpr std::uint64_t in_step = 1, in_engine = 2, abandoned = 4, next_call = 8, next_step = std::uint64_t{1} << 32U;
 
   void change_state(std::uint64_t by) noexcept {
-    if ((state_.fetch_add(by, std::memory_order_acq_rel) & abandoned) != 0) give_back();
+    if ((state_.fetch_add(by, std::memory_order_acq_rel) & abandoned) != 0) recover_thread();
   }
-  [[noreturn]] void give_back() noexcept;
+  [[noreturn]] void recover_thread() noexcept;
   void request_stack() const;
   static void on_stack_request(int signal);
 
@@ -105,19 +111,19 @@ class watched_thread {
   std::vector<char> signal_stack_;
   std::jmp_buf in_run_{};
 
-  // Written by the signal handler, before `captured_step_`.
+  // The signal handler writes the label and the stack first, and then publishes them by writing `captured_step_`.
   step_label captured_label_;
   stack_trace captured_stack_;
   std::atomic<std::uint64_t> captured_step_{0};
 
-  // Of the watchdog's thread.
+  // Only the watchdog's thread uses the following members.
   std::uint64_t seen_ = 0, asked_step_ = 0;
   std::uint32_t samples_in_steps_ = 0, samples_in_this_step_ = 0;
   std::chrono::milliseconds step_age_{0};
   const void* seen_owner_ = nullptr;
   std::chrono::nanoseconds processor_time_{0};
-  std::optional<std::chrono::nanoseconds> processor_time_before_;  // of the present step
-  std::optional<stuck_step> description_;                          // likewise
+  std::optional<std::chrono::nanoseconds> processor_time_before_;  // the first measurement in the current step
+  std::optional<stuck_step> description_;                          // the description of the current step
 };
 
 }  // namespace crema::process

@@ -13,27 +13,29 @@ namespace crema::process {
 
 namespace {
 
-// A shared worker is replaced after so many samples in steps of one group, so many short steps count as well. A group's own worker is
-// replaced only during one long step: more threads help only if they wait.
+// When a worker is replaced by a new thread, in samples of the watchdog:
+// - A shared worker: after `slow_samples` consecutive samples in steps of one group, even if each step is short.
+// - A worker of an isolated group: after `long_step_samples` samples in a single step. More threads help such a group only if its steps are
+//   blocked.
 constexpr std::uint32_t slow_samples = 4, long_step_samples = 2;
 constexpr std::chrono::seconds isolation_min{1};
-constexpr int nice_of_slow = 10, nice_of_lost = 19;  // a tenth and a seventieth of another thread's share
+constexpr int nice_of_slow = 10, nice_of_lost = 19;  // nice values that give a thread about 1/10 and 1/70 of a normal thread's CPU share
 
 }  // namespace
 
-worker_pool::worker_pool(std::string name) : shared_(lanes_.emplace_back(std::move(name))) {}
+worker_pool::worker_pool(std::string name) : shared_(subpools_.emplace_back(std::move(name))) {}
 
 void worker_pool::add_group(const std::string& name) {
   const lock_guard lock(mutex_);
   assert_that(workers_.empty(), "groups are added before a pool starts");
-  lanes_.emplace_back(shared_.name + ":" + name);
+  subpools_.emplace_back(shared_.name + ":" + name);
 }
 
 void worker_pool::start(std::size_t workers) {
   watchdog::add(*this);
   const lock_guard lock(mutex_);
   shared_.workers_wanted = workers;
-  hire(shared_);
+  add_workers(shared_);
 }
 
 void worker_pool::stop() {
@@ -41,7 +43,7 @@ void worker_pool::stop() {
   await_jobs_of(this);
   unique_lock lock(mutex_);
   has_stopped_ = true;
-  for (auto& l : lanes_)
+  for (auto& l : subpools_)
     while (!l.sleepers.empty()) wake_one(l);
   lock.unlock();
   watchdog::remove(*this);
@@ -76,7 +78,7 @@ bool worker_pool::has_jobs_of(const void* owner) const {
   const auto is_its = [&](job j) { return j != nullptr && owner_of(j) == owner; };
   const auto has_one = [&](const worker& w) { return (w.running != nullptr && w.watched->owner() == owner) || is_its(w.next); };
   return std::ranges::any_of(workers_, has_one) ||
-         std::ranges::any_of(lanes_, [&](const lane& l) { return std::ranges::any_of(l.queue, is_its); });
+         std::ranges::any_of(subpools_, [&](const subpool& l) { return std::ranges::any_of(l.queue, is_its); });
 }
 
 [[gnu::flatten]] void worker_pool::submit(job j) {
@@ -84,11 +86,12 @@ bool worker_pool::has_jobs_of(const void* owner) const {
   if (is_shared_worker && !current->is_replaced.load(std::memory_order_relaxed) && current->next.load(std::memory_order_relaxed) == nullptr)
     return current->next.store(j, std::memory_order_release);
   unique_lock lock(mutex_);
-  share(shared_, j, lock);
+  enqueue(shared_, j, lock);
 }
 
-// The worker is notified without the lock, or it would wake only to wait for it. It may have ended by then.
-void worker_pool::share(lane& to, job j, unique_lock& lock) {
+// Queues a job and releases the lock. A shared worker is notified only after the unlock; otherwise it would wake up and immediately block
+// on the mutex. The worker may exit before the notification, so this function holds a reference to its condition variable.
+void worker_pool::enqueue(subpool& to, job j, unique_lock& lock) {
   to.queue.push_back(j);
   if (&to != &shared_) {
     to.queued_at.push_back(std::chrono::steady_clock::now());
@@ -97,30 +100,32 @@ void worker_pool::share(lane& to, job j, unique_lock& lock) {
   if (&to != &shared_ || to.sleepers.empty()) return lock.unlock(mutex_);
   auto* const sleeper = to.sleepers.back();
   to.sleepers.pop_back();
-  sleeper->is_called = true;
+  sleeper->is_notified = true;
   const auto wakes = sleeper->wakes;
   lock.unlock(mutex_);
   wakes->notify_one();
 }
 
-void worker_pool::wake_one(lane& in) {
+void worker_pool::wake_one(subpool& in) {
   if (in.sleepers.empty()) return;
-  in.sleepers.back()->is_called = true;
+  in.sleepers.back()->is_notified = true;
   in.sleepers.back()->wakes->notify_one();
   in.sleepers.pop_back();
 }
 
-// The jobs of an isolated group take turns after each unit of work, since one may be all that is slow.
+// The slow path of may_continue(). The jobs of an isolated (slow) group take turns after each unit of work, so that one slow job does not
+// hold up the group's other jobs.
 bool worker_pool::may_continue_slowly(worker& w, group_id group) const noexcept {
   if (w.is_replaced) return false;
-  return w.home != nullptr ? !std::exchange(w.has_worked, true) : !lanes_[group].is_isolated;
+  return w.home != nullptr ? !std::exchange(w.has_worked, true) : !subpools_[group].is_isolated;
 }
 
-// A thread that comes back from an abandoned step has outlived its worker, and perhaps the pool.
+// The main function of a worker thread. If the thread returns from a step that the watchdog has abandoned, it must not touch `w` or the
+// pool: `w` has been destroyed, and the pool may have been too.
 void worker_pool::work(worker& w) {
   schedule_as_batch();
   current = &w;
-  if (watched_thread watched(lane_of(w).name, this); !watched.run([&] { run_jobs(w, watched); })) {
+  if (watched_thread watched(subpool_of(w).name, this); !watched.run([&] { run_jobs(w, watched); })) {
     current = nullptr;
     return;
   }
@@ -131,7 +136,7 @@ void worker_pool::work(worker& w) {
 [[gnu::flatten]] void worker_pool::run_jobs(worker& w, watched_thread& watched) {
   unique_lock lock(mutex_);
   w.watched = &watched;
-  while (auto* const j = take(w, lock)) {
+  while (auto* const j = next_job(w, lock)) {
     lock.unlock();
     w.group.store(no_group, std::memory_order_relaxed);
     w.has_worked = false;
@@ -142,17 +147,17 @@ void worker_pool::work(worker& w) {
         shared_.queue.push_back(woken);
         wake_one(shared_);
       }
-      auto& own = lanes_[w.group];
-      share(own.is_isolated ? own : shared_, j, again);
+      auto& own = subpools_[w.group];
+      enqueue(own.is_isolated ? own : shared_, j, again);
     }
     lock.lock();
   }
   w.watched = nullptr;
 }
 
-// Null: the worker ends.
-worker_pool::job worker_pool::take(worker& w, unique_lock& lock) {
-  auto& own = lane_of(w);
+// Waits for the worker's next job. Returns null if the worker must exit.
+worker_pool::job worker_pool::next_job(worker& w, unique_lock& lock) {
+  auto& own = subpool_of(w);
   if (awaiting_jobs_ > 0) job_ended_.notify_all();
   if (auto* const next = w.next.exchange(nullptr, std::memory_order_relaxed)) {
     if (own.queue.empty() && !w.is_replaced) return begin(w, next);
@@ -165,9 +170,9 @@ worker_pool::job worker_pool::take(worker& w, unique_lock& lock) {
     return nullptr;
   }
   while (!has_stopped_ && own.queue.empty() && own.workers <= own.workers_wanted) {
-    w.is_called = false;
+    w.is_notified = false;
     own.sleepers.push_back(&w);
-    w.wakes->wait(lock, [&w] { return w.is_called; });
+    w.wakes->wait(lock, [&w] { return w.is_notified; });
   }
   if (has_stopped_ || own.queue.empty()) {
     --own.workers;
@@ -192,7 +197,7 @@ bool worker_pool::runs_only_caller() const {
 worker_pool::backlog worker_pool::backlog_of(group_id group) const {
   if (isolated_.load(std::memory_order_relaxed) == 0) return {};
   const lock_guard lock(mutex_);
-  const auto& own = lanes_[group];
+  const auto& own = subpools_[group];
   return own.queue.empty() ? backlog{} : backlog{own.queue.size(), std::chrono::steady_clock::now() - own.queued_at.front()};
 }
 
@@ -200,20 +205,20 @@ void worker_pool::supervise() {
   const lock_guard lock(mutex_);
   if (has_stopped_) return;
   const auto now = std::chrono::steady_clock::now();
-  for (auto& l : lanes_) l.spinning = 0;
+  for (auto& l : subpools_) l.spinning = 0;
   for (auto at = workers_.begin(); at != workers_.end();) {
     if (at->has_ended) at->thread.join();
     if (at->running != nullptr) supervise(*at, now);
     at = at->has_ended ? workers_.erase(at) : std::next(at);
   }
-  for (auto& l : lanes_) {
+  for (auto& l : subpools_) {
     if (l.is_isolated && l.queue.empty() && now - l.slow_at >= isolation_min) {
       l.is_isolated = false;
       --isolated_;
       l.workers_wanted = 0;
       while (!l.sleepers.empty()) wake_one(l);
     }
-    if (l.workers < l.workers_wanted) hire(l);
+    if (l.workers < l.workers_wanted) add_workers(l);
   }
 }
 
@@ -222,7 +227,7 @@ void worker_pool::supervise(worker& w, std::chrono::steady_clock::time_point now
   w.samples_in_group = std::exchange(w.sampled_group, group) == group ? std::min(w.samples_in_group + 1, w.watched->samples_in_steps()) : 1;
   const bool is_slow = w.samples_in_group >= slow_samples;
   const bool is_in_long_step = w.watched->samples_in_this_step() >= long_step_samples;
-  if (!w.is_replaced && (w.home == nullptr ? is_slow : is_in_long_step)) set_aside(w);
+  if (!w.is_replaced && (w.home == nullptr ? is_slow : is_in_long_step)) mark_replaced(w);
   if (w.is_replaced && w.watched->is_spinning()) {
     w.watched->demote(nice_of_slow);
     if (w.watched->step_age() < watchdog::stuck_after) ++w.slowed_by->spinning;
@@ -232,27 +237,29 @@ void worker_pool::supervise(worker& w, std::chrono::steady_clock::time_point now
     wake_one(shared_);
   }
   if (group == no_group || !(is_slow || w.is_replaced)) return;
-  auto& own = lanes_[group];
+  auto& own = subpools_[group];
   own.slow_at = now;
   own.workers_wanted = std::max<std::size_t>(1, shared_.workers_wanted / 2);
   if (!own.is_isolated.exchange(true)) ++isolated_;
 }
 
-void worker_pool::set_aside(worker& w) {
+void worker_pool::mark_replaced(worker& w) {
   w.is_replaced = true;
-  --lane_of(w).workers;
-  w.slowed_by = &lanes_[w.group];
+  --subpool_of(w).workers;
+  w.slowed_by = &subpools_[w.group];
   ++w.slowed_by->replaced;
 }
 
-// After start(), only the watchdog's thread calls this: a new thread inherits the priority of its creator.
-void worker_pool::hire(lane& in) {
+// After start(), only the watchdog's thread may call this function. A worker must not, because its priority may have been lowered, and a
+// new thread inherits the priority of its creator.
+void worker_pool::add_workers(subpool& in) {
   const auto has_room = [&] { return in.workers + in.replaced < threads_per_group_max && in.spinning < 2 * shared_.workers_wanted; };
   while (in.workers < in.workers_wanted && (&in == &shared_ || has_room())) {
     auto& w = workers_.emplace_back(this, &in == &shared_ ? nullptr : &in);
     try {
       w.thread = std::thread([this, &w] { work(w); });
-    } catch (const std::system_error&) { return workers_.pop_back(); }  // the next round of samples tries again
+      // No thread could be started; the next call of supervise() tries again.
+    } catch (const std::system_error&) { return workers_.pop_back(); }
     ++in.workers;
   }
 }
@@ -261,7 +268,7 @@ void worker_pool::replace(const watched_thread& lost, const std::string& report)
   lost.demote(nice_of_lost);
   unique_lock lock(mutex_);
   const auto at = std::ranges::find(workers_, &lost, &worker::watched);
-  if (!at->is_replaced) set_aside(*at);
+  if (!at->is_replaced) mark_replaced(*at);
   lock.unlock();
   on_abandoned(at->running, report);
   lock.lock();

@@ -24,7 +24,7 @@ namespace crema::telemetry {
 
 namespace {
 
-// Lines that wait to be written; at about 200 bytes each this bounds the queue to 4 MB.
+// The most lines that may wait to be written. At about 200 bytes for each line, this limits the queue to 4 MB.
 constexpr std::size_t queue_lines_max = 16384;
 constexpr std::chrono::milliseconds gather{50};
 
@@ -38,7 +38,7 @@ struct logging {
   spdlog::sink_ptr console;
   std::unique_ptr<log_file> file;  // null without a directory
   std::unique_ptr<log_file> access_file;
-  spdlog::sink_ptr access;  // null where the access log is off
+  spdlog::sink_ptr access;  // null if the access log is off
   bool console_json = false;
   bool access_json = true;
   std::unique_ptr<log_queue> queue;
@@ -49,7 +49,8 @@ std::atomic<level> threshold{level::warn};
 std::atomic<bool> stderr_muted{false};
 
 mutex start_lock;
-// Keeps the current logging and the one before: a thread that read `active` just before stop_logging may still be using it.
+// Keeps the current and the previous `logging` object alive. A thread that read `active` just before stop_logging() may still use the
+// previous object.
 std::vector<std::unique_ptr<logging>>& all_started() REQUIRES(start_lock) {
   static std::vector<std::unique_ptr<logging>> list;
   return list;
@@ -65,14 +66,14 @@ spdlog::level::level_enum to_spdlog(level l) {
   return spdlog::level::err;
 }
 
-constexpr auto stands_for_itself = [] {
+constexpr auto needs_no_escape = [] {
   std::array<bool, 256> table{};
   for (std::size_t c = ' '; c < 0x7F; ++c) table[c] = c != '"' && c != '\\';
   return table;
 }();
 
 std::size_t plain_length(std::string_view s) {
-  return static_cast<std::size_t>(std::find_if_not(s.begin(), s.end(), [](unsigned char c) { return stands_for_itself[c]; }) - s.begin());
+  return static_cast<std::size_t>(std::find_if_not(s.begin(), s.end(), [](unsigned char c) { return needs_no_escape[c]; }) - s.begin());
 }
 
 // Log lines include client-controlled bytes, such as paths and headers. Escaping keeps each event on one line of valid UTF-8, without
@@ -116,7 +117,8 @@ std::string json_members(std::string_view message, const auto& fields) {
 
 bool plain(std::string_view s) {
   for (const char c : s)
-    if (c <= ' ' || c == '"' || c == '\\' || c == '=' || c == 0x7F) return false;  // also every byte beyond ASCII where char is signed
+    // Where char is signed, `c <= ' '` also matches every non-ASCII byte.
+    if (c <= ' ' || c == '"' || c == '\\' || c == '=' || c == 0x7F) return false;
   return !s.empty();
 }
 
@@ -151,12 +153,14 @@ void write_everywhere(const logging& on, level l, std::string_view message, cons
   if (on.file) write(on, on.file->sink(), l, json_members(message, fields));
 }
 
-// For a standard error that is no terminal. spdlog's own sinks make a system call for each line.
+// Writes several lines to standard error with one system call, whereas spdlog's own sinks make a call for each line. Used if standard error
+// is not a terminal.
 class gathering_stderr_sink final : public spdlog::sinks::base_sink<mutex> {
   void sink_it_(const spdlog::details::log_msg& line) override {
     spdlog::memory_buf_t text;
     formatter_->format(line, text);
-    if (lines_.size() + text.size() > PIPE_BUF) flush_();  // so much stays whole in a pipe that several processes write to
+    // Writes of up to PIPE_BUF bytes are atomic, even if several processes share the pipe.
+    if (lines_.size() + text.size() > PIPE_BUF) flush_();
     lines_.append(text.data(), text.size());
   }
   void flush_() override {
@@ -168,7 +172,8 @@ class gathering_stderr_sink final : public spdlog::sinks::base_sink<mutex> {
   std::string lines_;
 };
 
-// The payload is the inside of a JSON object: see json_members. Under load, many lines have the same time and level before it.
+// Formats a line as a JSON object. The payload holds the object's members (see json_members). The prefix with the time and the level is
+// cached, because under load many lines have the same prefix.
 class json_formatter final : public spdlog::formatter {
  public:
   void format(const spdlog::details::log_msg& line, spdlog::memory_buf_t& out) override {
@@ -218,13 +223,15 @@ void open_files(logging& on, const log_settings& settings) {
   }
 }
 
-// Left to the system, the lines of half a minute go to the disk at once, and commits wait behind them.
+// Starts writing the log files' dirty pages to disk. Otherwise the kernel would write half a minute of lines at once, and commits would
+// wait behind them.
 void write_back(const logging& on) {
   for (const int file : {STDERR_FILENO, on.file ? on.file->descriptor() : -1, on.access_file ? on.access_file->descriptor() : -1})
     (void)::sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
-// In place and with the same length, because the file may be open for appending.
+// Replaces the recipient and text of each selected notification with asterisks. The file keeps its length, because the logger may be
+// appending to it.
 void redact_notifications_in(std::fstream& file, const std::function<bool(std::string_view)>& is_selected) {
   constexpr std::string_view before_text = R"("message":"To. )", before_id = R"(","notificationId":")";
   std::streamoff next = 0;
@@ -237,7 +244,8 @@ void redact_notifications_in(std::fstream& file, const std::function<bool(std::s
     file.seekp(start + static_cast<std::streamoff>(text)) << std::string(end - text, '*') << std::flush;
     file.seekg(next);
   }
-  if (!file.eof()) throw std::runtime_error("A log file cannot be rewritten; check its disk and its permissions.");
+  if (!file.eof())
+    throw std::runtime_error("Notifications could not be erased from a log file. Check the disk and the permissions of the log directory.");
 }
 
 }  // namespace
@@ -279,10 +287,11 @@ void reopen_log_files() {
   const auto* on = active.load(std::memory_order_acquire);
   if (on == nullptr || !on->file) return;
   const auto line = line_of(on->console_json, "reopened the log files", log_fields{});
-  // On the writing thread, behind what came before.
+  // The callback runs on the writer thread, after all earlier lines have been written.
   on->queue->add_durable(on->console, nullptr, message_of(level::info, line), [on](bool) {
     for (auto* file : {on->file.get(), on->access_file.get()})
-      if (file != nullptr && !file->reopen()) std::fprintf(stderr, "a log file could not be reopened\n");
+      if (file != nullptr && !file->reopen())
+        std::fprintf(stderr, "a log file could not be reopened; check the log directory and its permissions\n");
   });
 }
 
@@ -311,7 +320,7 @@ void expire_access_log() {
   namespace fs = std::filesystem;
   const auto* on = active.load(std::memory_order_acquire);
   if (on == nullptr || !on->file) return;
-  std::error_code ignored;  // the next call tries again
+  std::error_code ignored;  // errors are ignored, because the next call tries again
   constexpr std::string_view before_date = R"({"time":")";
   const auto now = std::time(nullptr);
   std::tm utc{};
@@ -334,7 +343,8 @@ void log_notification(std::string_view id, std::string_view to, std::string_view
   std::string message;
   text_appender(message).append("To. ").append(to).append(" ").append(text).flush();
   const viewed_field fields[] = {{"notificationId", id}};
-  // Written whatever the threshold is: this line is the delivery, not a remark about it.
+  // The line is written regardless of the log level, because for the `log` adapter, this line is the delivery of the customer's
+  // notification.
   const auto for_console = line_of(on->console_json, message, fields);
   if (!on->file) return on->queue->add_durable(on->console, nullptr, message_of(level::info, for_console), std::move(done));
   write(*on, on->console, level::info, for_console);
@@ -345,7 +355,7 @@ void log_notification(std::string_view id, std::string_view to, std::string_view
 void redact_notifications(const std::function<bool(std::string_view)>& is_selected) {
   const auto* on = active.load(std::memory_order_acquire);
   if (on == nullptr || !on->file) return;
-  std::vector<std::fstream> files;  // all are opened first, because a rotation renames them
+  std::vector<std::fstream> files;  // open all files before changing any, because a log rotation may rename them meanwhile
   for (const auto& entry : std::filesystem::directory_iterator(on->directory))
     if (entry.path().filename().string().starts_with("crema.") && entry.path().extension() == ".log") files.emplace_back(entry.path());
   for (auto& file : files) redact_notifications_in(file, is_selected);

@@ -1,6 +1,8 @@
-// Logging: one line per event, text on a terminal, JSON lines otherwise, and rotating files under the data directory. The only place that
-// knows spdlog. Thread-safe; never blocks a scheduler or io thread on a disk (lines gather in a bounded queue for 50 ms at the most; when
-// it is full, new ones are dropped and counted).
+// Logging, with one line for each event. The console gets text if it is a terminal, and JSON lines otherwise. The lines are also written to
+// rotating files under the data directory. Other code uses these functions, and never spdlog.
+//
+// Thread-safe. Logging never makes the caller wait for a disk: lines wait in a bounded queue for up to 50 ms, and a separate thread writes
+// them. When the queue is full, new lines are dropped and counted.
 #pragma once
 
 #include <cstdint>
@@ -17,27 +19,29 @@ enum class level : std::uint8_t { debug, info, warn, error };
 
 struct log_settings {
   level threshold = level::info;
-  std::filesystem::path directory;            ///< empty: no files
-  std::uint64_t file_bytes_max = 16U << 20U;  ///< rotated beyond it
+  std::filesystem::path directory;            ///< if empty, no log files are written
+  std::uint64_t file_bytes_max = 16U << 20U;  ///< a file is rotated when it reaches this size
   std::uint32_t files_max = 5;
   bool access_log = true;
-  enum class style : std::uint8_t { automatic, text, json } format = style::automatic;  ///< automatic: text on a terminal
+  /// `automatic` means text on a terminal, and JSON otherwise.
+  enum class style : std::uint8_t { automatic, text, json } format = style::automatic;
 };
 
-/// Once, before any other thread. Without it, warnings and errors go to stderr as text. Throws std::runtime_error where the
-/// directory cannot be made or a file not be opened.
-/// Writes `crema.log` and `access.log` (JSON lines, UTC) into the directory; without one, access lines go to the console too.
+/// Starts writing `crema.log` and `access.log` (JSON lines, UTC) into the directory. Without a directory, access lines go to the console
+/// too. Call it once, before starting other threads. Until then, warnings and errors go to stderr as text. Throws std::runtime_error if the
+/// directory cannot be created or a file cannot be opened.
 void start_logging(const log_settings& settings);
 /// Writes the queued lines, then reopens the log files. For external log rotation. Thread-safe.
 void reopen_log_files();
-/// Writes out what is queued.
+/// Writes the queued lines, and stops the writer thread.
 void stop_logging();
-/// While logging has not started: whether warnings and errors are kept from stderr. Returns what was set before. For the simulation.
+/// Sets whether warnings and errors are suppressed while logging has not been started. Returns the previous setting. The simulation uses
+/// this.
 bool mute_log(bool muted) noexcept;
 
 using log_fields = std::initializer_list<std::pair<std::string_view, std::string>>;
 
-/// `message` is a constant sentence; what varies goes into fields. Never a request body, a card number or a secret.
+/// Logs one line. `message` is constant text; variable values belong in `fields`. Never log a request body, a card number or a secret.
 void log(level l, std::string_view message, log_fields fields = {});
 bool log_enabled(level l) noexcept;
 
@@ -49,13 +53,16 @@ struct access_line {
   std::string_view trace_id;
 };
 void log_access(const access_line& line);
-/// Closes an access log that began before today (UTC), and deletes those that were last written a week ago. Blocks.
+/// Rotates the access log if its first line is from before today (UTC), and deletes access logs that were last written more than a week
+/// ago. Blocks on the disk.
 void expire_access_log();
-/// Notifications sent by the `log` adapter: "To. 01033132570" and the text, with their id. `done` is called once, from any thread: true
-/// when the line is in crema.log on disk (without a directory: on the console), false if the write failed, the queue was full, or logging
-/// is not running.
+/// Delivers a notification (a message to a customer) by writing its recipient, text and id to the log. This implements the `log`
+/// notification adapter. `done` is called once, from any thread. It receives true when the line is durable in crema.log, or has been
+/// written to the console if there is no log directory. It receives false if the write failed, the queue was full, or logging is not
+/// running.
 void log_notification(std::string_view id, std::string_view to, std::string_view text, std::function<void(bool on_disk)> done);
-/// Overwrites the recipient and text of the selected notifications, in crema.log and its rotated files. Blocks. Throws std::runtime_error.
+/// Erases the recipient and text of the selected customer notifications from crema.log and its rotated files. Blocks on the disk. Throws
+/// std::runtime_error on failure.
 void redact_notifications(const std::function<bool(std::string_view id)>& is_selected);
 
 }  // namespace crema::telemetry

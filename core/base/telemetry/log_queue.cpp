@@ -13,7 +13,7 @@ namespace crema::telemetry {
 
 namespace {
 
-// A file whose name is not on disk is not there after a power cut.
+// Syncs the directory entry of a file. Without that, a new file may be missing after a power failure.
 bool sync_directory_of(const std::filesystem::path& file) noexcept {
   const int directory = ::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (directory < 0) return false;
@@ -22,23 +22,24 @@ bool sync_directory_of(const std::filesystem::path& file) noexcept {
   return done;
 }
 
-// A sink that cannot write (a full disk) must not end the node: it is said once on stderr, and the lines are gone.
+// A sink that cannot write, for example to a full disk, must not stop the node. The failure is reported once on stderr, and the lines are
+// lost.
 template <class Write>
 bool succeeds(Write write) {
   try {
     write();
     return true;
   } catch (const std::exception& e) {
-    static std::once_flag said;
-    std::call_once(said, [&] { std::fprintf(stderr, "log lines could not be written: %s\n", e.what()); });
+    static std::once_flag reported;
+    std::call_once(reported, [&] { std::fprintf(stderr, "log lines could not be written: %s\n", e.what()); });
     return false;
   }
 }
 
-// What became of the lines of one sink in one round.
+// The result of writing one round's lines to one sink.
 struct outcome {
   spdlog::sinks::sink* sink = nullptr;
-  log_file* file = nullptr;  // set: a line must be durable
+  log_file* file = nullptr;  // set if a line must be made durable
   bool written = true;
 };
 
@@ -67,7 +68,7 @@ log_file::log_file(const std::filesystem::path& path, std::uint64_t bytes_max, s
 bool log_file::reopen() noexcept {
   if (open_->stream == nullptr) return false;
   if (open_->require_sync) open_->write_out();
-  // In its place: spdlog goes on with the stream that it has.
+  // freopen() keeps the same FILE object, which spdlog continues to use.
   if (std::freopen(path_.c_str(), "ab", open_->stream) != nullptr) return sync_directory_of(path_);
   open_->stream = nullptr;
   return false;
@@ -80,7 +81,7 @@ void log_file::state::write_out() noexcept {
 bool log_file::sync() noexcept {
   open_->write_out();
   const bool done = !open_->failed;
-  if (!done && open_->stream != nullptr) {  // what is half written must not be the beginning of the next line
+  if (!done && open_->stream != nullptr) {  // end a partial line, so that the next line is readable
     std::clearerr(open_->stream);
     (void)std::fputc('\n', open_->stream);
   }
@@ -106,18 +107,18 @@ void log_queue::add(const spdlog::sink_ptr& to, const spdlog::details::log_msg& 
 
 void log_queue::add_durable(const spdlog::sink_ptr& to, log_file* file, const spdlog::details::log_msg& line,
                             std::function<void(bool)> done) {
-  if (lasting awaited{to.get(), file, std::move(done)}; !put(to.get(), line, &awaited)) awaited.done(false);
+  if (durable_line awaited{to.get(), file, std::move(done)}; !put(to.get(), line, &awaited)) awaited.done(false);
 }
 
-// False: there is no room.
-bool log_queue::put(spdlog::sinks::sink* to, const spdlog::details::log_msg& line, lasting* awaited) {
+// Returns false if the queue is full or has stopped.
+bool log_queue::put(spdlog::sinks::sink* to, const spdlog::details::log_msg& line, durable_line* awaited) {
   bool wake = false;
   {
     const lock_guard lock(mutex_);
     if (ending_ || waiting_.lines.size() >= lines_max_) return false;
-    const bool hurry = line.level >= spdlog::level::warn || waiting_.lines.size() == lines_max_ / 2;
-    wake = waiting_.lines.empty() || (hurry && !urgent_);
-    urgent_ = urgent_ || hurry;
+    const bool is_urgent = line.level >= spdlog::level::warn || waiting_.lines.size() == lines_max_ / 2;
+    wake = waiting_.lines.empty() || (is_urgent && !urgent_);
+    urgent_ = urgent_ || is_urgent;
     waiting_.text.append(line.payload.data(), line.payload.size());
     waiting_.lines.push_back({to, line.time, line.level, static_cast<std::uint32_t>(line.payload.size())});
     if (awaited != nullptr) waiting_.awaited.push_back(std::move(*awaited));

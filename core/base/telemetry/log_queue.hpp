@@ -1,9 +1,10 @@
 // The queue of log lines: many threads add, and one thread formats and writes. Private to core/base/telemetry.
 //
-// A caller can ask for a line to be durable, and is then told the result. All such lines of one round share a sync.
+// A caller can request that a line is made durable, and then receives the result in a callback. The writer handles lines in rounds, and all
+// durable lines of one round share one sync.
 //
-// The writer sleeps while lines accumulate, so adding a line costs a copy but no wake-up. At three lines per order, wake-ups took a tenth
-// of the node's time. Thread-safe.
+// The writer sleeps while lines accumulate, so adding a line costs a copy but no wake-up. With three lines for each order, a wake-up for
+// each line would take a tenth of the node's time. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -26,22 +27,24 @@ namespace crema::telemetry {
 /// A rotating log file. sync() makes all earlier writes durable, even across a rotation. Used only by the writer thread.
 class log_file {
  public:
-  /// Opened for appending, and not rotated on opening: a restart goes on in the same file. Throws where it cannot be opened.
+  /// Opens the file for appending without rotating it, so a restarted process continues the same file. Throws if the file cannot be opened.
   log_file(const std::filesystem::path& path, std::uint64_t bytes_max, std::uint32_t files_max);
 
   const spdlog::sink_ptr& sink() const noexcept { return sink_; }
-  /// Call before writing a durable line: rotation then syncs the file that it closes.
+  /// Call this before writing a line that must become durable. It makes sure that the file is synced even if it is rotated before the next
+  /// sync().
   void begin() noexcept { open_->require_sync = true; }
   /// Reopens the file after external rotation. Returns false if that fails; lines are then lost.
   bool reopen() noexcept;
-  /// Returns false if some lines may not be durable. They are not retried, and the next entry starts on a new line.
+  /// Makes the written lines durable. Returns false if some lines may not be durable. Those lines are not written again, and the next entry
+  /// starts on a new line.
   bool sync() noexcept;
-  /// -1: it is not open.
+  /// The file descriptor, or -1 if the file is not open.
   int descriptor() const noexcept { return open_->stream != nullptr ? ::fileno(open_->stream) : -1; }
 
  private:
   struct state {
-    std::FILE* stream = nullptr;  // spdlog's
+    std::FILE* stream = nullptr;  // owned by spdlog
     bool require_sync = false, failed = false;
     void write_out() noexcept;
   };
@@ -52,20 +55,21 @@ class log_file {
 
 class log_queue {
  public:
-  /// `lines_max`: beyond it lines are dropped and counted. `gather`: how long a line below warn may wait.
-  /// `write_back` is called by the writing thread after every few hundred KiB.
+  /// If `lines_max` lines are waiting, further lines are dropped and counted. `gather` is how long a debug or info line may wait. The
+  /// writer thread calls `write_back` after every few hundred KiB.
   log_queue(
       std::size_t lines_max, std::chrono::milliseconds gather, std::function<void()> write_back = [] {});
   ~log_queue() { stop(); }
 
-  /// From warn upwards, it and all lines before it are written at once. The sink outlives the queue.
+  /// Queues a line. A warning or an error is written immediately, together with all earlier lines. The sink must outlive the queue.
   void add(const spdlog::sink_ptr& to, const spdlog::details::log_msg& line);
 
-  /// `done(true)` when the line is in `file` on disk, `done(false)` where that failed or the queue is full. Called once, here or by the
-  /// writing thread. The file outlives the queue; null: `to` is not a file, and a written line counts as durable.
+  /// Queues a line, and calls `done(true)` when the line is durable in `file`. Calls `done(false)` if the write failed or the queue is
+  /// full. `done` is called once, by this function or by the writer thread. The file must outlive the queue. If `file` is null, `to` is not
+  /// a file, and a line counts as durable once it is written.
   void add_durable(const spdlog::sink_ptr& to, log_file* file, const spdlog::details::log_msg& line, std::function<void(bool)> done);
 
-  /// Writes what is queued, and ends the thread. Lines that come later are dropped.
+  /// Writes the queued lines, and stops the writer thread. Lines that are added later are dropped.
   void stop();
 
   std::uint64_t dropped() const noexcept { return dropped_.load(std::memory_order_relaxed); }
@@ -77,17 +81,17 @@ class log_queue {
     spdlog::level::level_enum level;
     std::uint32_t bytes;
   };
-  struct lasting {
+  struct durable_line {
     spdlog::sinks::sink* to;
     log_file* file;
     std::function<void(bool)> done;
   };
   struct round {
     std::vector<entry> lines;
-    std::string text;  // of all of them
-    std::vector<lasting> awaited;
+    std::string text;  // the text of all lines, concatenated
+    std::vector<durable_line> awaited;
   };
-  bool put(spdlog::sinks::sink* to, const spdlog::details::log_msg& line, lasting* awaited);
+  bool put(spdlog::sinks::sink* to, const spdlog::details::log_msg& line, durable_line* awaited);
   void run();
   static void write(const round& taken);
 

@@ -50,7 +50,8 @@ void histogram::observe(double v) const noexcept {
   if (impl_ != nullptr) static_cast<prometheus::Histogram*>(impl_)->Observe(v);
 }
 
-// Two locks, so that a refresh may look up a handle: `refreshes_lock` is held while refreshes run, `families_lock` never is.
+// There are two locks, so that a refresh function may create a handle: refresh functions run under `refreshes_lock`, but never under
+// `families_lock`.
 struct metrics::impl {
   prometheus::Registry registry;
 
@@ -58,13 +59,14 @@ struct metrics::impl {
   families<prometheus::Counter> counters GUARDED_BY(families_lock);
   families<prometheus::Gauge> gauges GUARDED_BY(families_lock);
   families<prometheus::Histogram> histograms GUARDED_BY(families_lock);
-  std::map<const prometheus::Gauge*, std::size_t> scoped_handles GUARDED_BY(families_lock);  // how many each series has
+  std::map<const prometheus::Gauge*, std::size_t> scoped_handles GUARDED_BY(families_lock);  // the number of handles of each scoped series
 
   mutex refreshes_lock;
   std::map<int, std::function<void()>> refreshes GUARDED_BY(refreshes_lock);
   int next_refresh GUARDED_BY(refreshes_lock) = 1;
 
-  // The first help text of a name stays: Prometheus allows one, and a second family of the same name would be invalid text.
+  // Only the first help text for a name is used. Prometheus allows one help text, and a second family with the same name would make the
+  // output invalid.
   template <class T, class Builder>
   prometheus::Family<T>& family(families<T>& known, Builder builder, const std::string& name, const std::string& help) {
     auto& at = known[name];
@@ -106,7 +108,8 @@ std::shared_ptr<const gauge> metrics::make_scoped_gauge(const std::string& name,
   ++impl_->scoped_handles[series];
   lock.unlock();
   handle->impl_ = series;
-  // Weak, as a refresh may own the handle.
+  // The deleter holds only a weak pointer to `impl_`. A strong pointer could form a cycle, because `impl_` owns the refresh functions, and
+  // they may own this handle.
   const auto release = [owner = std::weak_ptr(impl_), family, series](const gauge* last) {
     delete last;
     const auto all = owner.lock();

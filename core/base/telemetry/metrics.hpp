@@ -1,8 +1,9 @@
-// The node's metrics, kept by prometheus-cpp and read as Prometheus text.
+// The node's metrics. prometheus-cpp stores them, and they are read in the Prometheus text format. docs/metrics.md lists their names and
+// labels.
 //
-// Handles are looked up once, where a component starts, and then touched from any thread: counter::add and gauge::set are
-// atomic, histogram::observe takes that one histogram's lock for two additions. A handle is valid while its metrics live; a
-// default-made one counts nothing. Names and labels are listed in docs/metrics.md.
+// A component creates its handles (counter, gauge, histogram) once, when it starts. Any thread may then use them: counters and gauges are
+// atomic, and histogram::observe briefly locks only its own histogram. A handle is valid as long as its `metrics` object exists. A
+// default-constructed handle does nothing.
 #pragma once
 
 #include <cstdint>
@@ -45,41 +46,44 @@ class histogram {
   void* impl_ = nullptr;
 };
 
-/// One series as it is now.
+/// The current value of one series.
 struct reading {
   std::string name;
   labels of;
   double value = 0;         ///< for a histogram, the sum of the observations
   std::uint64_t count = 0;  ///< for a histogram, the number of observations
   struct bucket {
-    double bound;  ///< the last one's is infinite
+    double bound;  ///< the upper bound, which is infinite for the last bucket
     std::uint64_t cumulative_samples;
   };
   std::vector<bucket> buckets = {};
 
-  /// Empty if it has none of this name.
+  /// The value of a label, or empty if the series has no such label.
   std::string_view label(std::string_view named) const noexcept;
 };
 
 class metrics {
  public:
   metrics();
-  /// A view of `whole` that adds the labels `always` to every metric that it creates. For several nodes in one process.
+  /// Creates an object that shares the metrics of `whole`, and adds the labels `always` to every metric that it creates. This tells apart
+  /// the metrics of several nodes in one process.
   metrics(const metrics& whole, labels always);
   metrics(const metrics&) = delete;
   metrics& operator=(const metrics&) = delete;
 
-  /// The same name and labels give the same handle. Take a lock: not for a hot path. Throw std::invalid_argument for a name that
-  /// Prometheus does not allow, or one that is already of another kind: a bug.
+  /// The make_ functions return the same handle for the same name and labels. They take a lock, so do not call them on a hot path. They
+  /// throw std::invalid_argument if Prometheus does not allow the name, or if the name is already used for another kind of metric; both are
+  /// bugs.
   counter make_counter(const std::string& name, const std::string& help, const labels& l = {});
   gauge make_gauge(const std::string& name, const std::string& help, const labels& l = {});
-  /// The series ends with its last handle. For what may end before the process does, such as a leader's actors: their last value would
-  /// keep an alert firing. Never call make_gauge for the same series.
+  /// Creates a gauge whose series is removed when its last handle is destroyed. Use it for components that may stop before the process
+  /// does, such as a leader's actors: a stale value would keep an alert firing. Never call make_gauge for the same series.
   std::shared_ptr<const gauge> make_scoped_gauge(const std::string& name, const std::string& help, const labels& l = {});
-  /// `bounds`: upper bounds of the buckets, ascending.
+  /// `bounds` are the upper bounds of the buckets, in ascending order.
   histogram make_histogram(const std::string& name, const std::string& help, const std::vector<double>& bounds, const labels& l = {});
-  /// `refresh` is called before each reading, to set gauges that are cheaper to read than to keep. Returns an id for remove_refresh,
-  /// after which it is not running and will not run again. It may make handles, not add or remove a refresh.
+  /// Registers a function that is called before the metrics are read. Use it for gauges that are cheaper to compute on demand than to keep
+  /// up to date. `refresh` may create handles, but must not add or remove a refresh function. Returns an id for remove_refresh(). When
+  /// remove_refresh() returns, the function is not running and will not run again.
   int add_refresh(std::function<void()> refresh);
   void remove_refresh(int id);
 

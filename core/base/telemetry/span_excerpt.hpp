@@ -12,14 +12,17 @@
 
 namespace crema::telemetry {
 
-/// One process's answer to a span_query, with the facts that tell which spans it cannot have.
+/// One process's response to a span_query. Besides the spans, it has the facts from which the reader can tell whether spans may be missing.
 struct span_excerpt {
-  std::vector<span> spans;  ///< in the order of their ends
+  std::vector<span> spans;  ///< ordered by end time
   std::vector<leader_period> periods;
-  std::map<trace_id_bytes, std::int64_t> evicted_until_us;  ///< the latest end of an evicted failure that may have been of this trace
-  std::shared_ptr<const std::string> texts;                 ///< what the spans of another process view
+  /// For each queried trace, the time up to which its failure spans may be missing, because they were evicted from the bounded span buffer.
+  std::map<trace_id_bytes, std::int64_t> evicted_until_us;
+  /// Owns the strings that the spans' string views point to, if the spans were received from another process.
+  std::shared_ptr<const std::string> texts;
 
-  /// Whether it has every failed or marked span of this queried trace that ended in its process at `since_us` (wall clock) or later.
+  /// Whether the excerpt is certain to contain all failure spans of the trace `of` that ended in the responding process at or after
+  /// `since_us` (wall clock). A failure span is a span that failed, or that explains a failure.
   bool has_all_failures(const trace_id_bytes& of, std::int64_t since_us) const {
     const auto evicted = evicted_until_us.find(of);
     return evicted == evicted_until_us.end() || evicted->second < since_us;

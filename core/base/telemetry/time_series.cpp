@@ -17,7 +17,8 @@ void add_buckets(std::vector<reading::bucket>& to, const std::vector<reading::bu
   for (std::size_t i = 0; i < more.size(); ++i) to[i] = {more[i].bound, to[i].cumulative_samples + more[i].cumulative_samples};
 }
 
-// As Prometheus' histogram_quantile has it: evenly spread within a bucket; of the last one, which is infinite, its lower bound.
+// Estimates a quantile as Prometheus' histogram_quantile does: samples are assumed to be spread evenly within a bucket. If the quantile is
+// in the last bucket, which has no upper bound, the result is that bucket's lower bound.
 double quantile(double q, const std::vector<reading::bucket>& now, const std::vector<reading::bucket>& before) {
   const auto since = [&](std::size_t i) {
     return static_cast<double>(now[i].cumulative_samples - (i < before.size() ? before[i].cumulative_samples : 0));
@@ -40,14 +41,14 @@ bool is_customer_route(std::string_view route) noexcept {
          route.find("/ui/") == std::string_view::npos;
 }
 
-time_series::point time_series::nothing_known() noexcept {
+time_series::point time_series::unknown_point() noexcept {
   point p;
   p.fill(unknown);
   return p;
 }
 
-void time_series::shown::add(const shown& other) {
-  if (other.points.size() > points.size()) points.insert(points.begin(), other.points.size() - points.size(), nothing_known());
+void time_series::window::add(const window& other) {
+  if (other.points.size() > points.size()) points.insert(points.begin(), other.points.size() - points.size(), unknown_point());
   auto to = points.end() - std::ssize(other.points);
   for (const auto& p : other.points) {
     for (std::size_t i = 0; i < p.size(); ++i) {
@@ -60,7 +61,7 @@ void time_series::shown::add(const shown& other) {
   }
 }
 
-void time_series::take_request(const reading& r, std::string_view route, totals& t) const {
+void time_series::accumulate_request(const reading& r, std::string_view route, totals& t) const {
   const bool is_ours = system_.empty() || (route.starts_with("/" + system_ + "/"));
   if (!is_ours || !is_customer_route(route)) return;
   if (r.name == "crema_http_request_seconds") return add_buckets(t.request_seconds, r.buckets);
@@ -68,8 +69,8 @@ void time_series::take_request(const reading& r, std::string_view route, totals&
   if (r.label("status").starts_with('5')) t.failures += r.value;
 }
 
-void time_series::take(const reading& r, totals& t, point& p) const {
-  if (r.name == "crema_http_requests_total" || r.name == "crema_http_request_seconds") return take_request(r, r.label("route"), t);
+void time_series::accumulate(const reading& r, totals& t, point& p) const {
+  if (r.name == "crema_http_requests_total" || r.name == "crema_http_request_seconds") return accumulate_request(r, r.label("route"), t);
   if (r.label("system") != system_) return;
   if (r.name == "crema_journal_commit_seconds") {
     t.commits += static_cast<double>(r.count);
@@ -80,7 +81,8 @@ void time_series::take(const reading& r, totals& t, point& p) const {
   if (r.name == "crema_dead_letters_total") t.dead_letters += r.value;
   if (r.name == "crema_active_aggregates") at(p, series_id::active) += r.value;
   if (r.name == "crema_journal_queue") at(p, series_id::queue) += r.value;
-  if (r.name == "crema_mailbox_depth" || r.name == "crema_outbox_depth") {  // a message that is being delivered is in both
+  // A message that is being delivered counts in both the mailbox depth and the outbox depth, so only the larger depth is used.
+  if (r.name == "crema_mailbox_depth" || r.name == "crema_outbox_depth") {
     auto& counted = t.messages[r.of];
     at(p, series_id::queue) += std::max(0.0, r.value - counted);
     counted = std::max(counted, r.value);
@@ -103,9 +105,9 @@ void time_series::compare(const totals& now, const totals& before, double second
 
 void time_series::add(const std::vector<reading>& all, const process_usage& process, moment now) {
   totals t;
-  auto p = nothing_known();
+  auto p = unknown_point();
   at(p, series_id::queue) = at(p, series_id::active) = 0;
-  for (const auto& r : all) take(r, t, p);
+  for (const auto& r : all) accumulate(r, t, p);
   at(p, series_id::memory_mb) = process.memory_bytes / 1e6;
   t.cpu_seconds = process.cpu_seconds;
 
@@ -115,7 +117,7 @@ void time_series::add(const std::vector<reading>& all, const process_usage& proc
     compare(t, before_, static_cast<double>(passed_ms) / 1000, p);
     constexpr auto step_ms = std::chrono::milliseconds(step).count();
     for (auto missed = std::min<std::int64_t>((passed_ms + step_ms / 2) / step_ms - 1, points_max); missed > 0; --missed)
-      points_.push_back(nothing_known());
+      points_.push_back(unknown_point());
   }
   points_.push_back(p);
   while (points_.size() > points_max) points_.pop_front();
@@ -123,7 +125,7 @@ void time_series::add(const std::vector<reading>& all, const process_usage& proc
   at_ = now;
 }
 
-time_series::shown time_series::last(std::size_t points) const {
+time_series::window time_series::last(std::size_t points) const {
   const lock_guard lock(mutex_);
   const auto n = static_cast<std::ptrdiff_t>(std::min(points, points_.size()));
   return {at_.wall_ms, {points_.end() - n, points_.end()}};

@@ -43,7 +43,8 @@ std::vector<span> trace_ring::recent(std::size_t limit, std::string_view trace_i
 
 std::vector<span> trace_ring::find(const std::function<bool(const span&)>& matches) const {
   std::vector<span> found;
-  for (auto s = shards_.rbegin(); s != shards_.rend(); ++s) {  // within one moment, a failure precedes the success that follows it
+  // Search the buffers of failure spans first, so that a failure sorts before a success with the same end time.
+  for (auto s = shards_.rbegin(); s != shards_.rend(); ++s) {
     const lock_guard lock(s->mutex);
     for (std::size_t i = 0; i < s->spans.size(); ++i)
       if (const auto& one = s->spans[(s->next + i) % s->spans.size()]; matches(one)) found.push_back(one);
@@ -57,7 +58,8 @@ span_excerpt trace_ring::excerpt(const span_query& wanted) const {
   e.spans = find([&](const span& s) {
     return wanted.traces.contains(s.context.trace_id) || (s.id == wanted.id && s.kind == wanted.kind && s.where == wanted.context);
   });
-  for (const auto& trace : wanted.traces) {  // after the spans, so that no eviction goes unnoticed
+  // Read the eviction times after the spans, so that no eviction is missed.
+  for (const auto& trace : wanted.traces) {
     const auto& s = shards_[shard_of(trace, true)];
     const lock_guard lock(s.mutex);
     if (shard_spans_max_ == 0 || s.evicted_until_us)
@@ -92,7 +94,7 @@ trace_ring::taken trace_ring::take_new(std::size_t limit) {
       t.lost += s.fresh - size;
       s.fresh = size;
     }
-    // Its oldest first, so that what is left for the next call is the newest.
+    // Take the shard's oldest spans first, so that the spans left for the next call are the newest.
     for (; s.fresh > 0 && t.spans.size() < limit; --s.fresh) t.spans.push_back(s.spans[(s.next + size - s.fresh) % size]);
   }
   return t;

@@ -12,7 +12,7 @@ namespace {
 
 std::string_view text_of(std::span<const std::uint8_t> bytes) { return {reinterpret_cast<const char*>(bytes.data()), bytes.size()}; }
 
-// The standard allows lower case only.
+// The value of a hexadecimal digit, or -1. W3C Trace Context allows only lower-case digits.
 int digit_of(char c) {
   if (c >= '0' && c <= '9') return c - '0';
   if (c >= 'a' && c <= 'f') return c - 'a' + 10;
@@ -28,7 +28,8 @@ bool read_hex(std::string_view text, std::span<std::uint8_t> out) {
   return true;
 }
 
-// Version 00 has exactly four parts; a later one may go on after a dash; ff is forbidden.
+// Whether a traceparent header has a valid length for its version. Version 00 has exactly four parts. A later version may have more parts
+// after a dash. Version ff is forbidden.
 bool length_fits(std::uint8_t version, std::string_view header) {
   if (version == 0xFF) return false;
   if (header.size() == traceparent_text::length) return true;
@@ -37,7 +38,7 @@ bool length_fits(std::uint8_t version, std::string_view header) {
 
 bool is_state_character(char c) { return c == '\t' || (c >= ' ' && c <= '~'); }
 
-// "vendor=value": printable, no further sign of equality.
+// Whether a list member of a tracestate header has the form "vendor=value", with exactly one equals sign.
 bool is_state_member(std::string_view m) {
   const auto equals = m.find('=');
   return equals != std::string_view::npos && equals > 0 && equals + 1 < m.size() && m.find('=', equals + 1) == std::string_view::npos;

@@ -1,5 +1,5 @@
-// W3C trace context (https://www.w3.org/TR/trace-context/): which trace a step belongs to, to and from headers. Also the HTTP attributes of
-// spans. Pure functions and plain data: any thread.
+// W3C trace context (https://www.w3.org/TR/trace-context/), which says to which trace an operation belongs. This file converts it to and
+// from HTTP headers, and defines the HTTP attributes of spans. It has only pure functions and plain data, which any thread may use.
 #pragma once
 
 #include <array>
@@ -11,7 +11,7 @@
 
 namespace crema {
 
-/// W3C trace context of the present step.
+/// The trace and the span of the current operation.
 struct trace_context {
   std::array<std::uint8_t, 16> trace_id{};
   std::array<std::uint8_t, 8> span_id{};
@@ -19,9 +19,9 @@ struct trace_context {
   std::shared_ptr<const std::string> state;  ///< tracestate, propagated for other tracers; may be null
 };
 
-/// "00-<32 hex>-<16 hex>-01".
+/// Formats a traceparent header: "00-<32 hex>-<16 hex>-01".
 std::string to_traceparent(const trace_context&);
-/// The same without an allocation.
+/// Formats a traceparent header, as to_traceparent() does, but without allocating memory.
 class traceparent_text {
  public:
   static constexpr std::size_t length = 55;
@@ -32,26 +32,28 @@ class traceparent_text {
  private:
   std::array<char, length> text_;
 };
-/// Reads a traceparent header. Nothing where it is not a valid one.
+/// Parses a traceparent header. Returns nullopt if the header is invalid.
 std::optional<trace_context> parse_traceparent(std::string_view header);
-/// Parses a tracestate header. Null if it is empty, invalid or longer than 512 bytes, and so need not be propagated.
+/// Parses a tracestate header. Returns null if the header is empty, invalid or longer than 512 bytes; such a header need not be propagated.
 std::shared_ptr<const std::string> parse_tracestate(std::string_view header);
 std::string trace_id_text(const trace_context&);
 std::string span_id_text(const std::array<std::uint8_t, 8>& id);
 
 /// The HTTP attributes of a server or client span.
 struct http_exchange {
-  std::string method;      ///< "POST"
-  unsigned status = 0;     ///< of the answer; 0: there was none
-  unsigned version = 11;   ///< 10 or 11
-  std::string_view error;  ///< in a word, why there was no answer: "timeout"; a constant
+  std::string method;     ///< "POST"
+  unsigned status = 0;    ///< the response's status, or 0 if there was no response
+  unsigned version = 11;  ///< 10 for HTTP/1.0, 11 for HTTP/1.1
+  /// Why there was no response, as one word such as "timeout". Must point to a constant.
+  std::string_view error;
 
-  // Server spans.
+  // The following members are set only in server spans (incoming requests).
   std::string scheme, host, path, query, client, user_agent;
   std::uint16_t port = 0;
-  std::string_view route;  ///< the template; empty where none matched. Lives as long as the server
+  /// The route's template, or empty if no route matched. The server owns the string.
+  std::string_view route;
 
-  // Client spans.
+  // The following member is set only in client spans (outgoing requests).
   std::string url;
 };
 

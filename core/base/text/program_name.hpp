@@ -6,12 +6,13 @@
 
 namespace crema {
 
-/// "crema" until it is set.
+/// The program's name, which is "crema" until set_program_name() is called.
 const std::string& program_name() noexcept;
-/// Call it before any thread is started.
+/// Sets the name that program_name() returns. Call it before any thread is started.
 void set_program_name(std::string name);
 
-/// `message` with the program's name for each word "crema" that is not part of a path. Pass only literals: never a user's data.
+/// Replaces each word "crema" in `message` with the program's name, unless the word is part of a path. Pass only string literals, because a
+/// user's data must not be changed.
 std::string with_program_name(std::string_view message);
 
 }  // namespace crema

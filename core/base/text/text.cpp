@@ -24,7 +24,7 @@ char32_t take_character(std::string_view text, std::size_t& at) noexcept {
   return c < 0 ? no_character : static_cast<char32_t>(c);
 }
 
-// Cc, Bidi_Control and the separators of lines and paragraphs, in the Unicode Character Database's words.
+// The characters are those that the Unicode Character Database classifies as Cc or Bidi_Control, and the line and paragraph separators.
 bool is_control_character(char32_t c) noexcept {
   return c < 0x20 || (c >= 0x7F && c <= 0x9F) || c == 0x061C || c == 0x200E || c == 0x200F || (c >= 0x2028 && c <= 0x202E) ||
          (c >= 0x2066 && c <= 0x2069);

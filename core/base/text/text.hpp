@@ -1,5 +1,5 @@
-// UTF-8 helpers, and escaping of characters that could control a terminal or mislead the reader of a log. Also numbers, hexadecimal and
-// percent encoding, and text_appender, which joins short pieces fast. Pure; any thread.
+// Text utilities: UTF-8, and the escaping of characters that could control a terminal or mislead the reader of a log. Also number parsing,
+// hexadecimal and percent encoding, and text_appender, which joins short strings quickly. Any thread may call these pure functions.
 #pragma once
 
 #include <array>
@@ -13,19 +13,19 @@
 
 namespace crema {
 
-/// Well-formed UTF-8 (RFC 3629: no overlong form, no surrogate, nothing above U+10FFFF).
+/// Whether the text is well-formed UTF-8 (RFC 3629: no overlong form, no surrogate, nothing above U+10FFFF).
 bool is_utf8(std::string_view text) noexcept;
 
 inline constexpr char32_t no_character = 0xFFFFFFFF;
 /// Decodes the character at `at` and advances past it. For invalid input, returns no_character and advances one byte.
 char32_t take_character(std::string_view text, std::size_t& at) noexcept;
 
-/// Whether visible() escapes this character.
+/// Whether `c` could control a terminal or change the layout of text. visible() escapes these characters.
 bool is_control_character(char32_t c) noexcept;
-/// "\u202e".
+/// Appends the escape sequence of a character, such as "\u202e".
 void append_unicode_escape(std::string& out, char32_t acting);
 
-/// Removes `c` from the beginning of `text`, if it is there.
+/// Removes `c` from the beginning of `text`. Returns false if the text does not begin with `c`.
 inline bool take(std::string_view& text, char c) noexcept {
   if (!text.starts_with(c)) return false;
   text.remove_prefix(1);
@@ -37,10 +37,11 @@ std::string_view trimmed(std::string_view text) noexcept;
 
 constexpr char ascii_lower(char c) noexcept { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
-/// Insertions, deletions, replacements and swaps of neighbors, ignoring case ("optimal string alignment"). The cost is quadratic.
+/// The number of insertions, deletions, replacements and swaps of adjacent characters that turn `a` into `b`, ignoring case ("optimal
+/// string alignment"). The cost is quadratic.
 std::size_t edit_distance(std::string_view a, std::string_view b);
 
-/// The decimal number that is the whole of `text`, if it fits.
+/// Parses all of `text` as a decimal number. Returns nullopt if the text is not a number, or the number does not fit into `Number`.
 template <class Number>
 std::optional<Number> number_from(std::string_view text) noexcept {
   Number n{};
@@ -48,16 +49,16 @@ std::optional<Number> number_from(std::string_view text) noexcept {
   return error == std::errc{} && end == text.data() + text.size() ? std::optional(n) : std::nullopt;
 }
 
-/// With its first letter in upper case, if that is ASCII.
+/// Returns the text with its first letter in upper case, if that letter is ASCII.
 inline std::string capitalized(std::string text) {
   if (!text.empty() && text.front() >= 'a' && text.front() <= 'z') text.front() = static_cast<char>(text.front() - 'a' + 'A');
   return text;
 }
 
-/// A name for SQL: "seller.taxId" becomes "seller_tax_id".
+/// Converts a field's path to a name for SQL: "seller.taxId" becomes "seller_tax_id".
 std::string snake_case(std::string_view name);
 
-/// Two lower-case hexadecimal digits a byte.
+/// These functions write two lower-case hexadecimal digits for each byte.
 void write_hex(char* to, std::string_view bytes) noexcept;
 void append_hex(std::string& out, std::string_view bytes);
 std::string to_hex(std::string_view bytes);
@@ -81,21 +82,21 @@ std::string percent_encoded(std::string_view text, Stays stays) {
   out.append(text.substr(copied));
   return out;
 }
-/// "%20" becomes " ". An invalid escape is kept as it is.
+/// Decodes percent escapes, so "%20" becomes " ". An invalid escape is kept unchanged.
 std::string percent_decoded(std::string_view text);
-/// Letters, digits and "-._~", which need no percent-encoding.
+/// Whether `c` is a letter, a digit or one of "-._~". These characters need no percent-encoding.
 constexpr bool is_unreserved(int c) noexcept {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~';
 }
 
-/// Unicode code points, as JSON Schema counts a length. `text` is UTF-8.
+/// The number of Unicode code points in UTF-8 text. JSON Schema measures the length of a string in this way.
 std::size_t character_count(std::string_view text) noexcept;
 
 /// Escapes control characters (C0, DEL, C1), bidirectional controls, and line and paragraph separators as "\u202e", and invalid UTF-8 bytes
 /// as "\x9b". Characters in `kept` are unchanged.
 std::string visible(std::string_view text, std::string_view kept = {});
 
-/// Copies up to 32 bytes inline, as a head and a tail that may overlap.
+/// Copies `piece` to `to`. A piece of up to 32 bytes is copied without a function call, as two fixed-size blocks that may overlap.
 [[gnu::always_inline]] inline void copy_short(char* to, std::string_view piece) noexcept {
   const auto size = piece.size();
   const char* const from = piece.data();
@@ -117,13 +118,13 @@ std::string visible(std::string_view text, std::string_view kept = {});
   }
 }
 
-/// Appends many short pieces to a text in one step. std::string takes a call for each piece, which is much of the time that an event's JSON
-/// takes. What is appended is in the text only after flush().
+/// Collects many short strings in a buffer, and appends them to a std::string at once. std::string needs a function call for each append,
+/// which would be much of the time that it takes to write an event's JSON. The string receives the text only when flush() is called.
 class text_appender {
  public:
   explicit text_appender(std::string& to) noexcept : to_(to) {}
 
-  /// Room for `count` characters, 512 at the most, which the caller fills.
+  /// Reserves `count` characters (at most 512) in the buffer, and returns their address. The caller must fill them.
   [[gnu::always_inline]] char* extend(std::size_t count) {
     if (count > room_.size() - used_) flush();
     used_ += count;
@@ -144,7 +145,7 @@ class text_appender {
     used_ = static_cast<std::size_t>(std::to_chars(first, first + digits_max, n).ptr - room_.data());
     return *this;
   }
-  /// The text, with all that was appended.
+  /// Moves the buffered text into the string, and returns the string.
   [[gnu::noinline]] std::string& flush() {
     to_.append(room_.data(), used_);
     used_ = 0;

@@ -7,7 +7,8 @@
 
 namespace crema {
 
-/// "about 12 s", "about 3 min": how long the rest takes at the speed so far. "unknown" while nothing is done.
+/// Estimates the remaining time from the average speed so far, as text such as "about 12 s" or "about 3 min". Returns "unknown" if `done`
+/// is 0.
 inline std::string time_left(std::chrono::duration<double> elapsed, std::uint64_t done, std::uint64_t total) {
   if (done == 0) return "unknown";
   const double seconds = done < total ? elapsed.count() * static_cast<double>(total - done) / static_cast<double>(done) : 0;

@@ -7,8 +7,8 @@ void certificate_expiries::set(const std::string& source, std::optional<std::int
   if (!expires_ms) return (void)by_source_.erase(source);
   auto& e = by_source_[source];
   if (!e.gauge)
-    e.gauge = metrics_.make_scoped_gauge("crema_certificate_expiry_timestamp_seconds", "When the first certificate of a file expires",
-                                         {{"source", source}});
+    e.gauge = metrics_.make_scoped_gauge("crema_certificate_expiry_timestamp_seconds",
+                                         "The earliest expiry time of the certificates in a file", {{"source", source}});
   e.at_ms = *expires_ms;
   e.gauge->set(static_cast<double>(e.at_ms) / 1000);
 }

@@ -13,17 +13,19 @@
 
 namespace crema::tls {
 
-/// When the certificates that this process has loaded expire, for metrics and health. Times count from 1970. Thread-safe.
+/// Tracks when the certificates that this process has loaded expire, for metrics and the health report. Times are milliseconds since 1970.
+/// Thread-safe.
 class certificate_expiries {
  public:
-  /// Less than the 30 days before the end at which ACME clients renew.
+  /// How long before a certificate's expiry the warnings begin. ACME clients renew 30 days before expiry, so a timely renewal causes no
+  /// warning.
   static constexpr std::chrono::days warning_period{21};
 
   explicit certificate_expiries(const telemetry::metrics& metrics) : metrics_(metrics, {}) {}
 
-  /// `source`: the setting that names the file. Without a time, the source is forgotten.
+  /// Records an expiry time. `source` is the setting that names the certificate file. If `expires_ms` is nullopt, the source is removed.
   void set(const std::string& source, std::optional<std::int64_t> expires_ms);
-  /// A sentence for each source that expires within the warning period.
+  /// Returns a warning for each source whose certificate expires within the warning period, or has expired.
   std::vector<std::string> warnings(std::int64_t now_ms) const;
 
  private:

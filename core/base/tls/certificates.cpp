@@ -24,7 +24,8 @@ namespace ssl = boost::asio::ssl;
 namespace {
 
 void check(const boost::system::error_code& e, const named_file& f, const std::string& wanted) {
-  if (f.path.empty()) throw std::invalid_argument(f.setting + " is not set: it names a file with " + wanted + ", in PEM. " + f.otherwise);
+  if (f.path.empty())
+    throw std::invalid_argument(f.setting + " is not set. It must name a file with " + wanted + ", in PEM. " + f.otherwise);
   if (e) throw std::invalid_argument(f.setting + " names " + f.path.string() + ", which is not " + wanted + ", in PEM: " + e.message());
 }
 
@@ -46,18 +47,18 @@ std::optional<std::int64_t> first_expiry_ms(const std::filesystem::path& file) {
     const auto end_ms = std::int64_t{timegm(&end)} * 1000;
     first = std::min(first.value_or(end_ms), end_ms);
   }
-  ERR_clear_error();  // the end of the file counts as one
+  ERR_clear_error();  // OpenSSL reports the end of the file as an error
   return first;
 }
 
 }  // namespace
 
-void note_expiries(certificate_expiries* in, std::initializer_list<named_file> files) {
+void record_expiries(certificate_expiries* in, std::initializer_list<named_file> files) {
   if (in == nullptr) return;
   for (const auto& file : files) in->set(file.setting, first_expiry_ms(file.path));
 }
 
-void show(ssl::context& context, const named_file& certificate, const named_file& key) {
+void load_certificate(ssl::context& context, const named_file& certificate, const named_file& key) {
   boost::system::error_code e;
   context.use_certificate_chain_file(certificate.path.string(), e);
   check(e, certificate, "this node's certificate");
@@ -88,7 +89,7 @@ std::string read_staple(const named_file& file) {
       d2i_OCSP_RESPONSE(nullptr, &at, static_cast<long>(bytes.size())));
   if (!read || OCSP_response_status(read.get()) != OCSP_RESPONSE_STATUS_SUCCESSFUL)
     throw std::invalid_argument(file.setting + " names " + file.path.string() +
-                                ", which is not a successful OCSP response in DER; openssl ocsp -respout writes one");
+                                ", which is not a successful OCSP response in DER. Create one with: openssl ocsp -respout FILE");
   return bytes;
 }
 

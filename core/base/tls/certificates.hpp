@@ -9,30 +9,32 @@ namespace crema::tls {
 
 class certificate_expiries;
 
-/// PEM.
+/// A certificate, key or OCSP file, together with the setting that names it.
 struct named_file {
-  std::string setting;  ///< "http.keyFile": for errors
+  std::string setting;  ///< such as "http.keyFile"; shown in errors
   std::filesystem::path path;
-  std::string otherwise{};  ///< a sentence: how to do without
+  /// A sentence that is added to the error if the setting is empty. It says how to run without the file.
+  std::string otherwise{};
 };
 
-// All throw std::invalid_argument, which names the setting and what to do.
+// On failure, the functions below throw std::invalid_argument. Its message names the setting, and says what to do.
 
 /// Loads this process's certificate chain and private key.
-void show(boost::asio::ssl::context& context, const named_file& certificate, const named_file& key);
+void load_certificate(boost::asio::ssl::context& context, const named_file& certificate, const named_file& key);
 
 /// Requires peers to present a certificate from this CA.
 void require_certificates_of(boost::asio::ssl::context& context, const named_file& authority);
 
-/// Notes when the first certificate in each file expires. Call it once they are in use. `in` may be null.
-void note_expiries(certificate_expiries* in, std::initializer_list<named_file> files);
+/// Records the earliest expiry time of the certificates in each file. Call it when the certificates are in use. Does nothing if `in` is
+/// null.
+void record_expiries(certificate_expiries* in, std::initializer_list<named_file> files);
 
 /// The name (CN) in the peer's certificate; empty if it presented none. Call after the handshake.
 std::string name_of_peer(const SSL* connection);
 
-/// Reads the OCSP response (DER) for this process's certificate. Throws like the functions above.
+/// Reads the OCSP response (DER) for this process's certificate. Throws std::invalid_argument if the file has no successful response.
 std::string read_staple(const named_file& file);
-/// Enables OCSP stapling. `staple` must live as long as the context.
+/// Enables OCSP stapling. `staple` must outlive the context.
 void send_staple(boost::asio::ssl::context& context, const std::string& staple);
 
 }  // namespace crema::tls

@@ -1,6 +1,6 @@
 # docs/operate/kubernetes.md explains these values. examples/ has values for one node, a cluster, microservices, and all features.
 
-# cafeteria, rewards, hotel, breakfast or preorder
+# The system to serve: cafeteria, rewards, hotel, breakfast or preorder.
 system: cafeteria
 
 image:
@@ -9,27 +9,28 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# 1 is a standalone node. 3 nodes tolerate the loss of one, 5 the loss of two.
+# The number of nodes. 1 is a standalone node. 3 nodes tolerate the loss of one node, and 5 tolerate the loss of two.
 nodes: 1
 
-# Additional nodes; must be fewer than `nodes`. Changing this does not restart the others. Use this instead of `kubectl scale`.
+# The number of additional nodes, which must be less than `nodes`. Changing this value does not restart the other nodes. Use it instead of
+# `kubectl scale`.
 extraNodes: 0
 
-# The number of shards. 0 gives 24 to a cluster, which serve 3 to 12 nodes, and 1 to each microservice. Only a restore changes the number
-# later. A standalone node ignores this value.
+# The number of shards. With 0, a cluster gets 24 shards, which suit 3 to 12 nodes, and each microservice gets 1. Only a restore can change
+# the number later. A standalone node ignores this value.
 shards: 0
 
-# One StatefulSet for each microservice, by its name. List every context, as a name or in `with`. `nodes` and `extraNodes` above then
-# count the gateways, and `shards` applies to each microservice.
+# The microservices by name. Each gets its own StatefulSet. Every context must appear, either as a name or in a `with` list. If this value
+# is set, `nodes` and `extraNodes` above count the gateways, and `shards` applies to each microservice.
 #   order: {with: [sale]}                    further contexts of this microservice
 #   payment: {nodes: 3, extraNodes: 1}       as above, but with any number of additional nodes; default: 1 and 0
 #   payment: {nodesMax: 2}                   the limit of its autoscaler; default: one node for each shard
 #   drink: {imageTag: 0.1.1}                 default: image.tag
-#   loyalty: {spare: 1}                      it was added to the running system, and has taken the first spare microservice
+#   loyalty: {reservedRange: 1}              a microservice that was added later, and uses the first reserved shard range
 microservices: {}
 
 # How many microservices can be added later. Only a restore changes this number.
-spareMicroservices: 1
+reservedShardRanges: 1
 
 # Settings by their names, as `crema config explain` prints them:
 #   payment.bulkhead.callTimeoutMs: 610
@@ -50,12 +51,12 @@ cluster:
   # A Secret with authority.pem, and for each node NAME.pem and NAME-key.pem, as `crema certs` creates them. Required for a cluster.
   secret: ""
 
-# Kafka's clients in this Kubernetes cluster read the events at RELEASE:9092, with the HTTP API's TLS, keys and network policy
-# (docs/kafka.md).
+# If enabled, Kafka clients in this Kubernetes cluster can read the events at RELEASE:9092. That port has the same TLS certificate, token
+# keys and network policy as the HTTP API (docs/kafka.md).
 kafka:
   enabled: false
 
-# Volumes have to be disks: network file systems such as NFS are refused. An empty class is the default one.
+# The volumes must be disks: a node rejects network file systems such as NFS. An empty class selects the default storage class.
 storage:
   data: {size: 8Gi, class: ""}
   logs: {size: 1Gi, class: ""}
@@ -64,7 +65,7 @@ resources:
   requests: {cpu: 250m, memory: 256Mi}
   limits: {memory: 1Gi}
 
-# preferred: nodes share a machine only if necessary. required: they never do.
+# How pods are spread over machines. With `preferred`, two nodes share a machine only if necessary. With `required`, they never do.
 spread: preferred
 nodeSelector: {}
 tolerations: []
@@ -74,7 +75,8 @@ serviceAccountName: ""
 
 networkPolicy:
   enabled: true
-  # NetworkPolicy peers that may reach the HTTP API. Empty allows all; with security.insecure, only `kubectl port-forward`.
+  # The NetworkPolicy peers that may reach the HTTP API. An empty list allows all peers. With security.insecure, an empty list allows only
+  # `kubectl port-forward`.
   from: []
 
 ingress:
@@ -84,15 +86,16 @@ ingress:
   tlsSecret: crema-ingress
   annotations: {}
 
-# Needs the Prometheus operator.
+# Creates a ServiceMonitor, which needs the Prometheus operator.
 serviceMonitor:
   enabled: false
   interval: 15s
   labels: {}
 
-# An added node takes over the leadership of a shard. Needs an adapter that serves crema_cluster_load as a custom metric.
-# Each microservice gets an autoscaler of its own, which needs `shards`. `nodesMax` then applies to the gateways.
+# Adds nodes under load; each added node takes over the leadership of a shard. Autoscaling needs a metrics adapter that serves
+# crema_cluster_load as a custom metric. With microservices, each microservice gets its own autoscaler, `shards` must be set, and the
+# `nodesMax` below applies to the gateways.
 autoscaling:
   enabled: false
   nodesMax: 5
-  load: 700m             # scale up at this mean share of a node's cores (its limit in whole cores, else the machine's)
+  load: 700m             # scale up at this mean CPU use: 700m is 70 % of a node's limit in whole cores, or of the machine without a limit

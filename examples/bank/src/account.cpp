@@ -15,7 +15,7 @@ result<outcome> decide(const account& s, const debit& c, const given& g) {
   return record_event<debited>(c, balance{s.balance - c.amount});
 }
 
-// No other credit can make this one fail, so credits may overlap.
+// A credit cannot fail because of another credit, so credits of different transactions may overlap.
 result<outcome> decide(const account& s, const credit& c, const given& g) {
   if (!g.exists) return rejection::conflict(c.owner + " has no account.");
   return record_event<credited>(c, balance{s.balance + c.amount});

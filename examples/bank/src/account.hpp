@@ -25,7 +25,7 @@ struct transfer_id {
 };
 using posting = facts<owner, amount, transfer_id>;
 
-// Each event has the balance after it.
+// Each event records the account's new balance.
 struct opened : event<"Opened", owner, balance> {};
 struct debited : event<"Debited", posting, balance> {};
 struct credited : event<"Credited", posting, balance> {};

@@ -24,12 +24,12 @@ system_declaration declare() {
       .on_create<make_transfer>();
 
   const auto total = [](const transferred& e) { return e.amount + fee_of(e); };
-  s.book("debits", "The payer of a transfer pays its amount and its fee.")
+  s.invariant("debits", "The payer of a transfer pays its amount and its fee.")
       .left("transfers", adds<transferred>(total))
-      .right("debits", numbered_by(&transfer_id::transfer_id), adds<debited>(&amount::amount));
-  s.book("credits", "The payee and the bank receive what the payer pays.")
+      .right("debits", matched_by(&transfer_id::transfer_id), adds<debited>(&amount::amount));
+  s.invariant("credits", "The payee and the bank receive what the payer pays.")
       .left("transfers", adds<transferred>(total))
-      .right("credits", numbered_by(&transfer_id::transfer_id), adds<credited>(&amount::amount));
+      .right("credits", matched_by(&transfer_id::transfer_id), adds<credited>(&amount::amount));
 
   return std::move(s).build();
 }

@@ -27,7 +27,7 @@ void simulate(simulation& layout) {
       .values("payee", names)
       .values("balance", {"0", "100"})
       .values("amount", {"1", "30", "100"})
-      .invariant("money is conserved", money_is_conserved)
+      .final_check("money is conserved", money_is_conserved)
       .run();
 }
 

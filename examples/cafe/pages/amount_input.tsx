@@ -37,7 +37,7 @@ export function AmountInput({
         aria-describedby={`${id}-why`}
         onInput={({ currentTarget }) => onType(currentTarget.value)}
       />
-      <small id={`${id}-why`} class="refused">
+      <small id={`${id}-why`} class="rejected">
         {isWrong && numberIn(typed, amountLimits(code))}
       </small>
     </div>

@@ -1,7 +1,7 @@
 // The last step of a guest's order: the lines, a note, and the button. A rejection preserves the input.
 
-import { waiting } from "crema-web/core/intents";
 import { asProblem, type Problem } from "crema-web/core/node";
+import { waiting } from "crema-web/core/pending_requests";
 import { language } from "crema-web/core/preferences";
 import { go } from "crema-web/core/router";
 import { own, signInNeeded } from "crema-web/core/session";
@@ -86,19 +86,19 @@ interface Props {
   readonly menu: readonly Product[];
   readonly draft: Draft;
   readonly onChange: (changes: Partial<Draft>) => void;
-  readonly onRefused: () => void;
+  readonly onRejected: () => void;
 }
 
-export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
+export function Checkout({ isShown, menu, draft, onChange, onRejected }: Props) {
   const { basket, corrections } = corrected(draft.basket, menu);
   const { isBusy, isReady, run } = useOnce();
-  const [refusal, setRefusal] = useState<Problem>();
+  const [rejection, setRejection] = useState<Problem>();
   const [isPlaced, setPlaced] = useState(false); // the provider's page may take seconds to come
-  useEffect(() => setRefusal(undefined), [draft]);
+  useEffect(() => setRejection(undefined), [draft]);
 
   const send = (attempt: Attempt) =>
     run(async () => {
-      setRefusal(undefined);
+      setRejection(undefined);
       try {
         const { link, paymentUrl } = await placeOrder(attempt);
         sessionStorage.removeItem(STORED_AS);
@@ -106,8 +106,8 @@ export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
         if (paymentUrl) location.assign(paymentUrl);
         else go(pageOf(link));
       } catch (why) {
-        setRefusal(asProblem(why));
-        onRefused();
+        setRejection(asProblem(why));
+        onRejected();
       }
     });
   useEffect(() => {
@@ -152,7 +152,7 @@ export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
                 autocomplete="email"
                 maxLength={254}
                 value={draft.email}
-                aria-invalid={refusal?.field === "email"}
+                aria-invalid={rejection?.field === "email"}
                 onInput={event => onChange({ email: event.currentTarget.value })}
               />
             </label>
@@ -161,9 +161,9 @@ export function Checkout({ isShown, menu, draft, onChange, onRefused }: Props) {
       </div>
       <MissingChoice menu={menu} basket={basket} />
       <Corrections of={corrections} onAccept={() => onChange({ basket })} />
-      {refusal && corrections.length === 0 && (
+      {rejection && corrections.length === 0 && (
         <p class="basket-alert" role="alert">
-          {reasonFor(refusal)}
+          {reasonFor(rejection)}
         </p>
       )}
       {isRetrying && (

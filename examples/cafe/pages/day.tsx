@@ -20,7 +20,7 @@ import { dayName } from "./months";
 import { say } from "./owner_texts";
 import { PaymentProblems } from "./payment_account";
 import { TestPayments } from "./payment_notes";
-import { ProviderBook } from "./provider_book";
+import { ProviderLedger } from "./provider_ledger";
 import { Reversals } from "./reversals";
 import { say as sayStaff } from "./staff_texts";
 import { WrongDay } from "./wrong_day";
@@ -188,7 +188,7 @@ export default inShop(({ rest }: PageProps) => {
     <div class="office stack">
       <PaymentProblems />
       <GuestLimits />
-      <ProviderBook />
+      <ProviderLedger />
       <Shown of={day} onRetry={again} empty={say("noSuchClosing")}>
         {all => (
           <>

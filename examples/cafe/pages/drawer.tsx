@@ -5,7 +5,7 @@ import { anyEventOf } from "crema-web/core/live";
 import { less, type Money } from "crema-web/core/money";
 import { request } from "crema-web/core/node";
 import { go } from "crema-web/core/router";
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { Act, Sure } from "crema-web/parts/act";
 import { List, useRows } from "crema-web/parts/lists";
 import { explained } from "crema-web/parts/notices";
@@ -19,9 +19,9 @@ import { say } from "./owner_texts";
 import type { components } from "./schema";
 import { say as sayStaff } from "./staff_texts";
 
-export type Closed = components["schemas"]["closedDay"] & Numbered & { day: string };
+export type Closed = components["schemas"]["closedDay"] & WithId & { day: string };
 export type Day = (components["schemas"]["till"] & { day: string }) | Closed;
-type InterimCount = components["schemas"]["drawerCount"] & Numbered;
+type InterimCount = components["schemas"]["drawerCount"] & WithId;
 
 export function Difference({ of }: { of: Money | null | undefined }) {
   if (!of) return <span class="muted">{say("notCounted")}</span>;

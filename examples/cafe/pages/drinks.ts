@@ -1,11 +1,11 @@
 // The drinks that are not handed over yet.
 
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { useBoardRows } from "crema-web/parts/board";
 import type { Present } from "./present";
 import type { components } from "./schema";
 
-export type Drink = Present<components["schemas"]["drink"]> & Numbered;
+export type Drink = Present<components["schemas"]["drink"]> & WithId;
 
 const open: readonly Drink["status"][] = ["PaymentApproved", "Receipted", "Made"];
 

@@ -1,14 +1,14 @@
 // The orders that were placed in this browser. Each has a random key of its own, so the link to one order opens no other.
 
-import { INTENT_LIVES_MS, newKey } from "crema-web/core/intents";
 import { useLoaded } from "crema-web/core/live";
 import { asProblem, read, request } from "crema-web/core/node";
-import { type Numbered, numbered } from "crema-web/core/rows";
+import { newKey, PENDING_REQUEST_TTL_MS } from "crema-web/core/pending_requests";
+import { type WithId, withId } from "crema-web/core/rows";
 import { useState } from "preact/hooks";
 import { asGuest } from "./as_guest";
 import type { components } from "./schema";
 
-export type Order = components["schemas"]["mypage"] & Numbered;
+export type Order = components["schemas"]["mypage"] & WithId;
 
 export interface OrderLink {
   readonly id: number;
@@ -31,11 +31,11 @@ export function remember(link: OrderLink): void {
 }
 
 /** The key is in the fragment, which browsers send to no server. */
-export const pageOf = ({ id, key }: OrderLink) => `order?number=${id}${key && `#${key}`}`;
+export const pageOf = ({ id, key }: OrderLink) => `order?id=${id}${key && `#${key}`}`;
 
 const withKey = (key: string, path: string) => (key ? asGuest(key, path) : path);
 
-/** An order that was sent and not answered. It is stored, because only the answer tells a guest its number. */
+/** An order that was sent and not answered. It is stored, because only the answer tells a guest its id. */
 export interface Attempt {
   readonly body: object;
   readonly guestKey: string;
@@ -45,7 +45,7 @@ export interface Attempt {
 
 export function openAttempt(): Attempt | undefined {
   const attempt: Attempt | null = JSON.parse(sessionStorage.getItem("crema.attempt") ?? "null");
-  return attempt && Date.now() - attempt.since < INTENT_LIVES_MS ? attempt : undefined;
+  return attempt && Date.now() - attempt.since < PENDING_REQUEST_TTL_MS ? attempt : undefined;
 }
 
 export function newAttempt(body: object): Attempt {
@@ -57,7 +57,7 @@ export async function placeOrder(attempt: Attempt): Promise<{ link: OrderLink; p
   sessionStorage.setItem("crema.attempt", JSON.stringify(attempt));
   try {
     const options = { body: attempt.body, waitS: WAIT_S, key: attempt.idempotencyKey };
-    const { id, paymentUrl } = numbered(await request<Order>("POST", withKey(attempt.guestKey, "/orders"), options));
+    const { id, paymentUrl } = withId(await request<Order>("POST", withKey(attempt.guestKey, "/orders"), options));
     const link = { id, key: attempt.guestKey };
     remember(link);
     return { link, paymentUrl };

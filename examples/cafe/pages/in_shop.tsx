@@ -2,11 +2,11 @@
 
 import { signal } from "@preact/signals";
 import { money as inCurrency } from "crema-web/core/format";
-import { newKey } from "crema-web/core/intents";
 import { anyEventOf, LOADING, type Loaded, useLoaded } from "crema-web/core/live";
 import { type Money, toMajor } from "crema-web/core/money";
 import { partialAnswersOf, read } from "crema-web/core/node";
-import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { newKey } from "crema-web/core/pending_requests";
+import { rowsOf, type WithId } from "crema-web/core/rows";
 import { hasRole, signInNeeded } from "crema-web/core/session";
 import { nodeTimeZone } from "crema-web/core/site";
 import type { PageProps, Storefront } from "crema-web/pages";
@@ -40,7 +40,7 @@ export const money = (value: Money | number): string =>
 
 async function readSetUp(path: string, end: AbortSignal): Promise<true> {
   const partialBefore = partialAnswersOf(end);
-  const [row] = rowsOf<SetUp & Numbered>(await read(path, end));
+  const [row] = rowsOf<SetUp & WithId>(await read(path, end));
   if (row || partialAnswersOf(end) === partialBefore) setUp.value = row; // else it may be in the missing shard
   return true;
 }

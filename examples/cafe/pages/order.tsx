@@ -1,4 +1,4 @@
-// A guest's order tracking page: order?number=N#KEY. The provider returns here without the key. Without a number: the recent orders.
+// A guest's order tracking page: order?id=N#KEY. The provider returns here without the key. Without an id: the recent orders.
 
 import { go, href, place } from "crema-web/core/router";
 import { hasRole } from "crema-web/core/session";
@@ -142,7 +142,7 @@ function Recent() {
 }
 
 function Content() {
-  const id = Number(place.value.query.get("number"));
+  const id = Number(place.value.query.get("id"));
   if (!Number.isSafeInteger(id) || id < 1) return <Recent />;
   const key = location.hash.match(/^#([0-9a-f]{32})$/)?.[1] ?? recentOrders().find(one => one.id === id)?.key ?? "";
   if (!key && !hasRole("customer", "manager")) return <AskCounter id={id} />;

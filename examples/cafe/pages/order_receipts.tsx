@@ -1,12 +1,12 @@
 // An order's receipts, the newest first. Unlike those that the order holds itself, they include its adjustments.
 
 import { anyEventOf, useLoaded } from "crema-web/core/live";
-import { type Numbered, readAll } from "crema-web/core/rows";
+import { readAll, type WithId } from "crema-web/core/rows";
 import { PrintReceipt, Receipt, type ReceiptData } from "./receipt";
 
 function Listed({ collection, orderId }: { collection: string; orderId: number }) {
   const [found] = useLoaded(`/${collection}/search/findByOrderId?orderId=${orderId}`, {
-    read: readAll<ReceiptData & Numbered>,
+    read: readAll<ReceiptData & WithId>,
     after: anyEventOf("order"),
   });
   return (

@@ -6,7 +6,7 @@ import { say } from "./texts";
 
 export { useStorefront } from "./in_shop";
 export { roleNames } from "./roles";
-export { booksInKorean } from "./texts";
+export { invariantsInKorean } from "./texts";
 
 const staff = ["barista", "manager"];
 const isPublic = () => true;

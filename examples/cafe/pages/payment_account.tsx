@@ -4,7 +4,7 @@ import { exactTime, parseTime } from "crema-web/core/format";
 import { anyEventOf, useLoaded } from "crema-web/core/live";
 import { read, request } from "crema-web/core/node";
 import { href } from "crema-web/core/router";
-import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { rowsOf, type WithId } from "crema-web/core/rows";
 import { Act } from "crema-web/parts/act";
 import { Badge } from "crema-web/parts/values";
 import type { Product } from "./basket";
@@ -12,14 +12,14 @@ import { timeZone } from "./in_shop";
 import { say } from "./payment_texts";
 import type { components } from "./schema";
 
-type Account = components["schemas"]["paymentAccount"] & Numbered;
+type Account = components["schemas"]["paymentAccount"] & WithId;
 
 const parts = ["session", "keyMode", "publicAddress", "webhook"] as const;
 const tones = { Unverified: "plain", Pending: "busy", Passed: "good", Failed: "bad" } as const;
 
 const timeOf = (text: string | null) => (text ? exactTime(parseTime(text), timeZone()) : "");
 const problemsOf = (account: Account) =>
-  (["refusedCheckouts", "unreadableWebhooks"] as const).filter(kind => account[kind].count > 0);
+  (["rejectedCheckouts", "unreadableWebhooks"] as const).filter(kind => account[kind].count > 0);
 
 function useAccount(): Account | undefined {
   const { data } = useLoaded<unknown>("/paymentAccounts", {

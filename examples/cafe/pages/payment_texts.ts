@@ -7,7 +7,7 @@ export const say = texts({
   Declined: ["The card was declined.", "카드 승인이 거절되었습니다."],
   AmountTooSmall: ["This amount is too small to be paid online.", "온라인으로 결제하기에는 너무 적은 금액입니다."],
   Unavailable: ["Online payment is not available right now.", "지금은 온라인 결제를 이용할 수 없습니다."],
-  refusedCheckouts: [
+  rejectedCheckouts: [
     "Orders that could not be paid online: {count}. The last one, at {time}:",
     "온라인으로 결제하지 못한 주문: {count}건. 마지막 주문({time}):",
   ],

@@ -1,4 +1,4 @@
-// A product's picture in its form. The value is the number of a stored picture, or the data URL of a new one.
+// A product's picture in its form. The value is the id of a stored picture, or the data URL of a new one.
 
 import { useLoaded } from "crema-web/core/live";
 import { notify } from "crema-web/parts/notices";

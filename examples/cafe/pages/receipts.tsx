@@ -3,7 +3,7 @@
 import { parseTime } from "crema-web/core/format";
 import { anyEventOf, useLoaded } from "crema-web/core/live";
 import { place, setQuery } from "crema-web/core/router";
-import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { rowsOf, type WithId } from "crema-web/core/rows";
 import { hasRole } from "crema-web/core/session";
 import { List, useRows } from "crema-web/parts/lists";
 import { Empty, Shown } from "crema-web/parts/shown";
@@ -16,11 +16,11 @@ import { OrderPanel } from "./order_panel";
 import { OrderReceipts } from "./order_receipts";
 import { Detail, Panes } from "./panes";
 import { TestMode } from "./payment_notes";
-import { ProviderBook } from "./provider_book";
+import { ProviderLedger } from "./provider_ledger";
 import type { components } from "./schema";
 import { say } from "./staff_texts";
 
-type Row = components["schemas"]["receipt"] & Numbered;
+type Row = components["schemas"]["receipt"] & WithId;
 
 const asked = (name: string) => place.value.query.get(name) ?? "";
 
@@ -133,7 +133,7 @@ export default inShop(() => {
   return (
     <div class="office stack">
       {hasRole("manager") && <GuestLimits />}
-      {hasRole("manager") && <ProviderBook onlyIfOpen />}
+      {hasRole("manager") && <ProviderLedger onlyIfOpen />}
       <Panes hint={say("chooseReceipt")} detail={detail}>
         <h1>{say("receipts")}</h1>
         <Shown of={newest} onRetry={again}>

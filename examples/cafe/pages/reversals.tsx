@@ -4,14 +4,14 @@ import { parseTime } from "crema-web/core/format";
 import { grouped } from "crema-web/core/grouped";
 import { anyEventOf, useLoaded } from "crema-web/core/live";
 import { href } from "crema-web/core/router";
-import { type Numbered, readAll } from "crema-web/core/rows";
+import { readAll, type WithId } from "crema-web/core/rows";
 import { texts } from "crema-web/core/texts";
 import { Failure } from "crema-web/parts/shown";
 import { money, timeZone } from "./in_shop";
 import type { components } from "./schema";
 import { say as sayStaff } from "./staff_texts";
 
-type Reversal = components["schemas"]["reversal"] & Numbered;
+type Reversal = components["schemas"]["reversal"] & WithId;
 
 const say = texts({
   title: ["Voids and refunds by device", "기기별 취소·환불"],

@@ -2,7 +2,7 @@
 
 import { asProblem, read, request } from "crema-web/core/node";
 import { language } from "crema-web/core/preferences";
-import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { rowsOf, type WithId } from "crema-web/core/rows";
 import type { Product } from "./basket";
 import { asMoney, currency, likelyTimeZone, type SetUp, setUp } from "./in_shop";
 
@@ -62,7 +62,7 @@ export const isPartOfSample = (menu: readonly Product[]) =>
   menu.length < samples.length && menu.every(({ position }, at) => position === at - samples.length);
 
 async function ensureShop(): Promise<void> {
-  const [shop] = rowsOf<SetUp & Numbered>(await read("/shops"));
+  const [shop] = rowsOf<SetUp & WithId>(await read("/shops"));
   // Both payment providers accept won.
   const body = {
     name: localized(["Café Crema", "카페 크레마"]),

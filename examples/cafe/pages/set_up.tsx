@@ -6,7 +6,7 @@ import { fromMajor, type Money } from "crema-web/core/money";
 import { Problem, read, request } from "crema-web/core/node";
 import { language } from "crema-web/core/preferences";
 import { href } from "crema-web/core/router";
-import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { rowsOf, type WithId } from "crema-web/core/rows";
 import { session } from "crema-web/core/session";
 import { currencyCodes, nodeTimeZone } from "crema-web/core/site";
 import { type Field, Form, type Values } from "crema-web/parts/form";
@@ -26,7 +26,7 @@ type Drawer = { readonly cashFloat?: Money };
 
 // Guests read the shop, so the float is in a collection of its own.
 const readDrawer = async (path: string, end?: AbortSignal): Promise<Drawer> =>
-  rowsOf<Drawer & Numbered>(await read(path, end))[0] ?? {};
+  rowsOf<Drawer & WithId>(await read(path, end))[0] ?? {};
 
 /** `code`: the currency that is chosen in the form. */
 function fieldsOf(shop: SetUp | undefined, drawer: Drawer, code: string): readonly Field[] {
@@ -67,7 +67,7 @@ function fieldsOf(shop: SetUp | undefined, drawer: Drawer, code: string): readon
 async function save(typed: Values, edits: readonly Edit[]): Promise<void> {
   const code = String(typed.currency ?? "");
   if (!code) throw new Problem(422, say("needsCurrency"), "currency");
-  const [now] = rowsOf<SetUp & Numbered>(await read("/shops"));
+  const [now] = rowsOf<SetUp & WithId>(await read("/shops"));
   const values = withEdits(fieldsOf(now, await readDrawer("/cashFloats"), code), edits);
   const all = {
     ...values,

@@ -75,7 +75,7 @@ function Ordering({ menu, readMenu }: { menu: readonly Product[]; readMenu: () =
           menu={menu}
           draft={draft}
           onChange={change}
-          onRefused={() => {
+          onRejected={() => {
             readMenu();
             setOpen(true);
           }}

@@ -2,7 +2,7 @@
 
 import { Problem, request } from "crema-web/core/node";
 import { language } from "crema-web/core/preferences";
-import { type Numbered, numbered } from "crema-web/core/rows";
+import { type WithId, withId } from "crema-web/core/rows";
 import { explained, Unsuccessful } from "crema-web/parts/notices";
 import { money } from "./in_shop";
 import type { Present } from "./present";
@@ -12,7 +12,7 @@ import { say } from "./staff_texts";
 type Row = Present<components["schemas"]["order"]>;
 
 /** Only a request may leave out the payment method. */
-export type Order = Row & Required<Pick<Row, "paymentMethod">> & Numbered;
+export type Order = Row & Required<Pick<Row, "paymentMethod">> & WithId;
 
 const WAIT_S = 5; // for the receipt, or the provider's page
 
@@ -23,7 +23,7 @@ export class OutsideHours extends Error {}
 export async function send(path: string, body: object, ifMatch?: string): Promise<Order> {
   const asked = request<Order>("POST", path, { body: { ...body, language: language.value }, waitS: WAIT_S, ifMatch });
   try {
-    return numbered(await explained(asked, { stale: say("changedMeanwhile"), overloaded: say("notNow") }));
+    return withId(await explained(asked, { stale: say("changedMeanwhile"), overloaded: say("notNow") }));
   } catch (why) {
     if (!(why instanceof Problem) || why.outcome !== "not-done" || ![409, 422].includes(why.status)) throw why;
     throw why.field === "ignoreOpeningHours" ? new OutsideHours() : new Unsuccessful(why.message, "not-done");

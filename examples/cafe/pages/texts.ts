@@ -36,7 +36,7 @@ export const say = texts({
   ownMenu: ["Add your own products", "내 상품 등록하기"],
 });
 
-export const booksInKorean = {
+export const invariantsInKorean = {
   "Each valid order has a drink.": "유효한 주문마다 음료가 있습니다.",
   "The online receipts of an order equal the takings of its payment.":
     "주문의 온라인 결제 영수증은 그 결제의 수입과 일치합니다.",

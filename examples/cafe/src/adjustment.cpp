@@ -21,13 +21,14 @@ line_list unknown_sale(const money& amount, const given& g) {
                     .tax_rate = shop_of(g).tax_rate.value_or(decimal{})}});
 }
 
-// Money that leaves is taken from what is left of each line, and money that returns goes where it was taken. Failing that, the lines count
-// as they were sold.
-line_list weights_for(const line_list& sold, const std::vector<std::int64_t>& so_far, const money& amount) {
+// Chooses how to share an adjustment among the lines. A negative amount is shared by what remains of each line after refunds and earlier
+// adjustments. A positive amount goes back to the lines from which earlier adjustments took money. If all those weights are 0, the amounts
+// at which the lines were sold are used.
+line_list weights_for(const line_list& sold, const std::vector<std::int64_t>& earlier, const money& amount) {
   auto all = sold;
   for (std::size_t i = 0; i < all.size(); ++i) {
     const auto unrefunded = -take_back(all[i], all[i].qty - all[i].refunded_qty).amt.amount;
-    all[i].amt.amount = std::max<std::int64_t>(0, amount.amount < 0 ? unrefunded + so_far[i] : -so_far[i]);
+    all[i].amt.amount = std::max<std::int64_t>(0, amount.amount < 0 ? unrefunded + earlier[i] : -earlier[i]);
   }
   return total_of(all).amount > 0 ? all : sold;
 }
@@ -66,8 +67,8 @@ result<outcome> decide(const till& s, const issue_adjustment& c, const given& g)
 
 result<outcome> decide(const order&, const confirm_adjustment& c, const given&) { return record_event<adjustment_confirmed>(c); }
 
-std::vector<issue_adjustment> receipts_for(const adjustment_facts& a, const order_id& number, const lines& sold) {
-  const auto online = compose<issue_adjustment>(a, number, sold, tender{payment_method::provider});
+std::vector<issue_adjustment> receipts_for(const adjustment_facts& a, const order_id& id, const lines& sold) {
+  const auto online = compose<issue_adjustment>(a, id, sold, tender{payment_method::provider});
   if (a.cause != payments::adjustment_cause::waiver) return {online};
   return {online, compose<issue_adjustment>(online, payments::adjustment{-a.adjustment, a.cause}, tender{payment_method::cash})};
 }

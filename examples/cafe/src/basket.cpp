@@ -50,7 +50,7 @@ result<std::vector<option>> choose_options(const product& p, const basket_item& 
   return chosen;
 }
 
-// Without quantity, amount and tax.
+// Builds a line from the menu. The caller fills in the quantity, the amount and the tax.
 result<line> line_from_menu(const product* on_menu, const basket_item& item, const std::string& currency, const std::string& path,
                             const wording& say) {
   if (on_menu == nullptr)

@@ -26,9 +26,9 @@ struct basket_items {
 
 using basket = facts<basket_items, amt, dining, note>;
 
-/// The basket at the menu's prices, with tax. An item with the product and options of a line in `sold` keeps that line's name and price.
-/// Invalid: an unknown product or option, or a missing choice. Conflict: a product is sold out or priced in another currency, or a price is
-/// not the one that the customer has seen.
+/// Prices the basket from the menu, with tax. An item with the product and options of a line in `sold` keeps that line's name and price.
+/// Rejects the basket as invalid for an unknown product or option, or a missing choice. Rejects it as a conflict if a product is sold out
+/// or priced in another currency, or if a price differs from the price that the customer has seen.
 result<line_list> price_basket(const basket&, const std::string& currency, const line_list& sold, const wording&, const given&);
 
 }  // namespace cafe

@@ -74,9 +74,9 @@ result<outcome> decide(const order& s, const refund_order& c, const given& g) {
   const wording say{c.language};
   if (!can_be_refunded(s))
     return say.conflict({}, "This order has nothing that can be refunded.", "환불할 수 있는 항목이 없는 주문입니다.");
-  if (const auto so_far = s.refunded.value_or(zero_like(s.amt)); c.already_refunded.value_or(zero_like(s.amt)) != so_far)
-    return say.conflict("alreadyRefunded", say(so_far) + " of this order has been refunded so far. Please check it again.",
-                        "이 주문에서 지금까지 환불한 금액은 " + say(so_far) + "입니다. 다시 확인해 주세요.");
+  if (const auto refunded_before = s.refunded.value_or(zero_like(s.amt)); c.already_refunded.value_or(zero_like(s.amt)) != refunded_before)
+    return say.conflict("alreadyRefunded", say(refunded_before) + " of this order has been refunded so far. Please check it again.",
+                        "이 주문에서 지금까지 환불한 금액은 " + say(refunded_before) + "입니다. 다시 확인해 주세요.");
   if (auto why = check_reason(c, say)) return std::move(*why);
   auto next = s;
   const auto taken = c.items ? take_back_items(next.lines, *c.items, say) : take_back_rest(next.lines);

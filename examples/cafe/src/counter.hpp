@@ -1,7 +1,8 @@
 // Staff commands for an order: pay, amend, void and refund.
 //
-// An order can be amended until it is paid, and voided until its drink is made; from then on, only refunded. The drink is asked, so the
-// answer says whether to hand money over. Pure; called by the order's entity, one message at a time.
+// An order can be amended until it is paid, and voided until its drink is made. After that, it can only be refunded. The order asks the
+// drink within the same transaction, so the response tells staff at once whether to hand money over. Pure; called by the order's entity,
+// one message at a time.
 #pragma once
 
 #include "order.hpp"
@@ -46,9 +47,9 @@ struct amend_order : command<"amend_order", basket, language> {};
 struct void_order : command<"void_order", required_reason, language> {};
 struct refund_order : command<"refund_order", required_reason, refund_request, language> {};
 
-// Whether the order's own state allows it. The drink may still refuse.
+// These functions tell whether the order's own state allows an action. The drink may still reject a void or a refund.
 bool waits_at_counter(const order&);
-/// Also while it waits for an online payment. If that still arrives, it is refunded.
+/// True also while the order waits for an online payment. If that payment arrives after all, it is refunded.
 bool can_be_paid(const order&);
 bool can_be_voided(const order&);
 bool can_be_refunded(const order&);

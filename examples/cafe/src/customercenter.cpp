@@ -16,7 +16,7 @@ mypage_status shown_as(drink_status s) {
 }
 
 void begin_row(rows<mypage>& all, const auto& e, const event_meta& m, mypage_status first) {
-  all.put(m.id, compose<mypage>(e, order_id{m.number()}, status{first}, payment_url{}, refund{}, receipts{}));
+  all.put(m.id, compose<mypage>(e, order_id{m.id}, status{first}, payment_url{}, refund{}, receipts{}));
 }
 
 }  // namespace

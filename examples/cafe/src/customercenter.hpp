@@ -1,7 +1,7 @@
 // Views: the customer's page and the wall screen.
 //
-// Each view is built from the event stream in its order, and never sees a chain that failed: an order's own event comes before
-// anything of its drink. Rows have the order's number.
+// Each view is built from the event stream in its order, and never sees a transaction that failed: an order's own event comes before
+// anything of its drink. Rows have the order's id.
 #pragma once
 
 #include <crema/declaration.hpp>

@@ -14,7 +14,7 @@ struct method_total {
   }
 };
 
-/// All in one currency.
+/// The totals of one report. All amounts have the same currency.
 struct day_totals {
   calendar_date day{};
   std::string yyyymm{};
@@ -28,16 +28,16 @@ struct day_totals {
             field<&day_totals::yyyymm>("yyyymm").length(6, 6).with_example("\"202102\""),
             field<&day_totals::sales>("sales"),
             field<&day_totals::refunds>("refunds").described_as("Refunded on this day, regardless of the day of sale."),
-            field<&day_totals::tax>("tax").described_as("Of sales less refunds."),
+            field<&day_totals::tax>("tax").described_as("The tax included in sales, less the tax included in refunds."),
             field<&day_totals::cash_float>("cashFloat"),
             field<&day_totals::cash_expected>("cashExpected").described_as("The float, plus cash sales, less cash refunds."),
-            field<&day_totals::first_receipt>("firstReceipt").described_as("0: the day has none."),
+            field<&day_totals::first_receipt>("firstReceipt").described_as("The number of the first receipt, or 0 if there is no receipt."),
             field<&day_totals::last_receipt>("lastReceipt"),
             field<&day_totals::by_method>("byMethod").items(0, texts(payment_method{}).size()),
             field<&day_totals::taxes>("taxes").items(0, tax_rates_max),
             field<&day_totals::test_payments>("testPayments")
                 .omitted_if_null()
-                .described_as("Less their refunds. They are in no other total.")};
+                .described_as("The payments made in test mode, less their refunds. No other total includes them.")};
   }
 };
 
@@ -72,7 +72,7 @@ struct closing {
   }
 };
 
-/// A count that leaves the day open.
+/// A count of the cash in the drawer that does not close the day.
 struct interim_count {
   calendar_date day{};
   timestamp counted_at{};

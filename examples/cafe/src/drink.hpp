@@ -1,4 +1,4 @@
-// The drink of one order, under the order's number. The barista accepts it and makes it, unless all its lines are ready-made.
+// The drink of one order, under the order's id. The barista accepts it and makes it, unless all its lines are ready-made.
 //
 // Pure; called by the drink's entity, one message at a time.
 #pragma once
@@ -14,7 +14,8 @@ constexpr auto texts(drink_status) { return one_of("PaymentApproved", "Receipted
 struct was_reopened {
   bool was_reopened = false;
   static field_list fields() {
-    return {field<&was_reopened::was_reopened>("wasReopened").described_as("It was Made once, so it cannot be voided.")};
+    return {field<&was_reopened::was_reopened>("wasReopened")
+                .described_as("The drink was already Made once, so its order can no longer be voided.")};
   }
 };
 
@@ -28,11 +29,11 @@ using drink_facts = facts<order_id, phone_number, product_name, qty, create_time
 struct drink_ordered : event<"DrinkOrdered", drink_facts, hidden<contact>> {};
 struct receipted : event<"Receipted", drink_facts> {};
 struct made : event<"Made", drink_facts, hidden<contact>> {};
-/// It was started by mistake, and waits to be started again.
+/// The barista started the drink by mistake, and has returned it to the queue.
 struct put_back : event<"PutBack", drink_facts> {};
-/// It was marked as made by mistake, and is being made again.
+/// The barista marked the drink as made by mistake, and is making it again.
 struct reopened : event<"Reopened", drink_facts, was_reopened> {};
-/// The customer has it.
+/// The customer has received the drink.
 struct handed_over : event<"HandedOver", drink_facts> {};
 struct drink_voided : event<"DrinkVoided", drink_facts, was_made> {};
 
@@ -42,15 +43,15 @@ struct make_drink : command<"make_drink", order_id, phone_number, product_name, 
 struct receipt_drink : command<"receipt_drink"> {};
 struct finish_drink : command<"finish_drink"> {};
 struct put_back_drink : command<"put_back_drink"> {};
-/// An action and no status change, so that a late "start" from a second tablet does not reopen a drink.
+/// Reopening is a separate action and not a status change, so that a late "start" from a second tablet cannot reopen a finished drink.
 struct reopen_drink : command<"reopen_drink"> {};
 struct hand_over_drink : command<"hand_over_drink"> {};
-/// Staff voided the order and returned the money. It cannot fail, even if the drink was finished after confirm_unmade.
+/// Staff have voided the order and returned the money. This command cannot fail, even if the drink was finished after confirm_unmade.
 struct void_drink : command<"void_drink"> {};
-// The order asks these before a void and before a refund. They record nothing.
+// The order asks confirm_unmade before a void, and confirm_made before a refund. Neither command records an event.
 struct confirm_unmade : command<"confirm_unmade", language> {};
 struct confirm_made : command<"confirm_made", language> {};
-/// For money that is gone already, so it is never refused.
+/// Asks whether the drink was made, after the provider has already refunded the order. It is never rejected, because the money is gone.
 struct tell_whether_made : command<"tell_whether_made"> {};
 
 bool can_be_reopened(const drink&);

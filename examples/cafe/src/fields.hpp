@@ -18,7 +18,7 @@ using namespace crema;
 inline constexpr std::int64_t amt_max = 1'000'000'000'000;  ///< in minor units
 inline constexpr std::size_t name_length_max = 100;
 
-/// Money that a client sends. The rule that takes it must check its currency before it calculates with it.
+/// A field for money that a client sends. A rule must check the currency of such a field before it calculates with the amount.
 template <auto Member>
 field_spec money_field(std::string_view name) {
   return field<Member>(name).at_least(0).at_most(amt_max);
@@ -49,11 +49,11 @@ field_spec phone_field() {
 struct order_id {
   std::int64_t order_id = 0;
   static field_list fields() {
-    return {field<&order_id::order_id>("orderId").mandatory().at_least(1).described_as("The number of the order.").with_example("1")};
+    return {field<&order_id::order_id>("orderId").mandatory().at_least(1).described_as("The id of the order.").with_example("1")};
   }
 };
 
-/// Empty in the order of a guest, or of a customer at the counter.
+/// The phone number is empty in the order of a guest, or of a customer at the counter.
 struct phone_number {
   std::string phone_number{};
   static field_list fields() { return {phone_field<&phone_number::phone_number>().mandatory()}; }
@@ -72,7 +72,7 @@ struct product_name {
 
 struct qty {
   std::int64_t qty = 0;
-  static field_list fields() { return {field<&qty::qty>("qty").described_as("The units of all lines.")}; }
+  static field_list fields() { return {field<&qty::qty>("qty").described_as("The total number of units in all lines.")}; }
 };
 
 struct amt {
@@ -116,19 +116,24 @@ constexpr auto texts(dining_option) { return one_of("EatIn", "TakeAway"); }
 
 struct dining {
   dining_option dining{};
-  static field_list fields() { return {field<&dining::dining>("dining").described_as("It selects the tax rates. Default: EatIn.")}; }
+  static field_list fields() {
+    return {field<&dining::dining>("dining").described_as(
+        "Whether the customer eats in or takes away, which selects the tax rates. Default: EatIn.")};
+  }
 };
 
 struct note {
   std::optional<std::string> note{};
   static field_list fields() {
-    return {field<&note::note>("note").length(0, 200).is_personal().omitted_if_null().described_as("For the barista.")};
+    return {field<&note::note>("note").length(0, 200).is_personal().omitted_if_null().described_as("A note for the barista.")};
   }
 };
 
 struct reason {
   std::string reason{};
-  static field_list fields() { return {field<&reason::reason>("reason").length(0, 200).described_as("It is printed on the receipt.")}; }
+  static field_list fields() {
+    return {field<&reason::reason>("reason").length(0, 200).described_as("The reason, which is printed on the receipt.")};
+  }
 };
 
 /// Counter: to be paid at the counter. Terminal: by card, on the shop's own terminal.
@@ -141,7 +146,9 @@ struct tender {
   std::optional<money> cash_received{};
   static field_list fields() {
     return {field<&tender::method>("paymentMethod").omitted_if_null(),
-            money_field<&tender::cash_received>("cashReceived").omitted_if_null().described_as("Before change was given.")};
+            money_field<&tender::cash_received>("cashReceived")
+                .omitted_if_null()
+                .described_as("The cash that the customer handed over, before change was given.")};
   }
 
   bool is_taken_by_staff() const { return method == payment_method::cash || method == payment_method::terminal; }
@@ -149,12 +156,14 @@ struct tender {
 
 template <auto Member>
 field_spec payment_mode_field() {
-  return field<Member>("paymentMode").omitted_if_null().described_as("Of an online payment. Test money does not count as a sale.");
+  return field<Member>("paymentMode")
+      .omitted_if_null()
+      .described_as("Whether an online payment was made in live or test mode. Test money does not count as a sale.");
 }
 
 template <auto Member>
 field_spec local_time_field() {
-  return field<Member>("localTime").length(0, 19).described_as("By the shop's clock.").with_example("\"2021-02-25 13:00:05\"");
+  return field<Member>("localTime").length(0, 19).described_as("The time in the shop's time zone.").with_example("\"2021-02-25 13:00:05\"");
 }
 
 struct paid_in_mode {
@@ -167,12 +176,14 @@ struct pickup {
   std::optional<std::int64_t> pickup_number{};
   std::optional<calendar_date> day{};
   static field_list fields() {
-    return {field<&pickup::pickup_number>("pickupNumber").omitted_if_null().described_as("It begins at 1 on each business day."),
+    return {field<&pickup::pickup_number>("pickupNumber")
+                .omitted_if_null()
+                .described_as("The number by which the customer collects the order. It starts at 1 on each business day."),
             field<&pickup::day>("day").omitted_if_null().described_as("The business day of the sale.")};
   }
 };
 
-/// For messages, as it was when the order was placed.
+/// The shop's name at the time of the order, for notifications to the customer.
 struct shop_name {
   std::string shop_name{};
   static field_list fields() { return {field<&shop_name::shop_name>("shopName").hide()}; }

@@ -11,11 +11,12 @@ namespace {
 
 bool is_on_site(const guest_network& g) { return g.guest_network >= guest_network::on_site; }
 
-// Its leading bits are those of the address, and so those of its networks.
+// Identifies a guest hierarchically: the leading bits identify the networks and the address, and the trailing bits the guest.
 std::int32_t path_of(const auto& guest) { return guest.guest_network << guest_number::bits | guest.number; }
 
-// The oldest place of whoever has the most, if that is more than the guest would have. Networks are compared first, from the widest to the
-// single address, and then guests. So many addresses of one network count as one.
+// Chooses the place to evict for a new order of `guest`: the oldest place of the largest holder, if that holder has more places than the
+// guest would have. Networks are compared first, from the widest down to the single address, and then guests. A client therefore gains
+// nothing from using many addresses of one network.
 std::optional<quota_place> place_that_yields(std::vector<quota_place> places, std::int32_t guest) {
   bool is_found = false;
   const auto narrow_down = [&](int shift) {
@@ -48,7 +49,7 @@ result<outcome> decide(const guest_quota& s, const take_quota& c, const given& g
   auto rivals = s.places;
   std::erase_if(rivals, [&](const quota_place& p) { return !is_there(p) && (room_there <= 0 || is_on_site(p)); });
   if (const auto other = all_max > 0 ? place_that_yields(std::move(rivals), path_of(c)) : std::nullopt)
-    return record_event<quota_taken>(c, is_last).also<quota_yielded>(*other);  // the first is the reply
+    return record_event<quota_taken>(c, is_last).also<quota_yielded>(*other);  // the first event is the reply to the order
   return wording{c.language}.conflict({}, "Too many orders are waiting to be paid. Please order at the counter.",
                                       "결제를 기다리는 주문이 너무 많습니다. 카운터에서 주문해 주세요.");
 }

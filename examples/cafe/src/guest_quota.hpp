@@ -1,4 +1,5 @@
-// The unpaid orders of all guests. There is one quota; a guest's order takes a slot in it until it is paid or has ended. Pure.
+// Limits the unpaid orders of all guests. There is one quota aggregate. Each guest's order takes a place in the quota until the order is
+// paid or has ended. Pure.
 #pragma once
 
 #include <crema/decider.hpp>
@@ -9,13 +10,15 @@ namespace cafe {
 
 inline constexpr std::int64_t quota_places_max = 2000;
 
-/// This order took the last place that its address could get. The owner's pages warn while it is unpaid.
+/// Set if this order took the last place that was available to its network address. The owner's pages show a warning while the order is
+/// unpaid.
 struct reached_limit {
   bool reached_limit = false;
   static field_list fields() { return {field<&reached_limit::reached_limit>("reachedLimit")}; }
 };
 
-/// Tells the guests at one address apart. Many keys share each number, so it identifies nobody.
+/// A short hash of a guest's key, which distinguishes the guests at one network address. Many keys have the same hash, so it identifies no
+/// person.
 struct guest_number {
   static constexpr int bits = 12;
   static guest_number of(std::string_view digest);
@@ -33,7 +36,7 @@ struct quota_places {
 
 struct quota_taken : event<"GuestQuotaTaken", quota_place> {};
 struct quota_released : event<"GuestQuotaReleased", order_id> {};
-/// The quota was full, and the order has lost its place to a guest who has fewer, or whose network has.
+/// The quota was full, and this order has lost its place to a guest who has fewer places, or whose network has fewer places.
 struct quota_yielded : event<"GuestQuotaYielded", order_id> {};
 
 struct guest_quota : state<"guestQuota", quota_places> {};
@@ -45,7 +48,7 @@ inline bool archived(const guest_quota& s) { return s.places.empty(); }
 
 struct take_quota : command<"take_quota", order_id, guest_network, language, guest_number> {};
 struct release_quota : command<"release_quota", order_id> {};
-/// Releases the slot after a minute. Otherwise a guest could bypass the limit by ordering and canceling repeatedly.
+/// Releases the place after a minute. Otherwise a guest could bypass the limit by ordering and canceling repeatedly.
 struct release_quota_later : command<"release_quota_later", order_id> {};
 
 result<outcome> decide(const guest_quota&, const take_quota&, const given&);           // → quota_taken, and perhaps quota_yielded

@@ -64,13 +64,13 @@ void add_taxes(std::vector<tax_total>& totals, const line_list& all) {
 line_list spread_over(const line_list& sold, const money& amount) {
   const std::int64_t sign = amount.amount < 0 ? -1 : 1, whole = total_of(sold).amount;
   line_list shares;
-  std::int64_t so_far = 0;
+  std::int64_t subtotal = 0;
   for (const auto& l : sold) {
-    so_far += l.amt.amount;
+    subtotal += l.amt.amount;
     shares.push_back({.product_id = l.product_id,
                       .product_name = l.product_name,
                       .unit_price = zero_like(amount),
-                      .amt = share_of(amount * sign, so_far, whole) - total_of(shares),
+                      .amt = share_of(amount * sign, subtotal, whole) - total_of(shares),
                       .tax_rate = l.tax_rate});
   }
   shares = with_tax(std::move(shares));

@@ -1,7 +1,7 @@
 // A line of an order, with name, price and tax as they were when it was sold. Prices include tax. An order's lines have one currency.
 //
-// Tax is rounded once for each rate, half up, and then shared among lines and units by running totals. So lines add up to their rate, and
-// refunds to their line, in whatever portions they are made. Pure.
+// Tax is rounded once for each rate, half up, and then shared among lines and units by running totals. The taxes of the lines therefore add
+// up to the tax of their rate, and partial refunds add up to exactly the tax of their line. Pure.
 #pragma once
 
 #include <algorithm>
@@ -47,7 +47,7 @@ struct line {
             field<&line::tax_rate>("taxRate").described_as("In percent."),
             field<&line::tax>("tax").described_as("Included in amt."),
             field<&line::refunded_qty>("refundedQty"),
-            field<&line::is_ready_made>("readyMade").described_as("It needs no making.")};
+            field<&line::is_ready_made>("readyMade").described_as("The product needs no preparation by the barista.")};
   }
 };
 using line_list = std::vector<line>;
@@ -76,27 +76,28 @@ T total_of(const line_list& all, T line::*member) {
   return sum;
 }
 inline money total_of(const line_list& all) { return total_of(all, &line::amt); }
-/// Whether a line is not wholly refunded.
+/// Whether any line still has units that are not refunded.
 inline bool has_units_left(const line_list& all) { return total_of(all, &line::refunded_qty) < total_of(all, &line::qty); }
 inline bool needs_making(const line_list& all) { return !std::ranges::all_of(all, &line::is_ready_made); }
 
-/// In minor units: the price of these `units` of the lines that have no tax.
+/// The price, in minor units, of the lines whose tax rate is 0. `units` selects the quantity to count, such as qty or refunded_qty.
 std::int64_t tax_free_part(const line_list&, std::int64_t line::*units);
 
-/// For lists of orders: "Latte +2" stands for three lines.
+/// Summarizes the lines for lists of orders. For example, the product name "Latte +2" stands for three lines.
 facts<product_name, qty, amt> summary_of(const line_list&);
 /// "Latte (iced, large) × 2".
 std::string to_text(const line&);
 
 /// Sets each line's tax from its amt and rate.
 line_list with_tax(line_list);
-/// Keeps `totals` in the order of their rates.
+/// Adds the amounts and taxes of the lines to `totals`, which stays sorted by tax rate.
 void add_taxes(std::vector<tax_total>& totals, const line_list&);
 
-/// Shares an amount of either sign among lines whose total is positive, with the tax in it. The resulting lines have no units.
+/// Shares a positive or negative amount among the lines in proportion to their amounts, whose total must be positive. The resulting lines
+/// include tax, and have the quantity 0.
 line_list spread_over(const line_list& sold, const money& amount);
 
-/// Marks `units` more units of the line as refunded, and returns them as a negative line. That many must be left.
+/// Marks `units` more units of the line as refunded, and returns them as a negative line. The line must have that many unrefunded units.
 line take_back(line& sold, std::int64_t units);
 /// Refunds all remaining units of all lines. Returns an empty list if none remain.
 line_list take_back_rest(line_list& sold);

@@ -12,7 +12,7 @@ namespace {
 
 std::optional<rejection> check_name(const std::string& name, const given& g) {
   for (const auto& other : g.all<product>())
-    if (other.id != g.id && other.state.as<product>()->product_name == name)
+    if (other.id != static_cast<std::uint64_t>(g.id) && other.state.as<product>()->product_name == name)
       return rejection{rejection_kind::conflict,
                        in_quotes(name) + " is on the menu already; change /products/" + std::to_string(other.id) + ".", "productName"};
   return std::nullopt;

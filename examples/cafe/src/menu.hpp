@@ -36,13 +36,19 @@ struct product_details {
   std::optional<bool> is_ready_made{};
   static field_list fields() {
     using d = product_details;
-    return {field<&d::category>("category").length(0, 50).omitted_if_null().described_as("Empty: none."),
+    return {field<&d::category>("category")
+                .length(0, 50)
+                .omitted_if_null()
+                .described_as("The category in the menu. An empty text means no category."),
             field<&d::position>("position")
                 .at_least(-1'000'000)
                 .at_most(1'000'000)
                 .omitted_if_null()
                 .described_as("The sort position in the menu, lowest first."),
-            field<&d::picture_id>("pictureId").at_least(0).omitted_if_null().described_as("In /pictures. 0: none."),
+            field<&d::picture_id>("pictureId")
+                .at_least(0)
+                .omitted_if_null()
+                .described_as("The id of a picture in /pictures, or 0 for no picture."),
             tax_rate_field<&d::tax_rate>("taxRate").described_as("In percent, included in the price. The default is the shop's."),
             tax_rate_field<&d::take_away_tax_rate>("takeAwayTaxRate").described_as("It replaces taxRate in orders to take away."),
             field<&d::options>("options").items(0, options_max).omitted_if_null(),
@@ -51,7 +57,9 @@ struct product_details {
                 .length(1, 30)
                 .omitted_if_null()
                 .described_as("The groups of options of which a customer must choose one."),
-            field<&d::is_ready_made>("readyMade").omitted_if_null().described_as("It needs no making, so the barista's board skips it.")};
+            field<&d::is_ready_made>("readyMade")
+                .omitted_if_null()
+                .described_as("The product needs no preparation, so the barista's board skips it.")};
   }
   friend bool operator==(const product_details&, const product_details&) = default;
 };

@@ -36,9 +36,9 @@ std::string receipt_text(const receipt& r, const wording& words) {
 
 bool has_recipient(const auto& e) { return !e.phone_number.empty() || !e.email.empty(); }
 
-// An order and its drink have the same number.
+// An order and its drink have the same id.
 notification message(const auto& e, const event_meta& m, std::string about, std::string text) {
-  return {e.phone_number, std::move(text), "order", m.number(), std::move(about), std::string(literal_of(e.language)), e.email};
+  return {e.phone_number, std::move(text), "order", m.id, std::move(about), std::string(literal_of(e.language)), e.email};
 }
 
 }  // namespace

@@ -6,8 +6,8 @@
 
 namespace cafe {
 
-/// Loss: more has left than the sale was, as when a refunded order is also charged back. OtherCurrency: a payment that was not made in the
-/// shop's currency.
+/// Loss means that more money has left the account than the sale brought in, as when a refunded order is also charged back. OtherCurrency
+/// means that a payment was not made in the shop's currency.
 enum class non_sale_kind : std::uint8_t { loss, other_currency };
 constexpr auto texts(non_sale_kind) { return one_of("Loss", "OtherCurrency"); }
 
@@ -24,14 +24,14 @@ struct non_sale {
     return {field<&non_sale::kind>("kind"),
             field<&non_sale::day>("day").described_as("The business day."),
             local_time_field<&non_sale::local_time>(),
-            field<&non_sale::order_id>("orderId").described_as("0: it belongs to no order."),
+            field<&non_sale::order_id>("orderId").described_as("The id of the order, or 0 if the money belongs to no order."),
             field<&non_sale::method>("paymentMethod"),
-            field<&non_sale::amt>("amt").described_as("Negative: it has left."),
+            field<&non_sale::amt>("amt").described_as("The amount. It is negative if money has left the shop's account."),
             field<&non_sale::reason>("reason")};
   }
 };
 
-/// As one field of an event.
+/// Wraps a non_sale, so that an event stores it as one nested field.
 struct entered_non_sale {
   non_sale entered{};
   static field_list fields() { return {field<&entered_non_sale::entered>("nonSale")}; }

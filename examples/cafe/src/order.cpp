@@ -6,7 +6,7 @@ namespace cafe {
 
 namespace {
 
-// The part that needs the most attention.
+// Reports the refunds that most need attention: failed refunds first, then pending refunds, then completed refunds.
 refund refund_of(const payments::refund_balance& b) {
   if (b.failed.amount > 0) return {refund_state::failed, b.failed};
   if (b.pending.amount > 0) return {refund_state::pending, b.pending};

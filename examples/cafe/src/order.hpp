@@ -1,7 +1,8 @@
 // A customer's order. It is Ordered only once it is paid. Until then the customer may cancel it. Afterwards only staff return money,
 // because the shop may have served the order, whatever the barista's board shows.
 //
-// Staff take cash or a card as they place it. Otherwise it is AwaitingPayment, at the counter or at the provider.
+// If staff take cash or a card while they place the order, it is paid at once. Otherwise it is AwaitingPayment, at the counter or at the
+// provider.
 // placing.hpp has the rules for a new order, and counter.hpp the staff's commands.
 //
 // Pure; called by the order's entity, one message at a time.
@@ -49,7 +50,11 @@ struct refunded {
 
 struct returned {
   line_list returned{};
-  static field_list fields() { return {field<&returned::returned>("returned").items(0, lines_max).described_as("As negative lines.")}; }
+  static field_list fields() {
+    return {field<&returned::returned>("returned")
+                .items(0, lines_max)
+                .described_as("The returned items, as lines with negative quantities and amounts.")};
+  }
 };
 
 struct was_unpaid {
@@ -57,7 +62,7 @@ struct was_unpaid {
   static field_list fields() { return {field<&was_unpaid::was_unpaid>("wasUnpaid").hide()}; }
 };
 
-/// For each line, its share of all adjustments so far (adjustment.hpp). Empty before the first.
+/// For each line, its share of all adjustments so far (adjustment.hpp). The list is empty before the first adjustment.
 struct adjusted {
   std::vector<std::int64_t> adjusted{};
   static field_list fields() { return {field<&adjusted::adjusted>("adjusted").items(0, lines_max).hide()}; }
@@ -80,15 +85,15 @@ struct voided_on {
   static field_list fields() { return {field<&voided_on::voided_on>("voidedOn").hide()}; }
 };
 
-/// Money goes back to the customer.
+/// The facts of a void or a refund, in which money goes back to the customer.
 using return_facts = facts<order_facts, returned, reason>;
 
 struct payment_requested : event<"PaymentRequested", order_facts, hidden<contact>> {};
 struct payment_page_ready : event<"PaymentPageReady", order_summary, hidden<payment_url>> {};
-/// The order still waits: for another attempt, or at the counter if its checkout has failed.
+/// The order is still unpaid. It waits for another attempt, or for payment at the counter if its checkout has failed.
 struct online_payment_failed : event<"OnlinePaymentFailed", order_facts, hidden<payment_url>> {};
 struct unpaid_order_amended : event<"UnpaidOrderAmended", order_facts> {};
-/// It ended while it waited for its payment, so it has no receipt and no drink.
+/// The order ended while it waited for its payment, so it has no receipt and no drink.
 struct order_closed : event<"OrderClosed", order_facts, or_default<reason>, or_default<voided_on>> {};
 struct ordered : event<"Ordered", order_facts, hidden<contact>, was_unpaid> {};
 struct receipt_attached
@@ -105,7 +110,7 @@ void evolve(order&, const receipt_attached&);
 void evolve(order&, const order_voided&);
 void evolve(order&, const order_refunded&);
 
-/// Whether it lacks its payment page or a receipt.
+/// Whether the order is still waiting for its payment page or for a receipt.
 bool is_pending(const order&);
 
 struct cancel_order : command<"cancel_order"> {};
@@ -134,10 +139,10 @@ result<outcome> decide(const order&, const attach_receipt&, const given&);      
 // Helpers for the order's rules.
 
 inline constexpr char unpaid_timer[] = "unpaid";
-/// The order expires unless it is paid at the counter in time.
+/// Adds a timer that expires the order unless it is paid at the counter in time.
 outcome with_unpaid_timer(outcome, const given&);
 
-/// `after` has these lines marked as refunded.
+/// The facts of a return of the lines `taken_back`. In the order `after`, those lines are already marked as refunded.
 return_facts return_of(const order& after, const line_list& taken_back, const reason&);
 return_facts return_of_rest(order, const reason&);
 

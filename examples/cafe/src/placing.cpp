@@ -11,7 +11,7 @@ namespace cafe {
 
 namespace {
 
-// A shop that has entered no tax rate anywhere has not said that it is exempt.
+// Whether the shop or any product has a tax rate. If none has, the rate of 0 is only a default, and sales must not be reported as tax-free.
 bool has_tax_rates(const given& g) {
   const auto has_rate = [](const auto& s) { return s.tax_rate || s.take_away_tax_rate; };
   return has_rate(shop_of(g)) ||
@@ -68,8 +68,8 @@ result<outcome> decide(const order& s, const place_order& c, const given& g) {
   wanted.method = c.method.value_or(payments::has_provider(g) ? payment_method::provider : payment_method::counter);
   auto paying = wanted.method == payment_method::counter ? pay_at_counter(wanted, g) : pay_at_provider(wanted, say, g);
   if (!paying || !c.guest_digest || g.reply<quota_taken>()) return paying;
-  const order_id number{g.number()};  // asked last, so that the guest's other orders wait for this one only briefly
-  return ask<take_quota>(number, c, language{c.language}, guest_number::of(*c.guest_digest));
+  const order_id id{g.id};  // asked last, so that the guest's other orders wait for this one only briefly
+  return ask<take_quota>(id, c, language{c.language}, guest_number::of(*c.guest_digest));
 }
 
 }  // namespace cafe

@@ -8,7 +8,7 @@
 
 namespace cafe {
 
-/// A guest and a customer at the counter need none.
+/// The phone number is optional, because guests and customers at the counter have none.
 struct optional_phone_number {
   std::optional<std::string> phone{};
   static field_list fields() { return {phone_field<&optional_phone_number::phone>()}; }

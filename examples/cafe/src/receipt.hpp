@@ -54,17 +54,18 @@ struct receipt {
         field<&receipt::lines>("lines").items(0, lines_max),
         field<&receipt::taxes>("taxes").items(0, lines_max),
         field<&receipt::is_adjustment>("isAdjustment")
-            .described_as("Money has moved at the provider, but no items. If such a refund is positive, it reverses an earlier one.")};
+            .described_as("True if money has moved at the provider without a sale or return of items. An adjustment of the kind Refund "
+                          "with a positive amount reverses an earlier adjustment.")};
   }
 };
 
-/// As one field of an event or a command.
+/// Wraps a receipt, so that an event or a command stores it as one nested field.
 struct issued_receipt {
   receipt issued{};
   static field_list fields() { return {field<&issued_receipt::issued>("receipt")}; }
 };
 
-/// 1: the receipt is its order's sale. -1: a refund that leaves nothing of the order. 0: any other refund.
+/// How a receipt changes the count of orders: 1 for a sale, -1 for a refund that leaves nothing of the order, and 0 for any other refund.
 struct order_count {
   std::int64_t order_count = 0;
   static field_list fields() { return {field<&order_count::order_count>("orderCount").hide()}; }
@@ -80,7 +81,7 @@ struct is_void {
   static field_list fields() { return {field<&is_void::is_void>("isVoid").described_as("The order was taken back before it was made.")}; }
 };
 
-inline constexpr std::size_t receipts_max = 40;  ///< of one order
+inline constexpr std::size_t receipts_max = 40;  ///< the most receipts that one order may have
 
 struct receipts {
   std::vector<receipt> receipts{};

@@ -10,7 +10,7 @@ namespace cafe {
 inline constexpr std::string_view daily_sale_finder = "findByKey";
 
 struct takings {
-  // Null in a sum that is not grouped by them.
+  // Each of these four fields is null in a sum that is not grouped by that field.
   std::optional<calendar_date> day{};
   std::optional<std::string> product_name{};
   std::optional<decimal> tax_rate{};
@@ -35,13 +35,13 @@ struct takings {
   }
 };
 
-/// A finder returns a row without its number, so the row stores it.
-struct row_number {
-  std::int64_t row_number = 0;
-  static field_list fields() { return {field<&row_number::row_number>("rowNumber").hide()}; }
+/// A finder returns a row without its id, so the row stores it.
+struct row_id {
+  std::int64_t row_id = 0;
+  static field_list fields() { return {field<&row_id::row_id>("rowId").hide()}; }
 };
 
-struct daily_sale : row<"dailySale", takings, row_number> {};
+struct daily_sale : row<"dailySale", takings, row_id> {};
 
 void apply(rows<daily_sale>&, const receipt_issued&, const event_meta&);
 

@@ -23,7 +23,9 @@ struct reversal_facts {
         field<&reversal_facts::method>("paymentMethod").described_as("Null if the order was unpaid."),
         field<&reversal_facts::amt>("amt").described_as("What was given back, or the total of an unpaid order. Negative in a correction."),
         field<&reversal_facts::reason>("reason"),
-        field<&reversal_facts::made_by>("madeBy").described_as("The principal.").with_example("\"device 3 (Front till)\"")};
+        field<&reversal_facts::made_by>("madeBy")
+            .described_as("The user or device that made the void or refund.")
+            .with_example("\"device 3 (Front till)\"")};
   }
 };
 
@@ -35,10 +37,10 @@ inline void apply(rows<reversal>& all, const receipt_issued& e, const event_meta
   all.append(compose<reversal>(e, reversal_facts{r.day, r.order_id, r.issued_at, r.method, -r.amt, r.reason, m.principal.text()}));
 }
 
-// Staff could take a guest's cash, and void the order instead of recording the payment.
+// Voids of unpaid orders are listed, too, because staff could take a guest's cash and void the order instead of recording the payment.
 inline void apply(rows<reversal>& all, const order_closed& e, const event_meta& m) {
   if (!e.voided_on) return;
-  all.append(compose<reversal>(is_void{true}, reversal_facts{*e.voided_on, m.number(), m.at, {}, e.amt, e.reason, m.principal.text()}));
+  all.append(compose<reversal>(is_void{true}, reversal_facts{*e.voided_on, m.id, m.at, {}, e.amt, e.reason, m.principal.text()}));
 }
 
 }  // namespace cafe

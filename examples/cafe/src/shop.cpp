@@ -30,7 +30,7 @@ result<outcome> decide(const shop& s, const set_up_shop& c, const given& g) {
                      "currency"};
   if (c.cash_float && c.cash_float->currency != c.currency) return wrong_currency("cashFloat", c.currency);
   if (c.day_ends_at > "12:00") return rejection::invalid("dayEndsAt", "Field 'dayEndsAt' must be from 00:00 to 12:00.");
-  // A client that writes back what it has read does not send the float.
+  // The float is hidden from reads, so a client that writes back what it has read omits it. An omitted float therefore stays unchanged.
   return record_event<shop_set_up>(c, starting_cash{c.cash_float || c.currency != s.currency ? c.cash_float : s.cash_float});
 }
 

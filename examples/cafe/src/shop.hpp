@@ -27,7 +27,7 @@ struct opening_period {
   static field_list fields() {
     return {field<&opening_period::weekday>("weekday").mandatory(), time_of_day_field<&opening_period::opens>("opens").mandatory(),
             time_of_day_field<&opening_period::closes>("closes").mandatory().described_as(
-                "If it is not after 'opens', it is on the next day.")};
+                "The closing time. If it is not later than 'opens', the shop closes on the next day.")};
   }
 };
 
@@ -72,7 +72,7 @@ struct starting_cash {
   }
 };
 
-/// Guests read the shop, so it hides the float. Managers read it in `cash_float_row`.
+/// The cash float is hidden, because guests may read the shop. Managers read the float in the view `cash_float_row`.
 using shop_setup = facts<shop_facts, hidden<or_default<starting_cash>>>;
 
 struct shop_set_up : event<"ShopSetUp", shop_setup> {};
@@ -91,15 +91,15 @@ inline bool is_set_up(const given& g) { return !g.all<shop>().empty(); }
 /// Returns the defaults if the shop is not set up.
 const shop_setup& shop_of(const given&);
 
-/// By its opening hours.
+/// Whether the shop is open now, according to its opening hours.
 bool is_open(const given&);
 
-/// The business day by the clock.
+/// The current business day according to the clock. Times before the shop's dayEndsAt belong to the previous day.
 calendar_date business_day(const shop_facts&, const given&);
 
 /// The shop's local time.
 timestamp time_in_shop(const given&);
-/// The same as "2021-02-25 13:00:05".
+/// The shop's local time as text, such as "2021-02-25 13:00:05".
 std::string time_text_in_shop(const given&);
 
 }  // namespace cafe

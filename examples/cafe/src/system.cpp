@@ -22,11 +22,11 @@ namespace cafe {
 
 namespace {
 
-constexpr auto of_order = number_as<order_id>;
+constexpr auto of_order = id_as<order_id>;
 constexpr auto its_order = [](const issued_receipt& e) { return e.issued.order_id; };
 constexpr auto the_till = [](const auto&) { return till_number; };
 
-// Customers without a phone number live with the till, so that their orders need one shard only.
+// Chooses the shard of an order. Orders without a phone number go to the till's shard, so that they involve only one shard.
 struct home_of_customer {
   std::uint64_t operator()(const phone_number& c) const { return c.phone_number.empty() ? till_number : placement_hash(c.phone_number); }
   std::uint64_t operator()(const place_order& c) const { return (*this)(phone_number{c.phone.value_or("")}); }
@@ -79,7 +79,7 @@ void declare_orders(system_builder& s) {
       .records<payment_requested, payment_page_ready, online_payment_failed, unpaid_order_amended, order_closed>()
       .records<ordered, receipt_attached, order_voided, order_refunded, refund_changed, order_adjusted, adjustment_confirmed>()
       .asks<payments::open_checkout, take_quota, confirm_unmade, confirm_made, tell_whether_made>()
-      .lives_with<place_order>(home_of_customer{})
+      .colocated_with<place_order>(home_of_customer{})
       .pending_while(is_pending)
       .keeps_timers_after_erasure()
       .on_create<place_order>()
@@ -124,7 +124,7 @@ void declare_drinks(system_builder& s) {
   s.whenever<receipt_attached>().when(was_voided_first).tell<void_drink>();
   s.whenever<order_voided>().tell<void_drink>();
 
-  s.book("drinks", "Each valid order has a drink.")
+  s.invariant("drinks", "Each valid order has a drink.")
       .left("orders", adds<ordered>, subtracts<order_voided>)
       .right("drinks", adds<drink_ordered>, subtracts<drink_voided>);
 }
@@ -153,10 +153,10 @@ void declare_till(system_builder& s) {
 // Each movement of money gets a receipt. Messages are sent in the order of their policies, so this must follow declare_till().
 void declare_receipts(system_builder& s) {
   const auto of_sale = [](const ordered& e, const event_meta& m) {
-    return compose<issue_receipt>(e, order_id{m.number()}, reason{}, order_count{1});
+    return compose<issue_receipt>(e, order_id{m.id}, reason{}, order_count{1});
   };
   const auto of_return = [](const return_facts& e, const event_meta& m) {
-    return compose<issue_receipt>(e, order_id{m.number()}, lines{e.returned}, order_count{has_units_left(e.lines) ? 0 : -1});
+    return compose<issue_receipt>(e, order_id{m.id}, lines{e.returned}, order_count{has_units_left(e.lines) ? 0 : -1});
   };
   const auto of_void = [of_return](const order_voided& e, const event_meta& m) {
     return compose<issue_receipt>(of_return(e, m), is_void{true});
@@ -166,14 +166,14 @@ void declare_receipts(system_builder& s) {
   s.whenever<order_refunded>().tell<issue_receipt>(of_return).at(the_till);
   s.whenever<receipt_issued>().unless([](const auto& e) { return e.issued.is_adjustment; }).tell<attach_receipt>().at(its_order);
 
-  s.book("receipts", "The payment and the refunds of an order match its receipts.")
+  s.invariant("receipts", "The payment and the refunds of an order match its receipts.")
       .left("paid", adds<ordered>([](const auto& e) { return e.amt.amount; }),
             adds<order_voided, order_refunded>([](const returned& e) { return total_of(e.returned).amount; }))
       .right("receipts", adds<receipt_attached>([](const auto& e) { return e.issued.amt.amount; }));
 }
 
 void declare_online_payments(system_builder& s) {
-  payments::declare(s, "/ui/order?number={number}");
+  payments::declare(s, "/ui/order?id={id}");
 
   s.whenever<payments::checkout_opened>().tell<show_payment_page>();
   s.whenever<payments::checkout_paid>().tell<confirm_order>();
@@ -193,7 +193,7 @@ void declare_online_payments(system_builder& s) {
   s.whenever<payments::refund_balance_changed>().tell<note_refund>();
 }
 
-// The payments module compares its takings with the provider. This compares them with the till.
+// The payments module compares its takings with the provider's records. The invariant here compares those takings with the till's receipts.
 void declare_adjustments(system_builder& s) {
   s.whenever<payments::takings_adjusted>().when(payments::has_order).tell<adjust_order>();
   s.whenever<payments::takings_adjusted>()
@@ -201,7 +201,7 @@ void declare_adjustments(system_builder& s) {
       .tell_each<issue_adjustment>([](const auto& e) { return receipts_for(adjustment_facts::of(e), {}, {}); })
       .at(the_till);
   s.whenever<order_adjusted>()
-      .tell_each<issue_adjustment>([](const order_adjusted& e, const event_meta& m) { return receipts_for(e, {m.number()}, {e.weights}); })
+      .tell_each<issue_adjustment>([](const order_adjusted& e, const event_meta& m) { return receipts_for(e, {m.id}, {e.weights}); })
       .at(the_till);
   s.whenever<receipt_issued>()
       .when([](const auto& e) { return e.issued.is_adjustment && e.issued.order_id != 0; })
@@ -209,7 +209,7 @@ void declare_adjustments(system_builder& s) {
       .at(its_order);
 
   const auto online = [](const issued_receipt& e) { return e.issued.method == payment_method::provider ? e.issued.amt.amount : 0; };
-  s.book("money", "The online receipts of an order equal the takings of its payment.")
+  s.invariant("money", "The online receipts of an order equal the takings of its payment.")
       .left("receipts", adds<receipt_attached, adjustment_confirmed>(online), adds<order_adjusted>(loss_in))
       .right("takings", adds<payments::checkout_paid>([](const auto& e) { return e.price.amount; }),
              adds<payments::balance_changed>([](const auto& e) { return payments::has_order(e) ? e.takings : 0; }));
@@ -225,7 +225,7 @@ void declare_guest_quota(system_builder& s) {
       .handles<take_quota, release_quota, release_quota_later>()
       .records<quota_taken, quota_released, quota_yielded>()
       .keyed_by<take_quota, release_quota, release_quota_later>([](const auto&) { return "guests"; })
-      .lives_with<take_quota, release_quota, release_quota_later>(the_till);
+      .colocated_with<take_quota, release_quota, release_quota_later>(the_till);
 
   const auto is_by_guest = [](const guest_digest& e) { return e.guest_digest.has_value(); };
   s.whenever<ordered>().when(is_by_guest).tell<release_quota>(of_order);

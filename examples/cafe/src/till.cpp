@@ -24,8 +24,8 @@ day_totals empty_day(calendar_date day, const std::string& currency, const shop_
 
 bool has_receipts(const day_totals& d) { return d.first_receipt != 0 || d.test_payments; }
 
-// The first day is confirmed, and so is one that follows the open day. A longer jump may be a holiday or a wrong clock, so the clock may
-// take it back.
+// Advances to a later day. The very first day is confirmed, and so is a day that directly follows the open day. A longer jump may be a
+// holiday or a wrong clock, so it stays unconfirmed, and the till goes back if the clock does.
 void go_forward(day_opened& next, const till& s) {
   if (s.day == calendar_date{} || next.day == day_after(s.day)) next.confirmed_day = next.day;
   next.pickups_today = 0;
@@ -33,7 +33,7 @@ void go_forward(day_opened& next, const till& s) {
   next.days_left.push_back({s.day, s.pickups_today, s.cash_expected - s.cash_float});
 }
 
-// Nobody has emptied the drawer meanwhile, so the cash in it becomes the float.
+// Returns to an earlier day. The drawer was not emptied meanwhile, so the cash in it becomes the float.
 void go_back(day_opened& next, const till& s) {
   next.confirmed_day = std::min(s.confirmed_day, next.day);
   if (s.cash_expected.currency == next.cash_float.currency) next.cash_float = s.cash_expected;
@@ -53,14 +53,14 @@ day_opened opening_of(calendar_date day, const std::string& currency, const till
   return next;
 }
 
-// Ends the open report without a count. An empty one leaves no closing, unless its day was wrong.
+// Ends the open report without a cash count, and opens `next`. An empty report records no closing, unless its day was wrong.
 outcome turn_to(const day_opened& next, const till& s, const given& g, const std::string& why = {}) {
   closing end{.closed_at = g.now, .note = why};
   if (next.day < s.day) end.corrected_to = next.day;
   return (has_receipts(s) || end.corrected_to ? record_event<day_closed>(s, end) : nothing()).also(next);
 }
 
-// The report that a count of the drawer on this day is compared with.
+// The till's state with which a count of the drawer on `day` is compared.
 till opened_on(calendar_date day, const till& s, const shop_setup& setup) {
   return day > s.day && !has_receipts(s) ? compose<till>(s, opening_of(day, s.sales.currency, s, setup)) : s;
 }
@@ -96,7 +96,7 @@ void add_receipt(day_totals& s, const receipt& r) {
   if (r.method == payment_method::cash) s.cash_expected += r.amt;
 }
 
-// An order that is voided at once has not learned its number yet.
+// An order that is voided immediately has not received its pickup number yet, so the number is looked up in the till's list first.
 std::int64_t known_pickup_number(const till& s, const issue_receipt& c) {
   const auto listed = std::ranges::find(s.unmade, c.order_id, &open_order::order_id);
   return (listed != s.unmade.end() && !c.is_adjustment ? listed->pickup_number : c.pickup_number).value_or(0);

@@ -1,7 +1,7 @@
 // The till allocates receipt and pickup numbers, and holds the open business day. It is a singleton. Orders send it durable messages and
 // never asks, so no order waits for it.
 //
-// A receipt counts on the clock's business day. A closing ends a report and not the date, so one day may have several.
+// A receipt counts on the business day that the clock shows. A closing ends a report but not the day, so one day may have several reports.
 //
 // Pure; called by the till's entity, one message at a time.
 #pragma once
@@ -26,7 +26,7 @@ struct receipt_counter {
 struct day_left {
   calendar_date day{};
   std::int64_t pickups = 0;
-  money cash_taken{};  ///< since its last closing
+  money cash_taken{};  ///< the cash taken since that day's last closing
   static field_list fields() {
     return {field<&day_left::day>("day"), field<&day_left::pickups>("pickups"), field<&day_left::cash_taken>("cashTaken")};
   }
@@ -36,9 +36,9 @@ inline constexpr std::size_t days_left_max = 8;
 
 struct day_progress {
   std::int64_t pickups_today = 0;
-  bool was_closed = false;            ///< a manager has closed the open day before
-  calendar_date confirmed_day{};      ///< only a manager takes the till back before it
-  std::vector<day_left> days_left{};  ///< the latest last
+  bool was_closed = false;            ///< a manager has already closed the current day once
+  calendar_date confirmed_day{};      ///< only a manager's correction can return the till to a day before this day
+  std::vector<day_left> days_left{};  ///< the days that the till has left, oldest first
   static field_list fields() {
     return {field<&day_progress::pickups_today>("pickupsToday"), field<&day_progress::was_closed>("wasClosed"),
             field<&day_progress::confirmed_day>("confirmedDay"), field<&day_progress::days_left>("daysLeft").items(0, days_left_max)};
@@ -72,7 +72,7 @@ struct day_correction {
   }
 };
 
-// These are nested, because their `day` is not the till's.
+// The next two structs nest their content, because its field `day` would otherwise overwrite the till's `day`.
 struct listed_order {
   open_order listed{};
   static field_list fields() { return {field<&listed_order::listed>("order")}; }
@@ -83,14 +83,15 @@ struct recorded_count {
   static field_list fields() { return {field<&recorded_count::count>("count")}; }
 };
 
-// The first order of a day causes day_closed and day_opened, and its customer may read its trace. So they hide the totals.
+// day_opened and day_closed hide the totals, because the first order of a day causes both events, and its customer may read the order's
+// trace.
 struct day_opened : event<"DayOpened", hidden<day_totals>, hidden<day_progress>> {};
 struct receipt_issued : event<"ReceiptIssued", issued_receipt, order_count, or_default<is_void>> {};
 struct unpaid_order_listed : event<"UnpaidOrderListed", order_id, product_name, amt> {};
 struct unmade_order_listed : event<"UnmadeOrderListed", listed_order> {};
 struct open_order_unlisted : event<"OpenOrderUnlisted", order_id> {};
 struct drawer_counted : event<"DrawerCounted", recorded_count> {};
-/// day_opened always follows.
+/// This event is always followed by day_opened.
 struct day_closed : event<"DayClosed", hidden<day_report>, closing> {};
 
 struct till : state<"till", day_report, hidden<receipt_counter>, hidden<day_progress>> {};

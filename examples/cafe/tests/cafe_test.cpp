@@ -72,11 +72,11 @@ struct test_cafe {
     const std::string url = post("/orders", with(usual, changes))["_links"]["self"]["href"];
     return url.substr(url.find("/orders/"));
   }
-  void make(int number) {
-    for (const auto* next : {"Receipted", "Made"}) send("PATCH", "/drinks/" + std::to_string(number), {{"status", next}});
+  void make(int id) {
+    for (const auto* next : {"Receipted", "Made"}) send("PATCH", "/drinks/" + std::to_string(id), {{"status", next}});
   }
   /// Returns a summary such as "409 amt". Checks that nothing is recorded.
-  std::string refusal(const std::string& path, const json& body, const char* method = "POST") {
+  std::string rejection_text(const std::string& path, const json& body, const char* method = "POST") {
     const auto before = node.events().size();
     const auto answer = node.request(method, path, with_money(body).dump());
     CHECK(node.events().size() == before);
@@ -92,7 +92,7 @@ struct test_cafe {
     return all;
   }
 
-  std::string detail;  ///< of the last refusal
+  std::string detail;  ///< of the last rejection
 };
 
 using numbers = std::vector<std::int64_t>;
@@ -107,8 +107,8 @@ place_order milk_for_guest(std::int32_t network, const std::string& digest = "di
 TEST_CASE("a void needs a reason, and is listed with the day's refunds") {
   test_cafe c;
   for (int i = 0; i < 2; ++i) c.sell();
-  CHECK(c.refusal("/orders/1/void", json::object()).ends_with(" reason"));
-  CHECK(c.refusal("/orders/1/void", {{"reason", " "}}) == "422 reason");
+  CHECK(c.rejection_text("/orders/1/void", json::object()).ends_with(" reason"));
+  CHECK(c.rejection_text("/orders/1/void", {{"reason", " "}}) == "422 reason");
   c.post("/orders/1/void", {{"reason", "Wrong order"}});
   c.make(2);
   c.post("/orders/2/refund", {{"reason", "Spilled"}});
@@ -147,7 +147,7 @@ TEST_CASE("a sold basket has a receipt, a pickup number and a ticket, and keeps 
 
 TEST_CASE("an invalid basket is rejected with a message for the customer") {
   test_cafe c;
-  const auto ordering = [&](const char* changes) { return c.refusal("/orders", with(usual, json::parse(changes))); };
+  const auto ordering = [&](const char* changes) { return c.rejection_text("/orders", with(usual, json::parse(changes))); };
   CHECK(ordering(R"({"lines": []})") == "422 lines");
   CHECK(ordering(R"({"lines": [{"productId": 9, "qty": 1}]})") == "422 lines[0].productId");
   CHECK(ordering(R"({"lines": [{"productId": 2, "qty": 1, "options": ["iced"]}]})") == "422 lines[0].options");
@@ -165,10 +165,10 @@ TEST_CASE("an invalid basket is rejected with a message for the customer") {
 TEST_CASE("a product is not sold without its required choice") {
   test_cafe c;
   c.send("PATCH", "/products/1", R"({"requiredGroups": ["heat"]})"_json);
-  CHECK(c.refusal("/products/1", R"({"options": []})"_json, "PATCH") == "422 requiredGroups");
+  CHECK(c.rejection_text("/products/1", R"({"options": []})"_json, "PATCH") == "422 requiredGroups");
   const auto plain_latte = R"({"lines": [{"productId": 1, "qty": 1}], "amt": 4500})"_json;
   c.sell({{"paymentMethod", "Counter"}});
-  for (const auto* path : {"/orders", "/orders/1/amend"}) CHECK(c.refusal(path, plain_latte) == "422 lines[0].options");
+  for (const auto* path : {"/orders", "/orders/1/amend"}) CHECK(c.rejection_text(path, plain_latte) == "422 lines[0].options");
   CHECK(c.detail.find("heat") != std::string::npos);
   c.send("PATCH", "/products/1", R"({"requiredGroups": []})"_json);
   c.sell(plain_latte);
@@ -218,7 +218,7 @@ TEST_CASE("a count of the drawer is recorded, and changes nothing") {
   test_cafe c;
   c.sell();
   const auto before = c.get("/tills/1");
-  CHECK(c.refusal("/tills/1/count", {{"cashCounted", euros(0)}}) == "422 cashCounted");
+  CHECK(c.rejection_text("/tills/1/count", {{"cashCounted", euros(0)}}) == "422 cashCounted");
   c.post("/tills/1/count", {{"cashCounted", 66000}});
   CHECK(c.get("/drawerCounts/1")["cashDifference"] == -1000);
   CHECK(c.get("/tills/1") == before);
@@ -241,20 +241,21 @@ TEST_CASE("a reopened drink is open again everywhere, and a ready-made one never
 
 TEST_CASE("a bad menu or shop is rejected") {
   test_cafe c;
-  CHECK(c.refusal("/products/2", {{"productName", "Latte"}}, "PATCH") == "409 productName");
-  CHECK(c.refusal("/products/2", R"({"options": [{"name": "a", "price": 0}, {"name": "a", "price": 0}]})"_json, "PATCH") == "422 options");
-  CHECK(c.refusal("/products/2", {{"taxRate", 100.5}}, "PATCH") == "422 taxRate");
-  CHECK(c.refusal("/products/2/availability", json::object()) == "422 soldOut");
-  CHECK(c.refusal("/pictures", {{"dataUrl", "data:image/svg+xml;base64,AAAA"}}) == "422 dataUrl");
-  CHECK(c.refusal("/shops", {{"currency", "KRW"}}) == "422 name");
+  CHECK(c.rejection_text("/products/2", {{"productName", "Latte"}}, "PATCH") == "409 productName");
+  CHECK(c.rejection_text("/products/2", R"({"options": [{"name": "a", "price": 0}, {"name": "a", "price": 0}]})"_json, "PATCH") ==
+        "422 options");
+  CHECK(c.rejection_text("/products/2", {{"taxRate", 100.5}}, "PATCH") == "422 taxRate");
+  CHECK(c.rejection_text("/products/2/availability", json::object()) == "422 soldOut");
+  CHECK(c.rejection_text("/pictures", {{"dataUrl", "data:image/svg+xml;base64,AAAA"}}) == "422 dataUrl");
+  CHECK(c.rejection_text("/shops", {{"currency", "KRW"}}) == "422 name");
   for (const auto* time : {"4:00", "24:00", "03:60", "12:01"})
-    CHECK(c.refusal("/shops", {{"name", "Dal"}, {"currency", "KRW"}, {"dayEndsAt", time}}) == "422 dayEndsAt");
+    CHECK(c.rejection_text("/shops", {{"name", "Dal"}, {"currency", "KRW"}, {"dayEndsAt", time}}) == "422 dayEndsAt");
 }
 
 TEST_CASE("opening hours hold to the minute, also across the end of the week") {
   test_cafe c(R"({"openingHours": [{"weekday": "Sunday", "opens": "13:01", "closes": "01:00"}]})"_json);
   c.node.advance(72h);
-  CHECK(c.refusal("/orders", usual) == "409 ignoreOpeningHours");
+  CHECK(c.rejection_text("/orders", usual) == "409 ignoreOpeningHours");
   CHECK_FALSE(c.node.try_create(compose<place_order>(milk_for_guest(1), ignores_opening_hours{true})));
   c.sell({{"ignoreOpeningHours", true}});
   c.node.advance(1min);
@@ -262,7 +263,7 @@ TEST_CASE("opening hours hold to the minute, also across the end of the week") {
   c.node.advance(11h + 58min);
   c.sell();
   c.node.advance(1min);
-  CHECK(c.refusal("/orders", usual) == "409 ignoreOpeningHours");
+  CHECK(c.rejection_text("/orders", usual) == "409 ignoreOpeningHours");
 }
 
 TEST_CASE("guests have a limited number of unpaid orders, and none reaches the board") {
@@ -270,7 +271,7 @@ TEST_CASE("guests have a limited number of unpaid orders, and none reaches the b
   const auto orders = [&](std::int32_t network) { return c.node.try_create(milk_for_guest(network)).ok(); };
   CHECK((orders(1) && orders(1) && !orders(1) && orders(2) && !orders(2)));
   CHECK(c.get("/drinks")["page"]["totalElements"] == 0);
-  CHECK(c.refusal("/orders/1/pay", {{"paymentMethod", "Cash"}, {"amt", 1}}) == "409 amt");
+  CHECK(c.rejection_text("/orders/1/pay", {{"paymentMethod", "Cash"}, {"amt", 1}}) == "409 amt");
   c.post("/orders/1/pay", {{"paymentMethod", "Terminal"}, {"amt", 2000}});
   CHECK((orders(4) && !orders(3)));
   c.node.send(c.node.rows<order>().rbegin()->first, cancel_order{});
@@ -319,12 +320,12 @@ TEST_CASE("until it is paid, an order can be amended at its own prices") {
   test_cafe c;
   c.sell({{"paymentMethod", "Counter"}});
   c.send("PATCH", "/products/2", {{"price", 9999}, {"soldOut", true}});
-  CHECK(c.refusal("/orders/1/amend", R"({"lines": [{"productId": 2, "qty": 2}], "amt": 4000})"_json) == "409 lines[0].productId");
+  CHECK(c.rejection_text("/orders/1/amend", R"({"lines": [{"productId": 2, "qty": 2}], "amt": 4000})"_json) == "409 lines[0].productId");
   c.post("/orders/1/amend", one_milk);
   CHECK(c.get("/tills/1")["unpaid"][0]["amt"] == 2000);
   c.post("/orders/1/pay", {{"paymentMethod", "Cash"}, {"amt", 2000}});
   CHECK(c.get("/drinks/1")["productName"] == "Milk");
-  CHECK(c.refusal("/orders/1/amend", one_milk) == "409");
+  CHECK(c.rejection_text("/orders/1/amend", one_milk) == "409");
   CHECK(c.receipts("amt") == numbers{2000});
   c.node.verify();
 }
@@ -334,15 +335,15 @@ TEST_CASE("until it is made, an order can be voided") {
   c.sell();
   c.sell();
   c.send("PATCH", "/drinks/1", {{"status", "Receipted"}});
-  CHECK(c.refusal("/orders/1/refund", {{"reason", "Early"}}) == "409");
-  CHECK(c.refusal("/orders/1", {{"status", "OrderCanceled"}}, "PATCH") == "409");
+  CHECK(c.rejection_text("/orders/1/refund", {{"reason", "Early"}}) == "409");
+  CHECK(c.rejection_text("/orders/1", {{"status", "OrderCanceled"}}, "PATCH") == "409");
   c.post("/orders/1/void", {{"reason", "Wrong order"}});
   CHECK(c.get("/drinks/1")["status"] == "DrinkCanceled");
   CHECK(c.get("/mypages/1")["status"] == "OrderCanceled");
   c.make(2);
   CHECK(c.get("/pickups")["page"]["totalElements"] == 1);
   CHECK(c.get("/pickups/2")["status"] == "Made");
-  for (const auto* path : {"/orders/1/void", "/orders/2/void"}) CHECK(c.refusal(path, {{"reason", "Wrong order"}}) == "409");
+  for (const auto* path : {"/orders/1/void", "/orders/2/void"}) CHECK(c.rejection_text(path, {{"reason", "Wrong order"}}) == "409");
   CHECK(c.receipts("amt") == numbers{17000, 17000, -17000});
   CHECK(c.receipts("pickupNumber") == numbers{1, 2, 1});
   CHECK(c.get("/tills/1")["unmade"].empty());
@@ -354,29 +355,29 @@ TEST_CASE("money in another currency is rejected wherever it is sent") {
   c.sell();
   c.make(1);
   c.sell({{"paymentMethod", "Counter"}});
-  CHECK(c.refusal("/shops", {{"name", "Dal"}, {"currency", "KRW"}, {"cashFloat", euros(1)}}) == "422 cashFloat");
-  CHECK(c.refusal("/products", {{"productName", "Tea"}, {"price", euros(1)}}) == "422 price");
-  CHECK(c.refusal("/products/2", {{"options", {{{"name", "warm"}, {"price", euros(1)}}}}}, "PATCH") == "422 options");
-  CHECK(c.refusal("/orders", with(usual, {{"amt", euros(17000)}})) == "409 amt");
-  CHECK(c.refusal("/orders", with(usual, {{"cashReceived", euros(17000)}})) == "422 cashReceived");
-  CHECK(c.refusal("/orders", with(one_milk, {{"lines", {{{"productId", 2}, {"qty", 1}, {"unitPrice", euros(2000)}}}}})) ==
+  CHECK(c.rejection_text("/shops", {{"name", "Dal"}, {"currency", "KRW"}, {"cashFloat", euros(1)}}) == "422 cashFloat");
+  CHECK(c.rejection_text("/products", {{"productName", "Tea"}, {"price", euros(1)}}) == "422 price");
+  CHECK(c.rejection_text("/products/2", {{"options", {{{"name", "warm"}, {"price", euros(1)}}}}}, "PATCH") == "422 options");
+  CHECK(c.rejection_text("/orders", with(usual, {{"amt", euros(17000)}})) == "409 amt");
+  CHECK(c.rejection_text("/orders", with(usual, {{"cashReceived", euros(17000)}})) == "422 cashReceived");
+  CHECK(c.rejection_text("/orders", with(one_milk, {{"lines", {{{"productId", 2}, {"qty", 1}, {"unitPrice", euros(2000)}}}}})) ==
         "409 lines[0].unitPrice");
-  CHECK(c.refusal("/orders/2/amend", with(one_milk, {{"amt", euros(2000)}})) == "409 amt");
-  CHECK(c.refusal("/orders/2/pay", {{"paymentMethod", "Cash"}, {"amt", euros(17000)}}) == "409 amt");
-  CHECK(c.refusal("/orders/1/refund", with(one_latte_back, {{"alreadyRefunded", euros(0)}})) == "409 alreadyRefunded");
-  CHECK(c.refusal("/tills/1/close", {{"day", "2021-02-25"}, {"cashCounted", euros(0)}}) == "422 cashCounted");
+  CHECK(c.rejection_text("/orders/2/amend", with(one_milk, {{"amt", euros(2000)}})) == "409 amt");
+  CHECK(c.rejection_text("/orders/2/pay", {{"paymentMethod", "Cash"}, {"amt", euros(17000)}}) == "409 amt");
+  CHECK(c.rejection_text("/orders/1/refund", with(one_latte_back, {{"alreadyRefunded", euros(0)}})) == "409 alreadyRefunded");
+  CHECK(c.rejection_text("/tills/1/close", {{"day", "2021-02-25"}, {"cashCounted", euros(0)}}) == "422 cashCounted");
 }
 
 TEST_CASE("until the first order the currency can change, and then each product needs a new price") {
   test_cafe c;
   c.post("/shops", {{"name", "Dal"}, {"currency", "EUR"}});
-  CHECK(c.refusal("/orders", one_milk) == "409 lines[0].productId");
+  CHECK(c.rejection_text("/orders", one_milk) == "409 lines[0].productId");
   c.post("/products/1/availability", {{"soldOut", true}});
-  CHECK(c.refusal("/products/1", {{"price", euros(350)}}, "PATCH") == "422 options");
+  CHECK(c.rejection_text("/products/1", {{"price", euros(350)}}, "PATCH") == "422 options");
   c.send("PATCH", "/products/2", {{"price", euros(150)}});
   c.sell(with(one_milk, {{"amt", euros(150)}}));
   CHECK(c.get("/tills/1")["cashExpected"] == euros(150));
-  CHECK(c.refusal("/shops", {{"name", "Dal"}, {"currency", "KRW"}}) == "409 currency");
+  CHECK(c.rejection_text("/shops", {{"name", "Dal"}, {"currency", "KRW"}}) == "409 currency");
   c.node.verify();
 }
 
@@ -384,11 +385,11 @@ TEST_CASE("an order with the maximum number of receipts can still be refunded") 
   test_cafe c;
   c.sell(R"({"lines": [{"productId": 1, "qty": 100}], "amt": 450000})"_json);
   c.make(1);
-  json so_far{{"alreadyRefunded", 0}};
+  json refunded_before{{"alreadyRefunded", 0}};
   for (std::size_t n = 2; n < receipts_max; ++n)
-    so_far["alreadyRefunded"] = c.post("/orders/1/refund", with(one_latte_back, so_far))["refunded"];
-  CHECK(c.refusal("/orders/1/refund", with(one_latte_back, so_far)) == "409");
-  c.post("/orders/1/refund", with(so_far, {{"reason", "Enough"}}));
+    refunded_before["alreadyRefunded"] = c.post("/orders/1/refund", with(one_latte_back, refunded_before))["refunded"];
+  CHECK(c.rejection_text("/orders/1/refund", with(one_latte_back, refunded_before)) == "409");
+  c.post("/orders/1/refund", with(refunded_before, {{"reason", "Enough"}}));
   CHECK(c.get("/orders/1")["receipts"].size() == receipts_max);
   c.node.verify();
 }
@@ -397,15 +398,15 @@ TEST_CASE("refunds by line add up to the sale, and two that are sent at once cou
   test_cafe c;
   c.sell();
   c.make(1);
-  CHECK(c.refusal("/orders/1/refund", json::object()) == "422 reason");
-  CHECK(c.refusal("/orders/1/refund", R"({"reason": "x", "lines": [{"line": 2, "qty": 1}]})"_json) == "422 lines[0].line");
-  CHECK(c.refusal("/orders/1/refund", R"({"reason": "x", "lines": [{"line": 0, "qty": 2}, {"line": 0, "qty": 2}]})"_json) ==
+  CHECK(c.rejection_text("/orders/1/refund", json::object()) == "422 reason");
+  CHECK(c.rejection_text("/orders/1/refund", R"({"reason": "x", "lines": [{"line": 2, "qty": 1}]})"_json) == "422 lines[0].line");
+  CHECK(c.rejection_text("/orders/1/refund", R"({"reason": "x", "lines": [{"line": 0, "qty": 2}, {"line": 0, "qty": 2}]})"_json) ==
         "422 lines[1].qty");
   c.post("/orders/1/refund", one_latte_back);
-  CHECK(c.refusal("/orders/1/refund", one_latte_back) == "409 alreadyRefunded");
+  CHECK(c.rejection_text("/orders/1/refund", one_latte_back) == "409 alreadyRefunded");
   c.post("/orders/1/refund", with(one_latte_back, {{"alreadyRefunded", 5000}}));
   c.post("/orders/1/refund", {{"reason", "Cold"}, {"alreadyRefunded", 10000}});
-  CHECK(c.refusal("/orders/1/refund", {{"reason", "Again"}, {"alreadyRefunded", 17000}}) == "409");
+  CHECK(c.rejection_text("/orders/1/refund", {{"reason", "Again"}, {"alreadyRefunded", 17000}}) == "409");
   CHECK(c.receipts("amt") == numbers{17000, -5000, -5000, -7000});
   CHECK(c.receipts("tax") == numbers{1364, -455, -454, -455});
   CHECK(c.get("/receipts/search/findByAmount?amount=-5000&day=2021-02-25")["_embedded"]["receipts"].size() == 2);
@@ -419,9 +420,9 @@ TEST_CASE("a day ends after midnight, names its open orders, and its closing nev
   c.node.advance(12h);
   c.sell({{"paymentMethod", "Terminal"}});
   c.sell({{"paymentMethod", "Counter"}});
-  CHECK(c.refusal("/tills/1/close", {{"day", "2021-02-26"}, {"cashCounted", 0}}) == "409 day");
+  CHECK(c.rejection_text("/tills/1/close", {{"day", "2021-02-26"}, {"cashCounted", 0}}) == "409 day");
   c.post("/tills/1/close", {{"day", "2021-02-25"}, {"cashCounted", 66900}});
-  CHECK(c.refusal("/tills/1/close", {{"day", "2021-02-25"}, {"cashCounted", 67000}}) == "409 day");
+  CHECK(c.rejection_text("/tills/1/close", {{"day", "2021-02-25"}, {"cashCounted", 67000}}) == "409 day");
   const auto closed = c.get("/closedDays/1");
   CHECK(closed["byMethod"] == R"([{"paymentMethod": "Cash", "sales": 17000, "refunds": 0, "tax": 1364},
                                   {"paymentMethod": "Terminal", "sales": 17000, "refunds": 0, "tax": 1364}])"_json);
@@ -453,7 +454,7 @@ TEST_CASE("the till counts the open orders that exceed its list's limit") {
 TEST_CASE("receipts have no gaps after rejected orders, a stopped till and a crash") {
   test_cafe c;
   c.sell();
-  CHECK(c.refusal("/orders", with(usual, {{"amt", 1}})) == "409 amt");
+  CHECK(c.rejection_text("/orders", with(usual, {{"amt", 1}})) == "409 amt");
   c.node.stop_context("till");
   c.sell();
   c.node.start_context("till");

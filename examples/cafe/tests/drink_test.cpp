@@ -50,7 +50,7 @@ TEST_CASE("drink: given it was started by mistake, when put back, then it waits 
   const auto e = only<put_back>(past.when(put_back_drink{}));
   CHECK(e.create_time == was_queued.create_time);
   auto after = past;
-  after.take(e);
+  after.apply(e);
   CHECK(after.state.status == drink_status::payment_approved);
   after.when(put_back_drink{}).then_nothing();
   CHECK(only<receipted>(after.when(receipt_drink{})).order_id == 11);
@@ -81,7 +81,7 @@ TEST_CASE("drink: given a made drink, when handed over, then nothing is left to 
   const auto past = drinks::of(was_queued, was_receipted, was_finished);
   const auto e = only<handed_over>(past.when(hand_over_drink{}));
   auto after = past;
-  after.take(e);
+  after.apply(e);
   CHECK(after.state.status == drink_status::handed_over);
   after.when(hand_over_drink{}).then_nothing();
   after.when(receipt_drink{}).then_rejected(rejection_kind::conflict);
@@ -89,7 +89,7 @@ TEST_CASE("drink: given a made drink, when handed over, then nothing is left to 
   after.when(put_back_drink{}).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("drink: every other step of the barista is refused with a sentence") {
+TEST_CASE("drink: every other step of the barista is rejected with a sentence") {
   drinks::of(was_queued, was_receipted, was_finished).when(put_back_drink{}).then_rejected(rejection_kind::conflict);
   drinks::of(was_queued, was_stopped).when(put_back_drink{}).then_rejected(rejection_kind::conflict);
   drinks{}.when(put_back_drink{}).then_rejected(rejection_kind::not_found);

@@ -49,10 +49,10 @@ def pay(page):
     page.get_by_role("button", name="Pay", exact=True).tap()
 
 
-def order_number(page):
+def order_id_in(page):
     """Waits for the order's page."""
-    page.wait_for_url(re.compile(r"/ui/order\?number=\d+#\w{32}$"))
-    return int(re.search(r"number=(\d+)", page.url)[1])
+    page.wait_for_url(re.compile(r"/ui/order\?id=\d+#\w{32}$"))
+    return int(re.search(r"id=(\d+)", page.url)[1])
 
 
 def pickup_number(page):

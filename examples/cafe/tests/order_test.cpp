@@ -35,13 +35,13 @@ aggregate_fixture<order> waiting() { return with_provider().followed_by(was_requ
 
 TEST_CASE("order: given a provider, when an order is placed, then it asks for a checkout in the shop's currency, and waits") {
   const auto open = with_provider().with_reference(dal).with_reference(coffee);
-  CHECK(as<payments::open_checkout>(asked(open.when(two_coffees)).command).price == krw(1000));
+  CHECK(as<payments::open_checkout>(only_ask(open.when(two_coffees)).command).price == krw(1000));
   open.with(payments::checkout_requested{}).when(two_coffees).then(was_requested);
   open.followed_by(was_requested).when(two_coffees).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("order: lines without tax are declared tax-free once any tax rate is entered") {
-  const auto exempt = [](const orders& o) { return as<payments::open_checkout>(asked(o.when(two_coffees)).command).tax_free; };
+  const auto exempt = [](const orders& o) { return as<payments::open_checkout>(only_ask(o.when(two_coffees)).command).tax_free; };
   const auto open = with_provider().with_reference(dal).with_reference(coffee);
   CHECK(exempt(open) == 0);
   CHECK(exempt(open.with_reference(compose<product>(coffee, product_details{.tax_rate = 10_dec}))) == 1000);
@@ -50,8 +50,8 @@ TEST_CASE("order: lines without tax are declared tax-free once any tax rate is e
 TEST_CASE("order: an amount below the provider's minimum is called too small") {
   auto sweet = coffee;
   sweet.price = krw(40);
-  const auto refused = with_provider().with_reference(dal).with_reference(sweet).when(compose<place_order>(two_coffees, amt{krw(80)}));
-  CHECK(refused.why().detail.find("too small") != std::string::npos);
+  const auto rejected = with_provider().with_reference(dal).with_reference(sweet).when(compose<place_order>(two_coffees, amt{krw(80)}));
+  CHECK(rejected.why().detail.find("too small") != std::string::npos);
 }
 
 TEST_CASE("order: an order is pending until it has its page, and shows the page only while it waits") {

@@ -86,7 +86,7 @@ def pay(page, method, received=None):
 
 
 def sell(page, lines, method="Cash", received=None, note=None):
-    """Returns the order's number. With the provider, the page then shows the QR code of the order's paymentUrl."""
+    """Returns the order's id. With the provider, the page then shows the QR code of the order's paymentUrl."""
     choose(page, *lines)
     if note:
         page.get_by_label("Note").fill(note)

@@ -2,7 +2,7 @@
 
 from cafe import GUEST, open_cafe, sell, sell_to_a_guest, won
 from cluster import Cluster
-from crema import CAFE, all_rows, barrier, books_balance, run_ok
+from crema import CAFE, all_rows, barrier, assert_invariants_hold, run_ok
 from paying_shop import PayingShop, quick
 
 SYSTEM = "cafe"
@@ -25,13 +25,13 @@ def test_receipts_and_open_orders_go_on_in_three_shards(make_node, tmp_path):
         assert node.get("/drinks").json().get("page", {}).get("totalElements") == 5
         assert node.post("/orders/6/pay", json={"paymentMethod": "Cash", "amt": won(1000)}).ok
         sell_to_a_guest(node, coffees)
-        for number in paid:
-            assert node.post(f"/orders/{number}/void", json={"reason": "Wrong order"}).ok
+        for order_id in paid:
+            assert node.post(f"/orders/{order_id}/void", json={"reason": "Wrong order"}).ok
         barrier(node)
         assert len(all_rows(node, "receipts")) == 12 and not all_rows(node, "guestQuotas")
         assert sorted(receipt["receiptNumber"] for _, receipt in all_rows(node, "receipts")) == list(range(1, 13))
         assert len(node.get("/tills/1").json()["unmade"]) == 2
-        books_balance(node)
+        assert_invariants_hold(node)
 
 
 def test_open_items_are_no_damage_and_are_resolved_in_three_shards(paying_node, sandbox, tmp_path):
@@ -57,6 +57,6 @@ def test_open_items_are_no_damage_and_are_resolved_in_three_shards(paying_node, 
         assert len(items) == 7
         for item in items:
             resolution = {"kind": item["kind"], "amount": item["amount"], "resolution": "Accept"}
-            assert shop.node.post(f"/{item['collection']}/{item['number']}/resolve", json=resolution).ok
+            assert shop.node.post(f"/{item['collection']}/{item['aggregateId']}/resolve", json=resolution).ok
         assert not shop.open_items() and len(all_rows(shop.node, "testReceipts")) == 9
-        books_balance(shop.node)
+        assert_invariants_hold(shop.node)

@@ -20,9 +20,9 @@ def failing_calls(node, count):
     return wait_until(listed, f"{count} failing calls")
 
 
-def payment_url(node, number):
+def payment_url(node, order_id):
     barrier(node)
-    return node.get(f"/orders/{number}").json()["paymentUrl"]
+    return node.get(f"/orders/{order_id}").json()["paymentUrl"]
 
 
 def operate(node, *arguments):
@@ -39,18 +39,18 @@ def check_against_openapi(node, path, **values):
 
 def test_without_a_provider_operators_see_nothing_of_payments(node):
     assert node.get("/actuator/calls").json() == {"services": [], "calls": [], "more": 0}
-    for report in ("health", "contexts", "supervisors", "circuitbreakers", "books", "schedules"):
+    for report in ("health", "contexts", "supervisors", "circuitbreakers", "invariants", "schedules"):
         text = node.get(f"/actuator/{report}", headers=node.as_manager).text
         assert not [word for word in ("stripe", "toss", "checkout", "reconciliation", "provider") if word in text], report
     assert {"stripe", "checkout"} <= set(node.get("/actuator/info").json()["unused"])
 
 
-def test_a_refused_key_is_named_and_the_node_stays_ready(paying_node, sandbox):
+def test_a_rejected_key_is_named_and_the_node_stays_ready(paying_node, sandbox):
     node = paying_node("stripe", {"stripe.apiKeyFile": sandbox.secret_file("sk_test_revoked")})
     create(node, "/orders", open_cafe(node))
     failing_calls(node, 1)
     for told in (operate(node, "health"), operate(node, "calls", "list")):
-        assert "refuses the credentials of stripe.apiKeyFile" in told and "sk_test_revoked" not in told
+        assert "rejects the credentials of stripe.apiKeyFile" in told and "sk_test_revoked" not in told
     for path in ("/actuator/health", "/actuator/conditions", "/actuator/calls", "/actuator/outbox", "/actuator/schedules"):
         check_against_openapi(node, path)
     assert "reconciliation" in operate(node, "schedules")
@@ -59,19 +59,19 @@ def test_a_refused_key_is_named_and_the_node_stays_ready(paying_node, sandbox):
 def test_a_lost_response_is_retried_by_hand_and_traced_to_its_webhook(paying_node, sandbox):
     node = paying_node("stripe", {**SLOW_RETRIES, "stripe.bulkhead.callTimeoutMs": 4000, "faults.enabled": "true", "http.managementToken": "t"})
     operate(node, "fault", "add", "stripe/responses", "--kind", "drop", "--count", 1)
-    number = create(node, "/orders", open_cafe(node))
+    order_id = create(node, "/orders", open_cafe(node))
     [call] = failing_calls(node, 1)
     assert call["key"] in operate(node, "calls", "list", "--context", "stripe")
     assert node.post(f"/actuator/calls/retry?id={call['id']}", json={}).status_code == 401
     operate(node, "calls", "retry", call["id"])
-    sandbox.pay(payment_url(node, number), returns=False)
+    sandbox.pay(payment_url(node, order_id), returns=False)
     sandbox.barrier(node)
-    assert node.get(f"/orders/{number}").json()["status"] == "Ordered"
+    assert node.get(f"/orders/{order_id}").json()["status"] == "Ordered"
     assert len(sandbox.payments()) == 1
-    trace = operate(node, "trace", f"order/{number}")
-    for step in (f"stripe  call {call['call']}", "try: no response", "try: 200", f"checkout/{number}  result ", f"checkout/{number}  webhook "):
+    trace = operate(node, "trace", f"order/{order_id}")
+    for step in (f"stripe  call {call['call']}", "try: no response", "try: 200", f"checkout/{order_id}  result ", f"checkout/{order_id}  webhook "):
         assert step in trace, trace
-    check_against_openapi(node, "/orders/{id}/trace", id=number)
+    check_against_openapi(node, "/orders/{id}/trace", id=order_id)
     audit = (node.data / "logs" / "audit.log").read_text()
     assert f"/actuator/calls/retry?id={call['id']}" in audit
 
@@ -81,25 +81,25 @@ def test_any_node_lists_retries_and_resolves_the_calls_of_all_shards(tmp_path, s
         first, second, third = cluster.start().nodes.values()
         wait_until(lambda: [shards_led(node) for node in (first, second, third)] == [{0}, {1}, {2}], "each node leads its shard", pause_s=0.2)
         sandbox.faults(fail=1)
-        coffees, numbers = open_cafe(first), []
-        while len({n % 3 for n in numbers}) < 3:
-            numbers.append(create(first, "/orders", coffees | {"phoneNumber": f"010{len(numbers):08}"}))
-        calls = {int(call["aggregate"].split("/")[1]): call for call in failing_calls(second, len(numbers))}
+        coffees, order_ids = open_cafe(first), []
+        while len({n % 3 for n in order_ids}) < 3:
+            order_ids.append(create(first, "/orders", coffees | {"phoneNumber": f"010{len(order_ids):08}"}))
+        calls = {int(call["aggregate"].split("/")[1]): call for call in failing_calls(second, len(order_ids))}
         [service] = third.get("/actuator/calls").json()["services"]
-        assert (service["name"], service["waiting"]) == ("stripe", len(numbers))
+        assert (service["name"], service["waiting"]) == ("stripe", len(order_ids))
 
-        refused = tmp_path / "response.json"
-        refused.write_text(json.dumps({"error": {"type": "invalid_request_error", "message": "No."}}))
-        resolved = list({n % 3: n for n in numbers}.values())[:2]
-        for number, node in zip(resolved, (second, third)):
-            operate(node, "calls", "resolve", calls[number]["id"], "--status", 400, "--body-file", refused)
+        rejected = tmp_path / "response.json"
+        rejected.write_text(json.dumps({"error": {"type": "invalid_request_error", "message": "No."}}))
+        resolved = list({n % 3: n for n in order_ids}.values())[:2]
+        for order_id, node in zip(resolved, (second, third)):
+            operate(node, "calls", "resolve", calls[order_id]["id"], "--status", 400, "--body-file", rejected)
 
         sandbox.faults()
         operate(third, "calls", "retry")
         barrier(first)
-        for number in numbers:
-            assert first.get(f"/orders/{number}").json().get("paymentFailure" if number in resolved else "paymentUrl")
-        assert len(sandbox.payments()) == len(numbers) - len(resolved)
+        for order_id in order_ids:
+            assert first.get(f"/orders/{order_id}").json().get("paymentFailure" if order_id in resolved else "paymentUrl")
+        assert len(sandbox.payments()) == len(order_ids) - len(resolved)
 
 
 def test_every_node_of_a_cluster_names_the_key_that_it_lacks(tmp_path):

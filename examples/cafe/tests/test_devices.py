@@ -129,8 +129,8 @@ def test_a_restore_brings_no_revoked_device_back(make_node, tmp_path):
 
 def test_devices_need_the_setting_and_the_module(make_node, tmp_path):
     assert make_node().post("/devices", json={"name": "Early", "role": "manager", "key": "0" * 32}).status_code == 409
-    refused = run("serve", "hotel", "--data", tmp_path / "hotel", "--listen", "127.0.0.1:0", "--set", "security.devices=true")
-    assert refused.returncode == 2 and "security.devices is not a setting" in refused.stderr
+    rejected = run("serve", "hotel", "--data", tmp_path / "hotel", "--listen", "127.0.0.1:0", "--set", "security.devices=true")
+    assert rejected.returncode == 2 and "security.devices is not a setting" in rejected.stderr
 
 
 @pytest.mark.parametrize("copies", [3, 1])
@@ -187,10 +187,10 @@ def test_a_void_names_its_device_and_only_a_manager_sees_that_and_the_float(make
     owner = joined(node, owner_link(node))
     tablet = joined(node, link_for(owner))
     coffee = open_cafe(owner, cashFloat=won(50000))
-    number = sell(tablet, coffee)
+    order_id = sell(tablet, coffee)
     barrier(node)
-    assert tablet.get(f"/drinks/{number}").ok
-    assert tablet.post(f"/orders/{number}/void", json={"reason": "Wrong order"}).ok
+    assert tablet.get(f"/drinks/{order_id}").ok
+    assert tablet.post(f"/orders/{order_id}/void", json={"reason": "Wrong order"}).ok
     barrier(node)
     [listed] = embedded(owner.get("/reversals"), "reversals")
     assert (listed["madeBy"], listed["reason"]) == ("device 2 (Tablet)", "Wrong order")

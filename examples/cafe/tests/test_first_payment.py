@@ -1,4 +1,4 @@
-"""What an owner meets with a new account at a provider: refusals, the check, declines, and the change to a live key."""
+"""What an owner meets with a new account at a provider: rejections, the check, declines, and the change to a live key."""
 
 import json
 import signal
@@ -6,7 +6,7 @@ import signal
 import pytest
 
 from cafe import WAIT, open_cafe, won
-from crema import CAFE, await_log, books_balance, drink_of, run, set_status, wait_until
+from crema import CAFE, await_log, assert_invariants_hold, drink_of, run, set_status, wait_until
 from paying_shop import PayingShop
 from sandbox import PROVIDERS
 
@@ -22,11 +22,11 @@ def services(node):
 
 
 @pytest.mark.parametrize("provider", PROVIDERS)
-def test_refusals_are_reported_in_the_providers_words(paying_node, sandbox, provider):
+def test_rejections_are_reported_in_the_providers_words(paying_node, sandbox, provider):
     node = paying_node(provider)
     shop = PayingShop(node, sandbox)
-    sandbox.faults(refuseSessions="no_contract")
-    words = "HTTP 400 no_contract: The sandbox was told to refuse this payment. (request req_"
+    sandbox.faults(rejectSessions="no_contract")
+    words = "HTTP 400 no_contract: The sandbox was told to reject this payment. (request req_"
     for _ in range(3):
         order = node.post("/orders", json=shop.vouchers.basket(1000), headers=WAIT).json()
         assert (order["status"], order["paymentMethod"], order["paymentFailure"]) == ("AwaitingPayment", "Counter", "Unavailable")
@@ -35,12 +35,12 @@ def test_refusals_are_reported_in_the_providers_words(paying_node, sandbox, prov
     failed = check(node)
     assert failed.returncode == 1 and words in failed.stdout, failed
     [account] = node.get("/paymentAccounts").json()["_embedded"]["paymentAccounts"]
-    assert account["refusedCheckouts"]["count"] == 3 and words in account["refusedCheckouts"]["lastReason"]
+    assert account["rejectedCheckouts"]["count"] == 3 and words in account["rejectedCheckouts"]["lastReason"]
 
     sandbox.faults()
     passed = check(node, "--json", "--currency", "KRW")
     account = json.loads(passed.stdout)
-    assert (passed.returncode, account["refusedCheckouts"]["count"], account["publicAddress"]["result"]) == (0, 0, "Passed")
+    assert (passed.returncode, account["rejectedCheckouts"]["count"], account["publicAddress"]["result"]) == (0, 0, "Passed")
     [session] = sandbox.payments()
     assert (account["webhook"]["result"], session["status"]) == {"stripe": ("Passed", "expired"), "toss": ("Unverified", "open")}[provider]
     shop.paid_order()
@@ -49,7 +49,7 @@ def test_refusals_are_reported_in_the_providers_words(paying_node, sandbox, prov
 
 def test_the_check_finds_a_wrong_key_a_wrong_address_and_thin_events(paying_node, sandbox):
     node = paying_node("stripe", {"payment.publicUrl": sandbox.base, "payment.checkTimeoutMs": 3000})
-    sandbox.faults(refuseKeys=True)
+    sandbox.faults(rejectKeys=True)
     said = check(node).stdout
     assert "Invalid API Key" in said and "(HTTP 404). Check payment.publicUrl" in said
     sandbox.faults(thinEvents=True)
@@ -89,7 +89,7 @@ def test_toss_needs_no_lookup_before_the_confirm_and_learns_what_is_tax_free(pay
     assert [json.loads(sent["body"]).get("taxFreeAmount") for sent in sandbox.requests() if sent["body"]] == [2000, 2000, None, 1000]
 
 
-def test_a_live_key_is_refused_on_an_open_node(paying_node, sandbox):
+def test_a_live_key_is_rejected_on_an_open_node(paying_node, sandbox):
     node = paying_node("stripe")
     node.settings["stripe.apiKeyFile"].write_text("sk_live_sandbox\n")
     node.process.send_signal(signal.SIGHUP)
@@ -100,18 +100,18 @@ def test_a_live_key_is_refused_on_an_open_node(paying_node, sandbox):
     assert node.launch().wait_for_exit() != 0 and node.tail().strip().endswith("anybody can refund payments")
 
 
-def test_test_money_breaks_no_book_in_live_mode(paying_node, sandbox, tmp_path):
+def test_test_money_breaks_no_invariant_in_live_mode(paying_node, sandbox, tmp_path):
     node = paying_node("stripe")
     shop = PayingShop(node, sandbox)
     first, _ = (shop.paid_order() for _ in range(2))
     shop.refund_in_dashboard(first, 100)
     assert shop.open_items()
     shop.go_live(tmp_path)
-    number, page = shop.order(3000)
+    order_id, page = shop.order(3000)
     sandbox.pay(page, returns=False)
-    shop.expect(f"/orders/{number}", status="Ordered", paymentMode="Live")
+    shop.expect(f"/orders/{order_id}", status="Ordered", paymentMode="Live")
     shop.void(2)
     shop.expect("/tills/1", sales=won(3000), refunds=won(0), testPayments=won(1000))
     shop.reconcile()
-    books_balance(node)
+    assert_invariants_hold(node)
     assert not shop.open_items()

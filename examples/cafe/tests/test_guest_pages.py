@@ -8,7 +8,7 @@ import pytest
 from cafe import won
 from chromium import PHONE, TOUCH, expect, go_to
 from crema import drink_of, id_of, set_status, total
-from guests import basket_button, choose, count_taps, order, order_button, order_number, pay, pickup_number
+from guests import basket_button, choose, count_taps, order, order_button, order_id_in, pay, pickup_number
 from people import People, sign_in
 
 SYSTEM = "cafe"
@@ -61,15 +61,15 @@ def test_she_orders_two_drinks_in_eight_taps_and_follows_them(make_cafe, visit, 
     taps = count_taps(page)
     order(page, ("Latte", "Iced", "Large"), ("Americano", "Iced", "Extra shot"))
     pay(page)
-    number = order_number(page)
+    order_id = order_id_in(page)
     assert (pickup_number(page), taps()) == (1, 8)
     expect(page.locator(".ordered-lines")).to_contain_text(re.compile("Latte.*₩5,700Iced · Large.*Americano.*₩5,100Iced · Extra shot.*₩10,800"))
     for status, words in [("Receipted", "We are making it"), ("Made", "Ready for pickup")]:
-        done(set_status(cafe, f"/drinks/{drink_of(cafe, number)}", status))
+        done(set_status(cafe, f"/drinks/{drink_of(cafe, order_id)}", status))
         expect(heading(page)).to_have_text(words)
     expect(page.get_by_role("button", name="Cancel order")).to_have_count(0)
 
-    done(cafe.post(f"/orders/{number}/refund", json={"reason": "Spilled", "lines": [{"line": 0, "qty": 1}]}))
+    done(cafe.post(f"/orders/{order_id}/refund", json={"reason": "Spilled", "lines": [{"line": 0, "qty": 1}]}))
     expect(page.get_by_text("We have given you ₩5,700 back")).to_be_visible()
     page.get_by_text("Receipts", exact=True).tap()
     expect(page.get_by_role("article", name="Receipt 1")).to_contain_text(re.compile("123-45-67890.*Total₩10,800.*₩9,818Included tax 10%₩982"))
@@ -103,7 +103,7 @@ def test_she_is_told_when_her_cancel_came_too_late(make_cafe, visit):
     cafe = make_cafe()
     page = visit(cafe, "shop", **TOUCH)
     order(page, ("Scone",))
-    path, cash = f"/orders/{order_number(page)}/pay", {"paymentMethod": "Cash", "amt": won(3300)}
+    path, cash = f"/orders/{order_id_in(page)}/pay", {"paymentMethod": "Cash", "amt": won(3300)}
     page.get_by_role("button", name="Cancel order").tap()
     page.route("**/orders/*", lambda route: (done(cafe.post(path, json=cash)), route.continue_()), times=1)
     page.get_by_role("button", name="Yes, cancel it").tap()
@@ -115,18 +115,18 @@ def test_a_link_opens_its_own_order_only(make_cafe, visit):
     cafe = make_cafe()
     page = visit(cafe, "shop", **TOUCH)
     order(page, ("Scone",))
-    first, key = order_number(page), page.url.split("#")[1]
+    first, key = order_id_in(page), page.url.split("#")[1]
     page.get_by_role("link", name="Back to the menu").tap()
     order(page, ("Latte",))
-    second = order_number(page)
+    second = order_id_in(page)
 
-    friend = visit(cafe, f"order?number={first}#{key}", **TOUCH)
+    friend = visit(cafe, f"order?id={first}#{key}", **TOUCH)
     expect(friend.get_by_text("Show this number at the counter and pay ₩3,300")).to_be_visible()
     done(cafe.post(f"/orders/{first}/pay", json={"paymentMethod": "Cash", "amt": won(3300)}))
     assert pickup_number(friend) == 1
     expect(friend.get_by_role("button", name="Cancel order")).to_have_count(0)
     for guess in [f"{second}#{key}", second]:
-        expect(visit(cafe, f"order?number={guess}", beside=friend).get_by_text("open its whole link")).to_be_visible()
+        expect(visit(cafe, f"order?id={guess}", beside=friend).get_by_text("open its whole link")).to_be_visible()
     expect(visit(cafe, "report", beside=friend).get_by_label("Token")).to_be_visible()
 
 
@@ -143,9 +143,9 @@ def test_a_changed_menu_is_explained_and_the_basket_is_corrected(make_cafe, visi
         ("Scone", {"soldOut": True}, "Scone has sold out", "₩5,700"),
     ]:
         before_the_order_arrives(page, lambda: cafe.patch(cafe.products[product], json=change))
-        with page.expect_response("**/orders") as refusal:
+        with page.expect_response("**/orders") as rejection:
             order_button(page).tap()
-        assert refusal.value.status in (409, 422)
+        assert rejection.value.status in (409, 422)
         expect(page.get_by_role("alert")).to_contain_text(words)
         expect(order_button(page)).to_contain_text(amount)
         expect(order_button(page)).to_be_disabled()
@@ -155,7 +155,7 @@ def test_a_changed_menu_is_explained_and_the_basket_is_corrected(make_cafe, visi
 
     page.reload()
     order(page)
-    placed = cafe.get(f"/orders/{order_number(page)}").json()
+    placed = cafe.get(f"/orders/{order_id_in(page)}").json()
     assert (placed["amt"], placed["note"]) == (won(5700), "Less ice")
 
 
@@ -201,7 +201,7 @@ def test_an_order_whose_answer_was_lost_is_found_after_a_reload(make_cafe, visit
     page.goto(f"{cafe.base}/ui/icon.svg")
     page.unroute_all(behavior="ignoreErrors")
     page.goto(f"{cafe.base}/ui/shop")
-    order_number(page)
+    order_id_in(page)
     assert total(cafe, "orders") == 1
 
     cafe.kill9()
@@ -241,6 +241,6 @@ def test_a_long_menu_fits_a_phone(make_cafe, visit, check_accessibility, languag
     assert order_button(page).get_by_text("₩14,819,000").bounding_box()["height"] < 30
     check_accessibility(page)
     order_button(page).tap()
-    order_number(page)
+    order_id_in(page)
     expect(heading(page)).to_be_visible()
     check_accessibility(page)

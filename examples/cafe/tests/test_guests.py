@@ -58,20 +58,20 @@ def test_a_guest_orders_and_sees_only_her_order(make_node, tmp_path, has_tokens)
         assert node.post("/orders", json=basket | of_staff, headers=hers).status_code == 422, of_staff
 
     once = {"Idempotency-Key": "once"}
-    number = id_of(node.post("/orders", json=basket, headers=hers | once).headers["Location"])
+    order_id = id_of(node.post("/orders", json=basket, headers=hers | once).headers["Location"])
     again = node.post("/orders", json=basket, headers=hers | once | {"X-Forwarded-For": "192.0.2.9"})
-    assert (id_of(again.headers["Location"]), again.headers["Idempotency-Replayed"]) == (number, "true")
+    assert (id_of(again.headers["Location"]), again.headers["Idempotency-Replayed"]) == (order_id, "true")
     assert node.post("/orders", json=basket, headers=his | once).status_code == 409
     assert node.post("/orders", json=basket, headers=guest("192.0.2.2")).status_code == 201
 
     barrier(node)
-    assert node.get(f"/mypages/{number}").ok
-    for path in (f"/{collection}/{number}{end}" for collection in ("orders", "mypages") for end in ("", "/events")):
+    assert node.get(f"/mypages/{order_id}").ok
+    for path in (f"/{collection}/{order_id}{end}" for collection in ("orders", "mypages") for end in ("", "/events")):
         assert [node.get(path, headers=who).status_code for who in (hers, his)] == [200, 404], path
-    for path in ("/orders/search/findByStatus?status=AwaitingPayment", "/drinks", "/receipts", "/events?context=order", f"/orders/{number}/trace"):
+    for path in ("/orders/search/findByStatus?status=AwaitingPayment", "/drinks", "/receipts", "/events?context=order", f"/orders/{order_id}/trace"):
         assert node.get(path, headers=hers).status_code == 403, path
-    assert node.post(f"/orders/{number}/pay", json={"paymentMethod": "Cash", "amt": basket["amt"]}, headers=hers).status_code == 403
-    assert [set_status(node, f"/orders/{number}", "OrderCanceled", headers=who).status_code for who in (his, hers)] == [404, 200]
+    assert node.post(f"/orders/{order_id}/pay", json={"paymentMethod": "Cash", "amt": basket["amt"]}, headers=hers).status_code == 403
+    assert [set_status(node, f"/orders/{order_id}", "OrderCanceled", headers=who).status_code for who in (his, hers)] == [404, 200]
     assert node.post("/shops", json={**SHOP, "openingHours": []}).ok
     assert node.post("/orders", json=basket | {"ignoreOpeningHours": True}, headers=guest("192.0.2.3")).status_code == 409
 
@@ -82,10 +82,10 @@ def test_a_guest_is_known_to_nodes_without_a_copy_of_her_order(tmp_path):
         basket = open_cafe(nodes[0])
         for node in nodes:
             hers = guest()
-            number = id_of(answered(lambda: node.post("/orders", json=basket, headers=hers)).headers["Location"])
+            order_id = id_of(answered(lambda: node.post("/orders", json=basket, headers=hers)).headers["Location"])
             barrier(node)
-            assert node.get(f"/mypages/{number}", headers=hers).ok
-            rows = map(json.loads, filter(None, node.lines(f"/mypages/{number}/events?follow=true", headers=hers)))
+            assert node.get(f"/mypages/{order_id}", headers=hers).ok
+            rows = map(json.loads, filter(None, node.lines(f"/mypages/{order_id}/events?follow=true", headers=hers)))
             assert next(rows)["status"] == "AwaitingPayment"
-            assert [set_status(node, f"/orders/{number}", "OrderCanceled", headers=who).status_code for who in (guest(), hers)] == [404, 200]
+            assert [set_status(node, f"/orders/{order_id}", "OrderCanceled", headers=who).status_code for who in (guest(), hers)] == [404, 200]
             assert any(row["status"] == "OrderCanceled" for row in rows)

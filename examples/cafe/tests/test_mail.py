@@ -10,7 +10,7 @@ from aiosmtpd.smtp import AuthResult
 
 from cafe import basket, open_cafe, sell, sell_to_a_guest
 from certificates import make_certificate
-from crema import DEADLINE_S, all_rows, await_log, barrier, books_balance, dead_letters, free_port, run, set_status
+from crema import DEADLINE_S, all_rows, await_log, barrier, assert_invariants_hold, dead_letters, free_port, run, set_status
 from erasure import SMALL_FILES, answers_with, files_with, forget
 
 SYSTEM = "cafe"
@@ -50,9 +50,9 @@ def order(node, address, **more):
 
 def test_a_guest_gets_her_receipt_and_ready_in_her_language_and_nobody_reads_her_address(post_office):
     box, node = post_office()
-    number = sell_to_a_guest(node, basket(), email="kim@example.com", language="ko")
+    order_id = sell_to_a_guest(node, basket(), email="kim@example.com", language="ko")
     for status in ("Receipted", "Made", "HandedOver"):
-        assert set_status(node, f"/drinks/{number}", status).ok
+        assert set_status(node, f"/drinks/{order_id}", status).ok
     barrier(node)
     assert sorted(mail["Subject"] for mail in box.mails) == ["#1 영수증입니다", "#1 음료가 준비되었습니다"]
     for mail in box.mails:
@@ -101,8 +101,8 @@ def test_a_server_without_tls_gets_nothing_where_tls_is_expected(post_office, tm
 
 
 def test_the_start_says_what_is_missing(tmp_path):
-    refused = run("serve", "--data", tmp_path, "--set", "notify.adapter=smtp", "--set", "notify.smtp.url=smtp://localhost")
-    assert refused.returncode == 2 and "notify.smtp.from" in refused.stderr
+    rejected = run("serve", "--data", tmp_path, "--set", "notify.adapter=smtp", "--set", "notify.smtp.url=smtp://localhost")
+    assert rejected.returncode == 2 and "notify.smtp.from" in rejected.stderr
 
 
 def test_forgotten_guests_are_in_no_file_and_no_answer_and_get_no_mail(post_office):
@@ -120,12 +120,12 @@ def test_forgotten_guests_are_in_no_file_and_no_answer_and_get_no_mail(post_offi
 
     forget(node, "drink/1", "email=nobody.kimberly@example.com")
     box.mails.clear()
-    assert all(set_status(node, f"/drinks/{number}", status).ok for number in range(1, 5) for status in ("Receipted", "Made"))
+    assert all(set_status(node, f"/drinks/{order_id}", status).ok for order_id in range(1, 5) for status in ("Receipted", "Made"))
     barrier(node)
     assert [mail["To"] for mail in box.mails] == ["waldemar@example.com"]
     assert not files_with(node.data, *theirs) and not answers_with(node, *theirs)
     assert [drink.get("note") for _, drink in all_rows(node, "drinks")] == [None, None, None, "no sugar"]
     assert all_rows(node, "receipts") == receipts
-    books_balance(node)
+    assert_invariants_hold(node)
     node.stop()
     assert run("verify", "--data", node.data, binary=node.binary).returncode == 0

@@ -39,8 +39,8 @@ def test_a_retry_after_the_price_has_changed_gets_its_order(make_node):
 def test_there_is_one_shop_with_a_known_time_zone_and_currency(make_node):
     node = make_node()
     for field, text in (("timeZone", "Asia/Soul"), ("currency", "WON")):
-        refused = node.post("/shops", json=SHOP | {field: text})
-        assert (refused.status_code, refused.json()["field"]) == (422, field)
+        rejected = node.post("/shops", json=SHOP | {field: text})
+        assert (rejected.status_code, rejected.json()["field"]) == (422, field)
     for currency in ("EUR", "KRW"):
         open_shop(node, currency=currency)
     assert [shop["currency"] for shop in embedded(node.get("/shops"), "shops")] == ["KRW"]
@@ -66,7 +66,7 @@ def test_a_new_price_counts_at_every_node_once_it_is_answered(tmp_path):
 
 @pytest.fixture
 def one_shard_on_each_node(make_node, tmp_path):
-    """n1 has shard 0. The data were restored from one shard, so their numbers are old."""
+    """n1 has shard 0. The data were restored from one shard, so their ids are old."""
     alone = make_node()
     open_cafe(alone)
     alone.stop()

@@ -7,7 +7,7 @@ from decimal import Decimal
 from playwright.sync_api import expect
 
 from cafe import WAIT, add_product, create, open_shop, sell, won
-from crema import REPOSITORY, all_rows, barrier, books_balance, set_status
+from crema import REPOSITORY, all_rows, barrier, assert_invariants_hold, set_status
 from paying_shop import PayingShop
 from people import sign_in
 from sql import exported
@@ -20,12 +20,12 @@ SALES, REFUNDS, TAX = 2 * LATTE + 3 * BOOK, 3 * LATTE + 2 * BOOK, 2 * 400 + 3 * 
 
 
 def pay_online(shop):
-    number = create(shop.node, "/orders", {**BASKET, "paymentMethod": "Provider"}, WAIT)
-    shop.sandbox.pay(shop.node.get(f"/orders/{number}").json()["paymentUrl"], returns=False)
+    order_id = create(shop.node, "/orders", {**BASKET, "paymentMethod": "Provider"}, WAIT)
+    shop.sandbox.pay(shop.node.get(f"/orders/{order_id}").json()["paymentUrl"], returns=False)
     shop.barrier()
-    assert shop.node.get(f"/drinks/{number}").ok
-    assert all(set_status(shop.node, f"/drinks/{number}", status).ok for status in ("Receipted", "Made"))
-    return number
+    assert shop.node.get(f"/drinks/{order_id}").ok
+    assert all(set_status(shop.node, f"/drinks/{order_id}", status).ok for status in ("Receipted", "Made"))
+    return order_id
 
 
 def live_the_day(shop, directory):
@@ -39,10 +39,10 @@ def live_the_day(shop, directory):
     _, partly_refunded, disputed, refunded_and_disputed = (pay_online(shop) for _ in range(4))
     assert node.post(f"/orders/{partly_refunded}/refund", json={"reason": "cold", "lines": [{"line": 0, "qty": 1}]}).ok
     assert node.post(f"/orders/{refunded_and_disputed}/refund", json={"reason": "cold"}).ok
-    for number in (partly_refunded, refunded_and_disputed):
-        shop.expect(f"/checkouts/{number}", refundStatus="Succeeded")
-    for number in (disputed, refunded_and_disputed):
-        shop.dispute(number)
+    for order_id in (partly_refunded, refunded_and_disputed):
+        shop.expect(f"/checkouts/{order_id}", refundStatus="Succeeded")
+    for order_id in (disputed, refunded_and_disputed):
+        shop.dispute(order_id)
         shop.resolve("Dispute", "Accept")
         assert not shop.open_items()
     shop.sandbox.post("/sandbox/payments", json={"provider": "stripe", "reference": "invoice", "amount": 2500, "currency": "usd"})
@@ -50,7 +50,7 @@ def live_the_day(shop, directory):
     shop.resolve("UnmatchedPayment", "Accept")
     shop.barrier()
     assert len(all_rows(node, "nonSales")) == 2
-    books_balance(node)
+    assert_invariants_hold(node)
     return token
 
 

@@ -41,12 +41,12 @@ def advance_clock(shop, **by):
 
 
 def expect_items(shop, *expected):
-    """The till and these items, given as (kind, amount), add up to the provider's net. The books are green exactly if there is none."""
+    """The till and these items, given as (kind, amount), add up to the provider's net. The invariants are green exactly if there is none."""
     items = shop.open_items()
     assert sorted((item["kind"], item["amount"]["amount"]) for item in items) == sorted(expected)
     till = sum(amount for _, method, amount in receipts(shop) if method == "Provider")
     assert till + sum(item["amount"]["amount"] for item in items if item["collection"] == "checkouts") == shop.sandbox.ledger()["net"]
-    assert (shop.node.get("/actuator/books", headers=shop.node.as_manager).json()["status"] == "balanced") == (not expected)
+    assert (shop.node.get("/actuator/invariants", headers=shop.node.as_manager).json()["status"] == "satisfied") == (not expected)
 
 
 def receipts(shop):
@@ -54,38 +54,38 @@ def receipts(shop):
 
 
 def test_a_lost_dispute_is_recorded_with_its_deadline_and_nothing_is_owed(shop):
-    number = shop.paid_order(9000)
-    due_by = shop.dispute(number)["evidence_details"]["due_by"]
-    [dispute] = shop.expect(f"/checkouts/{number}", disputeStatus="NeedsResponse")["disputes"]
+    order_id = shop.paid_order(9000)
+    due_by = shop.dispute(order_id)["evidence_details"]["due_by"]
+    [dispute] = shop.expect(f"/checkouts/{order_id}", disputeStatus="NeedsResponse")["disputes"]
     assert datetime.datetime.fromisoformat(dispute["respondBy"]).timestamp() == due_by
-    shop.dispute(number, "lost")
-    shop.expect(f"/checkouts/{number}", disputeStatus="Lost")
+    shop.dispute(order_id, "lost")
+    shop.expect(f"/checkouts/{order_id}", disputeStatus="Lost")
     expect_items(shop, ("Dispute", -9000))
 
-    shop.void(number)
+    shop.void(order_id)
     expect_items(shop, ("Dispute", -9000), ("RefundHeld", 9000))
-    assert shop.node.get(f"/orders/{number}").json().get("refund") != "Failed"
+    assert shop.node.get(f"/orders/{order_id}").json().get("refund") != "Failed"
     assert shop.resolve("RefundHeld", "Offset")["resolutions"] == ["Offset"]
     expect_items(shop)
-    assert shop.money(number) == (9000, 0)
+    assert shop.money(order_id) == (9000, 0)
 
 
 def test_a_refund_is_owed_again_if_the_dispute_that_replaced_it_is_won(shop, sandbox):
     sandbox.faults(dropWebhooks=1, exchangeRate=0.07)
-    number = shop.paid_order(9000)
-    shop.dispute(number)
-    shop.void(number)  # Stripe's refusal is the first sign of the dispute
+    order_id = shop.paid_order(9000)
+    shop.dispute(order_id)
+    shop.void(order_id)  # Stripe's rejection is the first sign of the dispute
     shop.resolve("RefundHeld", "Offset")
-    shop.dispute(number, "won")
+    shop.dispute(order_id, "won")
     shop.reconcile()
     expect_items(shop, ("RefundDue", 9000))
 
 
 @pytest.mark.parametrize("provider, resolution, sent", [("stripe", "Refund", 4000), ("toss", "Offset", 3000)])
 def test_a_dashboard_refund_gets_a_receipt_and_the_next_refund_is_a_decision(shop, sandbox, resolution, sent):
-    number = shop.paid_order(9000)
+    order_id = shop.paid_order(9000)
     sandbox.faults(dropWebhooks=1)
-    shop.refund_in_dashboard(number, 1000)
+    shop.refund_in_dashboard(order_id, 1000)
     shop.reconcile()
     expect_items(shop, ("ProviderRefund", -1000))
     shop.resolve("ProviderRefund", "Accept")
@@ -93,26 +93,26 @@ def test_a_dashboard_refund_gets_a_receipt_and_the_next_refund_is_a_decision(sho
     assert receipts(shop) == [("Sale", "Provider", 9000), ("Refund", "Provider", -1000)]
 
     for status in ("Receipted", "Made"):
-        assert set_status(shop.node, f"/drinks/{drink_of(shop.node, number)}", status).ok
-    assert shop.node.post(f"/orders/{number}/refund", json={"reason": "Cold", "lines": [{"line": 0, "qty": 4}]}).ok
+        assert set_status(shop.node, f"/drinks/{drink_of(shop.node, order_id)}", status).ok
+    assert shop.node.post(f"/orders/{order_id}/refund", json={"reason": "Cold", "lines": [{"line": 0, "qty": 4}]}).ok
     expect_items(shop, ("RefundHeld", 4000))
     shop.resolve("RefundHeld", resolution)
     expect_items(shop)
-    assert shop.money(number) == (9000, 1000 + sent)
+    assert shop.money(order_id) == (9000, 1000 + sent)
 
 
 @with_each_provider
 def test_a_refund_that_waited_for_the_key_is_held_if_the_owner_has_made_it(shop, sandbox):
-    number = shop.paid_order(9000)
-    sandbox.faults(refuseKeys=True, dropWebhooks=1)
-    assert shop.refund(number, amount=4000).ok
-    wait_until(lambda: sandbox.requests()[-1]["status"] == 401, "a refused key")
-    shop.refund_in_dashboard(number, 4000)
+    order_id = shop.paid_order(9000)
+    sandbox.faults(rejectKeys=True, dropWebhooks=1)
+    assert shop.refund(order_id, amount=4000).ok
+    wait_until(lambda: sandbox.requests()[-1]["status"] == 401, "a rejected key")
+    shop.refund_in_dashboard(order_id, 4000)
     sandbox.faults()
     expect_items(shop, ("ProviderRefund", -4000), ("RefundHeld", 4000))
     shop.resolve("RefundHeld", "Offset")
     expect_items(shop)
-    assert shop.money(number) == (9000, 4000)
+    assert shop.money(order_id) == (9000, 4000)
 
 
 @with_each_provider
@@ -131,11 +131,11 @@ def test_a_refund_and_a_paid_order_that_a_restore_has_lost_are_items(shop, resto
 
 @with_each_provider
 def test_the_manager_decides_about_an_order_that_is_restored_to_before_its_page(shop, sandbox, restore):
-    number = shop.paid_order(9000)
+    order_id = shop.paid_order(9000)
     restore("PaymentRequested")
     advance_clock(shop, hours=1)
     expect_items(shop, ("UnmatchedPayment", 9000))
-    assert shop.node.get(f"/orders/{number}").json()["status"] != "AwaitingPayment"
+    assert shop.node.get(f"/orders/{order_id}").json()["status"] != "AwaitingPayment"
     shop.resolve("UnmatchedPayment", "Refund")
     expect_items(shop)
     assert sandbox.ledger()["net"] == 0
@@ -201,19 +201,19 @@ def test_a_payment_for_an_order_that_a_restore_has_lost_is_an_item_at_once(shop,
     assert [run["run"] for _, run in all_rows(shop.node, "reconciliations")] == [1]
 
 
-def test_books_are_not_balanced_while_the_list_cannot_be_read(shop, sandbox):
+def test_invariants_are_not_satisfied_while_the_list_cannot_be_read(shop, sandbox):
     def reconciliation():
-        return shop.node.get("/actuator/health", headers=shop.node.as_manager).json()["components"]["duties"]["details"]["reconciliation"]
+        return shop.node.get("/actuator/health", headers=shop.node.as_manager).json()["components"]["backgroundJobs"]["details"]["reconciliation"]
 
     shop.paid_order()
     shop.reconcile()
-    sandbox.faults(refuseKeys=True)
+    sandbox.faults(rejectKeys=True)
     assert shop.node.post("/reconciliations", json={}).ok
     wait_until(lambda: "401" in reconciliation().get("lastError", ""), "Stripe's words")
     advance_clock(shop, minutes=61)
     wait_until(lambda: reconciliation()["status"] == "DEGRADED", "the deadline")
-    books = run("books", "--url", shop.node.base, binary=CAFE)
-    assert books.returncode == 1 and "'reconciliation' is overdue" in books.stdout
+    invariants = run("invariants", "--url", shop.node.base, binary=CAFE)
+    assert invariants.returncode == 1 and "'reconciliation' is overdue" in invariants.stdout
     sandbox.faults()
     shop.reconcile()
     expect_items(shop)

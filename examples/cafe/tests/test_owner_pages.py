@@ -120,7 +120,7 @@ def test_the_shop_follows_its_menu_also_into_another_currency(make_node, visit):
     staff.button(owner, "Save").click()
     expect(shop.locator(".product-tile")).to_contain_text("€4.35")
     guests.order(shop, ("Scone", "Jam"))
-    assert node.get(f"/orders/{guests.order_number(shop)}").json()["amt"] == {"amount": 485, "currency": "EUR"}
+    assert node.get(f"/orders/{guests.order_id_in(shop)}").json()["amt"] == {"amount": 485, "currency": "EUR"}
 
 
 def test_a_phone_shows_what_a_tap_has_done(make_node, visit):
@@ -138,7 +138,7 @@ def test_a_phone_shows_what_a_tap_has_done(make_node, visit):
 
 
 def test_the_owner_is_told_when_guests_are_limited(make_node, visit, check_accessibility):
-    node = make_node({"http.budget.writesPerMinute": 2, "guests.unpaidPerAddressMax": 1})
+    node = make_node({"http.quota.writesPerMinute": 2, "guests.unpaidPerAddressMax": 1})
     order = open_cafe(node)
     assert [node.post("/orders", json=order, headers=GUEST).status_code for _ in range(3)] == [201, 409, 429]
     page = visit(node, "day")

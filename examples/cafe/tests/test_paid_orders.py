@@ -3,7 +3,7 @@
 import pytest
 
 from cafe import WAIT, create, open_cafe
-from crema import books_balance, drink_of, id_of, mypages, set_status, total
+from crema import assert_invariants_hold, drink_of, id_of, mypages, set_status, total
 from people import People
 from sandbox import PROVIDERS
 
@@ -16,20 +16,20 @@ def test_an_order_is_paid_then_voided_and_refunded(paying_node, sandbox, provide
     node = paying_node(provider)
     answer = node.post("/orders", json=open_cafe(node) | {"phoneNumber": phone}, headers=WAIT)
     assert (answer.status_code, answer.json()["status"]) == (201, "AwaitingPayment")
-    number = id_of(answer.headers["Location"])
+    order_id = id_of(answer.headers["Location"])
     assert total(node, "testReceipts") == total(node, "drinks") == 0
     sandbox.pay(answer.json()["paymentUrl"])
-    drink_of(node, number)
-    paid = node.get(f"/orders/{number}").json()
+    drink_of(node, order_id)
+    paid = node.get(f"/orders/{order_id}").json()
     assert paid["status"] == "Ordered" and "paymentUrl" not in paid and "refund" not in paid
-    assert books_balance(node)["money"]["right"]["sum"] == 1000
+    assert assert_invariants_hold(node)["money"]["right"]["sum"] == 1000
 
-    assert set_status(node, f"/orders/{number}", "OrderCanceled").status_code == 409
-    assert node.post(f"/orders/{number}/void", json={"reason": "Wrong order"}).ok
+    assert set_status(node, f"/orders/{order_id}", "OrderCanceled").status_code == 409
+    assert node.post(f"/orders/{order_id}/void", json={"reason": "Wrong order"}).ok
     sandbox.barrier(node)
     assert mypages(node, phone)[0].get("refund") == "Refunded"
     assert (sandbox.ledger()["charges"], sandbox.ledger()["net"]) == (1, 0)
-    assert books_balance(node)["money"]["right"]["sum"] == 0
+    assert assert_invariants_hold(node)["money"]["right"]["sum"] == 0
 
 
 def test_a_customer_sees_her_own_payment_page_and_no_checkout(paying_node, tmp_path, phone):
@@ -37,11 +37,11 @@ def test_a_customer_sees_her_own_payment_page_and_no_checkout(paying_node, tmp_p
     node = paying_node("stripe", people.settings)
     hers, his = ({"Authorization": "Bearer " + people.token("customer", phoneNumber=own)} for own in (phone, "01000000000"))
     node.session.headers["Authorization"] = "Bearer " + people.token("manager")
-    number = create(node, "/orders", open_cafe(node) | {"phoneNumber": phone}, {**hers, **WAIT})
-    assert "paymentUrl" in node.get(f"/orders/{number}", headers=hers).json()
-    assert node.get(f"/orders/{number}", headers={**his, **WAIT}).status_code in (403, 404)
-    assert set_status(node, f"/orders/{number}", "OrderCanceled", headers=his).status_code in (403, 404)
-    assert node.get(f"/checkouts/{number}", headers=hers).status_code == 404
-    assert node.post(f"/checkouts/{number}/refund", json={}, headers=hers).status_code == 404
-    assert set_status(node, f"/orders/{number}", "Ordered", headers=hers).status_code in (403, 422)
-    assert node.get(f"/orders/{number}", headers=hers).json()["status"] == "AwaitingPayment"
+    order_id = create(node, "/orders", open_cafe(node) | {"phoneNumber": phone}, {**hers, **WAIT})
+    assert "paymentUrl" in node.get(f"/orders/{order_id}", headers=hers).json()
+    assert node.get(f"/orders/{order_id}", headers={**his, **WAIT}).status_code in (403, 404)
+    assert set_status(node, f"/orders/{order_id}", "OrderCanceled", headers=his).status_code in (403, 404)
+    assert node.get(f"/checkouts/{order_id}", headers=hers).status_code == 404
+    assert node.post(f"/checkouts/{order_id}/refund", json={}, headers=hers).status_code == 404
+    assert set_status(node, f"/orders/{order_id}", "Ordered", headers=hers).status_code in (403, 422)
+    assert node.get(f"/orders/{order_id}", headers=hers).json()["status"] == "AwaitingPayment"

@@ -74,9 +74,9 @@ def test_staff_take_cash_after_a_decline(paying_cafe, sandbox, visit):
     assert sandbox.payments()[0]["status"] == "expired"
 
 
-def test_the_owner_reads_a_refusal_and_checks_the_account(paying_cafe, sandbox, visit, check_accessibility):
+def test_the_owner_reads_a_rejection_and_checks_the_account(paying_cafe, sandbox, visit, check_accessibility):
     node = paying_cafe("stripe")
-    sandbox.faults(refuseSessions="no_contract")
+    sandbox.faults(rejectSessions="no_contract")
     guest = visit(node, "shop", **TOUCH)
     order(guest)
     expect(card(guest)).to_contain_text("Online payment is not available")
@@ -111,9 +111,9 @@ def test_she_closes_the_tab_and_pays_later(paying_cafe, sandbox, visit, check_ac
     expect(card(page).locator("[aria-current=step]")).to_contain_text("Ordered")
     expect(link).to_have_count(0)
 
-    for amount, so_far in ((100, "₩100"), (50, "₩150")):
+    for amount, refunded_before in ((100, "₩100"), (50, "₩150")):
         assert node.post("/checkouts/1/refund", json={"amount": amount}).ok
-        expect(card(page)).to_contain_text(f"We have given you {so_far} back")
+        expect(card(page)).to_contain_text(f"We have given you {refunded_before} back")
     [second] = [refund for refund in sandbox.payments()[0]["refunds"] if refund["amount"] == 50]
     sandbox.post(f"/sandbox/refunds/{second['id']}/fail")
     expect(card(page)).to_contain_text("The refund of ₩50 failed")
@@ -133,7 +133,7 @@ def test_a_payment_after_the_expiry_is_given_back_in_korean(paying_cafe, sandbox
     payment_url = node.get("/orders/1").json()["paymentUrl"]
     assert requests.post(payment_url, data={"outcome": "late"}, allow_redirects=False, timeout=DEADLINE_S).ok
     page.wait_for_url(f"{sandbox.base}/**")
-    page.goto(f"{node.base}/ui/order?number=1")
+    page.goto(f"{node.base}/ui/order?id=1")
     expect(card(page)).to_contain_text("주문이 만료되었어요")
     sandbox.settle()
     expect(card(page)).to_contain_text("주문이 종료된 뒤에 결제되었어요. ₩500 환불이 완료되었어요")
@@ -156,12 +156,12 @@ def test_she_is_told_to_try_later_and_the_manager_sees_the_provider(paying_cafe,
     assert total(node, "orders") == 0
 
 
-def test_the_owner_goes_through_a_dispute_and_a_dashboard_refund_to_a_green_book(paying_node, sandbox, visit, check_accessibility):
+def test_the_owner_goes_through_a_dispute_and_a_dashboard_refund_to_a_green_invariant(paying_node, sandbox, visit, check_accessibility):
     shop = PayingShop(paying_node("stripe"), sandbox)
     disputed, refunded = shop.paid_order(9000), shop.paid_order(8000)
     page = visit(shop.node, "day", **TOUCH)
-    books = visit(shop.node, "console/books")
-    green = books.locator(".book.balanced", has_text="equal the provider's net")
+    invariants = visit(shop.node, "console/invariants")
+    green = invariants.locator(".invariant.satisfied", has_text="equal the provider's net")
     items, disputes = (page.get_by_role("list", name=name).get_by_role("listitem") for name in ("Open items", "Disputes"))
     expect(green).to_be_visible()
 
@@ -187,7 +187,7 @@ def test_the_owner_goes_through_a_dispute_and_a_dashboard_refund_to_a_green_book
         expect(items).to_have_count(left)
     expect(page.get_by_text("No open items")).to_be_visible()
     expect(green.locator("strong")).to_have_text(["7,000", "7,000"])
-    expect(books.locator(".book:not(.balanced)")).to_have_count(0)
+    expect(invariants.locator(".invariant:not(.satisfied)")).to_have_count(0)
     assert sandbox.ledger()["net"] == 7000
 
     page.goto(f"{shop.node.base}/ui/receipts?order={refunded}")

@@ -17,7 +17,7 @@ import requests
 
 from cafe import Vouchers, won
 from cluster import Cluster, back_up
-from crema import CAFE, DEADLINE_S, all_rows, books_balance, id_of, run_ok, wait_until
+from crema import CAFE, DEADLINE_S, all_rows, assert_invariants_hold, id_of, run_ok, wait_until
 from paying_shop import quick
 from sandbox import PROVIDERS, Sandbox
 
@@ -80,20 +80,20 @@ class Shop:
 
         return wait_until(answered, f"an answer to {method} {path}", pause_s=0.05)[0]
 
-    def order_when(self, number, condition):
+    def order_when(self, order_id, condition):
         def found():
-            order = self.ask("GET", f"/orders/{number}", headers={"Prefer": "wait=5"}).json()
+            order = self.ask("GET", f"/orders/{order_id}", headers={"Prefer": "wait=5"}).json()
             return (order["status"] != "AwaitingPayment" or condition(order)) and order
 
-        return wait_until(found, f"order {number} goes on", pause_s=0.2)
+        return wait_until(found, f"order {order_id} goes on", pause_s=0.2)
 
-    def cancel(self, number):
-        answer = self.ask("PATCH", f"/orders/{number}", json={"status": "OrderCanceled"})
+    def cancel(self, order_id):
+        answer = self.ask("PATCH", f"/orders/{order_id}", json={"status": "OrderCanceled"})
         assert answer.status_code in (200, 409), answer.text
 
-    def void(self, number):
-        wait_until(lambda: self.ask("GET", f"/drinks/{number}").ok, f"drink {number}")
-        answer = self.ask("POST", f"/orders/{number}/void", json={"reason": "Wrong order"})
+    def void(self, order_id):
+        wait_until(lambda: self.ask("GET", f"/drinks/{order_id}").ok, f"drink {order_id}")
+        answer = self.ask("POST", f"/orders/{order_id}/void", json={"reason": "Wrong order"})
         assert answer.status_code in (200, 409), answer.text
 
     def choose(self, page, outcome, returns=True):
@@ -112,27 +112,27 @@ class Shop:
         body = self.vouchers.basket(amount, phoneNumber=f"010{customer % 997:08}")
         placed = self.ask("POST", "/orders", json=body, headers={"Idempotency-Key": key, "Prefer": "wait=5"})
         assert placed.status_code == 201, placed.text
-        number = id_of(placed.headers["Location"])
-        assert self.amounts.setdefault(number, amount) == amount, f"order {number} was given out twice"
-        page = placed.json().get("paymentUrl") or self.order_when(number, lambda order: "paymentUrl" in order).get("paymentUrl")
+        order_id = id_of(placed.headers["Location"])
+        assert self.amounts.setdefault(order_id, amount) == amount, f"order {order_id} was given out twice"
+        page = placed.json().get("paymentUrl") or self.order_when(order_id, lambda order: "paymentUrl" in order).get("paymentUrl")
         if plan == "decline first" and page and self.choose(page, "decline") and "/pay/cs_" not in page:  # Toss needs a new page
-            page = self.order_when(number, lambda order: order.get("paymentUrl") not in (page, None)).get("paymentUrl")
+            page = self.order_when(order_id, lambda order: order.get("paymentUrl") not in (page, None)).get("paymentUrl")
         if plan == "walk away":
             return True
         if not page or not self.choose(page, "late" if plan == "pay late" else "pay", returns=plan != "close the tab"):
             return False
         if plan in ("cancel while paying", "pay late"):
             if plan == "cancel while paying":
-                self.cancel(number)
+                self.cancel(order_id)
             return True
         if plan == "close the tab":
             return True
-        if self.order_when(number, lambda order: False)["status"] != "Ordered":
+        if self.order_when(order_id, lambda order: False)["status"] != "Ordered":
             return False
         if plan == "void":
-            self.void(number)
+            self.void(order_id)
         elif plan == "refund a part":
-            refunded = self.ask("POST", f"/checkouts/{number}/refund", json={"amount": PART}, headers={"Idempotency-Key": f"{key}-part"})
+            refunded = self.ask("POST", f"/checkouts/{order_id}/refund", json={"amount": PART}, headers={"Idempotency-Key": f"{key}-part"})
             assert refunded.ok, refunded.text
         return True
 
@@ -156,7 +156,7 @@ class Shop:
             items = self.rows("openItems").values()
             for item in items:
                 resolution = {"kind": item["kind"], "amount": item["amount"], "resolution": self.resolutions[item["kind"]]}
-                self.ask("POST", f"/checkouts/{item['number']}/resolve", json=resolution)
+                self.ask("POST", f"/checkouts/{item['aggregateId']}/resolve", json=resolution)
             if items or any(service["waiting"] for service in self.ask("GET", "/actuator/calls").json()["services"]):
                 return False
             return not any(c["status"] in ("Opening", "Open", "Expiring") or c["refundStatus"] in ("Pending", "Failed") or c["openItems"]
@@ -182,18 +182,18 @@ def differences(shop):
     orders, checkouts = shop.rows("orders"), shop.rows("checkouts")
     drinks = {drink["orderId"] for drink in shop.rows("drinks").values() if drink["status"] != "DrinkCanceled"}
     found, kept = [], 0
-    for number, checkout in sorted(checkouts.items(), reverse=True):  # an unmatched payment may have the reference of an unpaid checkout
+    for order_id, checkout in sorted(checkouts.items(), reverse=True):  # an unmatched payment may have the reference of an unpaid checkout
         theirs = unexplained.pop(checkout["reference"], {"charges": 0, "charged": 0, "refunded": 0, "net": 0})
-        order = orders.get(number, {})
+        order = orders.get(order_id, {})
         stands = order.get("status") == "Ordered"
         part = PART if stands and PLANS[(order["amt"]["amount"] - 1000) % len(PLANS)] == "refund a part" else 0
         ours = {"charges": int(bool(checkout["paymentId"])), "charged": checkout["price"]["amount"] if checkout["paymentId"] else 0,
                 "refunded": checkout["refunded"], "net": order["amt"]["amount"] - part if stands else 0}
-        if theirs != ours or stands != (number in drinks):
-            found.append(f"order {number}: the provider has {theirs}, not {ours}; {order}; {checkout}")
+        if theirs != ours or stands != (order_id in drinks):
+            found.append(f"order {order_id}: the provider has {theirs}, not {ours}; {order}; {checkout}")
         kept += ours["net"]
-    found += [f"order {number} has no checkout" for number in orders.keys() - checkouts.keys()]
-    found += [f"order {number} is lost or changed" for number, amount in shop.amounts.items() if orders.get(number, {}).get("amt") != won(amount)]
+    found += [f"order {order_id} has no checkout" for order_id in orders.keys() - checkouts.keys()]
+    found += [f"order {order_id} is lost or changed" for order_id, amount in shop.amounts.items() if orders.get(order_id, {}).get("amt") != won(amount)]
     found += [f"{reference} belongs to no order: {theirs}" for reference, theirs in unexplained.items() if theirs["net"]]
     if (sales := sum(receipt["amt"]["amount"] for receipt in shop.rows("testReceipts").values())) != kept:
         found.append(f"sales are {sales}, and the orders that stand are worth {kept}")
@@ -204,7 +204,7 @@ def assert_agreement(shop, when):
     shop.come_to_rest()
     shop.reconcile()  # it finds the refunds that failed later, and whose webhooks were dropped
     shop.come_to_rest()
-    books_balance(shop.nodes[0])
+    assert_invariants_hold(shop.nodes[0])
     found = differences(shop)
     assert not found, f"{len(found)} differences {when}:\n" + "\n".join(found[:5])
     assert shop.ask("GET", "/actuator/deadletters").json() == []
@@ -252,7 +252,7 @@ def serve_while_nodes_are_killed(shop, orders, rng):
 
 
 @pytest.mark.parametrize("provider", PROVIDERS)
-def test_the_ledger_and_the_books_agree_to_the_won(tmp_path, rng, request, provider):
+def test_the_ledger_and_the_invariants_agree_to_the_won(tmp_path, rng, request, provider):
     orders, began = request.config.getoption("--orders"), time.monotonic()
     with Sandbox(tmp_path / "sandbox", "--seed", rng.randrange(2**31)) as sandbox:
         with Shop(tmp_path / "first", sandbox, provider) as shop:
@@ -269,7 +269,7 @@ def test_the_ledger_and_the_books_agree_to_the_won(tmp_path, rng, request, provi
             shop.start()
             shop.wait_for_reconciliation()
             wait_until(lambda: all(s["state"] == "running" for s in shop.ask("GET", "/actuator/calls").json()["services"]), "calls resume")
-            shop.serve(0)  # reuses the number of a lost order
+            shop.serve(0)  # reuses the id of a lost order
             shop.come_to_rest()
             lost = [checkout for checkout in shop.rows("checkouts").values() if checkout["status"] == "Unmatched"]
             assert lost, "the restore has lost no paid order"

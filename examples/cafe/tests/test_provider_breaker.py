@@ -3,7 +3,7 @@
 import pytest
 
 from cafe import WAIT, open_cafe
-from crema import REPOSITORY, all_rows, barrier, books_balance, drink_of, id_of, total, wait_until
+from crema import REPOSITORY, all_rows, barrier, assert_invariants_hold, drink_of, id_of, total, wait_until
 
 SYSTEM = "cafe"
 CONFIG = REPOSITORY / "examples/cafe/config/provider-breaker.json"
@@ -20,16 +20,16 @@ def test_customers_are_told_to_try_later_until_the_provider_is_well(paying_node,
     sandbox.faults(**fault)
     coffees, taken = open_cafe(node), []
 
-    def refusal():
+    def rejection():
         answer = node.post("/orders", json=coffees)
         if answer.status_code != 201:
             return [answer]
         taken.append(id_of(answer.headers["Location"]))
         return None
 
-    [refused] = wait_until(refusal, "a refused order")
-    assert refused.status_code == 503 and "Retry-After" in refused.headers
-    assert "circuit is open" in refused.json()["detail"] and refused.json()["outcome"] == "not-done"
+    [rejected] = wait_until(rejection, "a rejected order")
+    assert rejected.status_code == 503 and "Retry-After" in rejected.headers
+    assert "circuit is open" in rejected.json()["detail"] and rejected.json()["outcome"] == "not-done"
     assert total(node, "orders") == len(taken) and total(node, "drinks") == 0 and sandbox.ledger()["charges"] == 0
 
     sandbox.faults()
@@ -37,8 +37,8 @@ def test_customers_are_told_to_try_later_until_the_provider_is_well(paying_node,
     assert circuit(node) == "CLOSED"
     assert all("paymentUrl" in order for _, order in all_rows(node, "orders"))
     assert len(sandbox.payments()) == len(taken), "a repeated call made a second page"
-    assert refusal() is None
-    for number in (taken[0], taken[-1]):
-        sandbox.pay(node.get(f"/orders/{number}", headers=WAIT).json()["paymentUrl"])
-        drink_of(node, number)
-    assert sandbox.ledger()["net"] == books_balance(node)["money"]["left"]["sum"] == 2000
+    assert rejection() is None
+    for order_id in (taken[0], taken[-1]):
+        sandbox.pay(node.get(f"/orders/{order_id}", headers=WAIT).json()["paymentUrl"])
+        drink_of(node, order_id)
+    assert sandbox.ledger()["net"] == assert_invariants_hold(node)["money"]["left"]["sum"] == 2000

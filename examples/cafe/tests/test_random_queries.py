@@ -39,17 +39,17 @@ def sell_for_days(node, rng):
     open_shop(node, timeZone="Asia/Seoul")
     menu = [(add_product(node, name, price), price) for name, price in (("tea", 300), ("Tea pot", 2500), ("유자차 & 50%", 256))]
     first = datetime.datetime.now(datetime.UTC).replace(hour=2) + datetime.timedelta(days=2)
-    numbers = []
+    order_ids = []
     for shift in range(6):
         set_clock(node, first + datetime.timedelta(hours=14 * shift))
         bodies = [basket(product, rng.choice([1, 1, 2, rng.randint(3, 40)]), price, phoneNumber=f"010300000{rng.randrange(60):02}")
                   for product, price in rng.choices(menu, k=70)]
         with ThreadPoolExecutor(10) as tills:
-            numbers += tills.map(lambda body: sell(node, body), bodies)
+            order_ids += tills.map(lambda body: sell(node, body), bodies)
     barrier(node)
-    assert [row["orders"] for row in node.get("/dailySales/search/sum").json()] == [len(numbers)]
-    numbers += [create(node, "/orders", basket(product, 1, price), GUEST) for product, price in menu[:2]]
-    return [{**node.get(f"/orders/{number}").json(), "id": number} for number in numbers]
+    assert [row["orders"] for row in node.get("/dailySales/search/sum").json()] == [len(order_ids)]
+    order_ids += [create(node, "/orders", basket(product, 1, price), GUEST) for product, price in menu[:2]]
+    return [{**node.get(f"/orders/{order_id}").json(), "id": order_id} for order_id in order_ids]
 
 
 def database_of(orders):
@@ -95,7 +95,7 @@ def pages_of(node, url):
 def compare_a_list(node, database, orders, rng, seen):
     filters, where = random_filters(rng, {name: name for name in COLUMNS}, orders)
     sort, order = random_sort(rng, [*COLUMNS, *["id", "createTime"] * 3], ["id"])
-    expected = [number for number, in database.execute(f"SELECT id FROM o WHERE {where} ORDER BY {order}").fetchall()]
+    expected = [order_id for order_id, in database.execute(f"SELECT id FROM o WHERE {where} ORDER BY {order}").fetchall()]
     url, size = f"/orders?{urlencode(filters + sort)}", min(100, len(expected) // 3 + 2)
     if len(expected) > 150 or rng.random() < 0.2:
         file = node.get(url, headers={"Accept": "text/csv"})

@@ -60,7 +60,7 @@ def test_sums_cover_a_range_over_the_end_of_a_month(make_node):
     assert (sums(node, f"sumByDay?{days}"), sums(node, f"sumByProduct?{days}")) == ([1000, 2000], [3000])
 
 
-def test_a_day_without_meaning_is_refused(node):
+def test_a_day_without_meaning_is_rejected(node):
     for url in ("/receipts?day=2026-02-30", f"{SUMS}/sumByDay?from=2026-01-01"):
         for accept in ("application/json", "text/csv"):
             answer = node.get(url, headers={"Accept": accept})

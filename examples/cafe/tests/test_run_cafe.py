@@ -60,11 +60,11 @@ def press_ctrl_c(shop):
 
 
 def type_first_commands(shop):
-    """Runs the printed commands that send something. Returns the number of their order, and the order."""
+    """Runs the printed commands that send something. Returns the id of their order, and the order."""
     commands = [line for line in shop.node.output.read_text().splitlines() if "--json" in line]
     subprocess.run(["bash", "-ec", "\n".join(commands)], check=True, timeout=DEADLINE_S)
-    [(number, order)] = all_rows(shop.node, "orders")
-    return number, order
+    [(order_id, order)] = all_rows(shop.node, "orders")
+    return order_id, order
 
 
 def test_the_first_commands_sell_in_an_empty_cafe_and_are_not_offered_again(run_sh, tmp_path):
@@ -80,16 +80,16 @@ def test_the_sandbox_outlives_a_kill_and_ends_with_ctrl_c(run_sh):
     await_log(shop.node, "no money moves")
     assert f"{shop.sandbox.base}/sandbox/ledger" in shop.node.tail()
     assert run("fault", "add", "drink", "--kind", "throw", "--url", shop.node.base, binary=CAFE).returncode == 0  # the kill removes it
-    number, order = type_first_commands(shop)
+    order_id, order = type_first_commands(shop)
     shop.node.kill9()
     shop.sandbox.pay(order["paymentUrl"], returns=False)
 
     run_sh("--payments", "stripe")
-    shop.wait_for(f"/orders/{number}", status="Ordered")
+    shop.wait_for(f"/orders/{order_id}", status="Ordered")
     press_ctrl_c(shop)
 
     run_sh("--payments=stripe")
-    assert shop.money(number) == (3000, 0) and shop.sandbox.ledger()["charges"] == 1
+    assert shop.money(order_id) == (3000, 0) and shop.sandbox.ledger()["charges"] == 1
     press_ctrl_c(shop)
 
     assert run_sh().node.is_ready() and not listens(shop.sandbox)
@@ -103,9 +103,9 @@ def test_with_a_key_no_sandbox_starts_and_neither_gets_the_data_of_the_other(run
     press_ctrl_c(shop)
     assert run_sh("--payments", "toss", "--data", "data/toss").node.wait_for_exit() == 2 and "--payments-key" in shop.node.tail()
 
-    number, order = type_first_commands(run_sh("--payments", "toss"))
+    order_id, order = type_first_commands(run_sh("--payments", "toss"))
     shop.sandbox.pay(order["paymentUrl"])
-    shop.expect(f"/orders/{number}", status="Ordered")
+    shop.expect(f"/orders/{order_id}", status="Ordered")
     press_ctrl_c(shop)
     assert run_sh(*with_key).node.wait_for_exit() == 2 and "--data data/toss" in shop.node.tail()
 
@@ -118,6 +118,6 @@ def test_with_a_key_no_sandbox_starts_and_neither_gets_the_data_of_the_other(run
     (["--payments", "stripe"], "./run.sh cafe --payments stripe"),
     (["hotel", "--data", "cafe", "--cluster", "3", "--payments", "toss"], "./run.sh cafe --payments toss"),
 ])
-def test_wrong_options_are_refused_before_the_build(arguments, advice):
+def test_wrong_options_are_rejected_before_the_build(arguments, advice):
     done = subprocess.run([REPOSITORY / "run.sh", *arguments], cwd=REPOSITORY, capture_output=True, text=True, timeout=DEADLINE_S)
     assert done.returncode == 2 and advice in done.stderr

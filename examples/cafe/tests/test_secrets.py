@@ -33,14 +33,14 @@ def test_no_secret_is_stored_logged_or_shown(make_node, sandbox, tmp_path, provi
     node = make_node({**settings, **quick(provider), "log.level": "debug"}, started=False)
     sandbox.send_webhooks_to(provider, node)
     shop = PayingShop(node.start(), sandbox)
-    number = shop.paid_order()
+    order_id = shop.paid_order()
     node.context(provider).stop()
-    shop.void(number)
+    shop.void(order_id)
     shop.barrier()
     assert node.get("/actuator/calls").json()["calls"]
 
     paths = [path for path, item in node.get("/openapi.json").json()["paths"].items() if path.startswith("/actuator/") and "get" in item]
-    shown = {path: node.get(path).content for path in [*paths, "/events", f"/orders/{number}/trace", f"/checkouts/{number}/trace"]}
+    shown = {path: node.get(path).content for path in [*paths, "/events", f"/orders/{order_id}/trace", f"/checkouts/{order_id}/trace"]}
     shown["explain"] = run("config", "explain", *[word for name, value in settings.items() for word in ("--set", f"{name}={value}")], binary=CAFE).stdout.encode()
     assert b"KeyFile" in shown["explain"]
     assert run("backup", tmp_path / "backup", "--url", node.base, binary=CAFE).returncode == 0
@@ -64,7 +64,7 @@ def test_without_its_key_a_call_waits_until_sighup_brings_the_right_one(make_nod
 
     key.write_text("sk_test_wrong_key\n")
     node.process.send_signal(signal.SIGHUP)
-    await_log(node, "refuses its credentials")
+    await_log(node, "rejected the configured credentials")
     key.write_text(STRIPE_KEY + "\n")
     node.process.send_signal(signal.SIGHUP)
     assert "paymentUrl" in node.get(answer.headers["Location"], headers=WAIT).json()

@@ -21,7 +21,7 @@ def after_a_day(make_node):
     create(node, "/products", {"productName": "Latte", "price": euros(395), "taxRate": 19, "options": [{"name": "oat", "price": euros(50)}]})
     for name in ("Scone", "Tea"):
         create(node, "/products", {"productName": name, "price": euros(214), "taxRate": 7})
-    latte, scone = ({"productId": number, "qty": 1} for number in (1, 2))
+    latte, scone = ({"productId": product_id, "qty": 1} for product_id in (1, 2))
     sell(node, {"lines": [scone, latte | {"qty": 2, "options": ["oat"]}], "amt": euros(1104)}, phoneNumber=ANN, note="Nut Allergy")
     sell(node, {"lines": [latte], "amt": euros(395)}, paymentMethod="Terminal", note="to go")
     set_clock(node, DAY.replace(hour=13))

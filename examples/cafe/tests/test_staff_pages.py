@@ -191,9 +191,9 @@ def test_a_double_tap_starts_one_drink_which_is_put_back_and_later_handed_over(m
 
 def test_a_small_tablet_shows_eight_tickets_and_breaks_no_word(make_node, visit):
     node = open_cafe(make_node(SETTABLE_CLOCK))
-    for number, name in enumerate(("Pistaziencappuccino", "아이스카라멜마키아토"), 1):
-        assert node.patch(f"/products/{number}", json={"productName": name}).ok
-    lines = [{"productId": number, "qty": 1, "options": ["Iced", "Large"]} for number in (1, 2)]
+    for product_id, name in enumerate(("Pistaziencappuccino", "아이스카라멜마키아토"), 1):
+        assert node.patch(f"/products/{product_id}", json={"productName": name}).ok
+    lines = [{"productId": product_id, "qty": 1, "options": ["Iced", "Large"]} for product_id in (1, 2)]
     for _ in range(8):
         sell(node, {"lines": lines, "amt": won(12500), "dining": "TakeAway"})
     page = visit(node, "barista", size={"width": 1024, "height": 768})

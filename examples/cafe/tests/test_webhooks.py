@@ -31,8 +31,8 @@ def expired_event(reference):
     return json.dumps(event).encode()
 
 
-def event_of(node, number):
-    checkout = node.get(f"/checkouts/{number}").json()
+def event_of(node, order_id):
+    checkout = node.get(f"/checkouts/{order_id}").json()
     return paid_event(checkout["reference"], checkout["sessionId"])
 
 
@@ -51,25 +51,25 @@ def counted(node):
 def test_a_webhook_is_checked_on_its_bytes_and_is_durable_before_its_answer(make_node, sandbox):
     node = make_node({**sandbox.settings("stripe"), **ONLY_WEBHOOKS})
     shop = PayingShop(node, sandbox)
-    number, _ = shop.order()
-    event = event_of(node, number)
+    order_id, _ = shop.order()
+    event = event_of(node, order_id)
     node.context("checkout").stop()
 
-    refused = send(node, json.dumps(json.loads(event)).encode(), signed=event)
-    assert (refused.status_code, refused.json()["type"].rsplit("/")[-1]) == (400, "webhook-refused")
+    rejected = send(node, json.dumps(json.loads(event)).encode(), signed=event)
+    assert (rejected.status_code, rejected.json()["type"].rsplit("/")[-1]) == (400, "webhook-rejected")
     tunnel = {"Host": "tunnel.example", "X-Forwarded-For": "192.0.2.1"}  # reaches only the webhooks of a node without sign-in
     assert [node.post(path, data=event, headers=tunnel).status_code for path in ("/webhooks/stripe", "/orders")] == [400, 403]
     assert send(node, b'{"type": "invoice.paid", "data": {"object": {}}}').status_code == 200
     assert {m["message"] for m in node.get("/actuator/outbox?context=checkout").json()["messages"]} == {"poll_checkout", "expire_checkout"}
     assert [send(node, event).status_code for _ in range(2)] == [200, 200]
-    assert counted(node) == {"refused": 2, "ignored": 1, "accepted": 2}
+    assert counted(node) == {"rejected": 2, "ignored": 1, "accepted": 2}
 
     node.kill9()
     node.start().context("checkout").start()
-    shop.expect(f"/orders/{number}", status="Ordered")
+    shop.expect(f"/orders/{order_id}", status="Ordered")
     [ordered] = node.get("/events?type=Ordered").text.splitlines()
     assert json.loads(ordered)["principal"] == {"kind": "webhook", "id": "stripe"}
-    assert node.get(f"/orders/{number}/trace").status_code == node.get(f"/checkouts/{number}/trace").status_code == 200
+    assert node.get(f"/orders/{order_id}/trace").status_code == node.get(f"/checkouts/{order_id}/trace").status_code == 200
     assert node.get("/actuator/deadletters").json() == []
     assert "post" in node.get("/openapi.json").json()["paths"]["/webhooks/stripe"]
 
@@ -92,8 +92,8 @@ def test_a_webhook_without_an_order_is_an_item_or_a_dead_letter_and_disturbs_not
     node = make_node({**sandbox.settings("stripe"), **ONLY_WEBHOOKS})
     shop = PayingShop(node, sandbox)
     first, _ = shop.order()
-    for number in (2**62, 1000):
-        for event in (expired_event(f"{number}-{'0' * 32}"), paid_event(f"{number}-{'0' * 32}", f"cs_{number}")):
+    for order_id in (2**62, 1000):
+        for event in (expired_event(f"{order_id}-{'0' * 32}"), paid_event(f"{order_id}-{'0' * 32}", f"cs_{order_id}")):
             assert send(node, event).status_code == 200
     assert [item["kind"] for item in shop.open_items()] == 2 * ["UnmatchedPayment"]
     dropped, kept = node.get("/actuator/deadletters").json()
@@ -128,12 +128,12 @@ def test_any_node_of_a_cluster_takes_webhooks_and_waits_for_results(tmp_path, sa
             assert answer.status_code == 201 and "paymentUrl" in answer.json(), answer.text
             again = reader.post("/orders", **request)
             assert (again.headers["Idempotency-Replayed"], again.json()["paymentUrl"]) == ("true", answer.json()["paymentUrl"])
-            number = id_of(answer.headers["Location"])
-            event = event_of(receiver, number)
+            order_id = id_of(answer.headers["Location"])
+            event = event_of(receiver, order_id)
             assert answered(lambda: send(receiver, event)).status_code == 200  # Stripe retries after 503 too
-            PayingShop(reader, sandbox).expect(f"/orders/{number}", status="Ordered")
-        for number in range(9000, 9003):  # one in each shard
-            for event in (expired_event(f"{number}-{'0' * 32}"), paid_event(f"{number}-{'0' * 32}", f"cs_{number}")):
+            PayingShop(reader, sandbox).expect(f"/orders/{order_id}", status="Ordered")
+        for order_id in range(9000, 9003):  # one in each shard
+            for event in (expired_event(f"{order_id}-{'0' * 32}"), paid_event(f"{order_id}-{'0' * 32}", f"cs_{order_id}")):
                 assert send(nodes[0], event).status_code == 200
         assert len(from_all_shards(nodes[1], "/actuator/deadletters").json()) == 3
         assert len(PayingShop(nodes[2], sandbox).open_items()) == 3
@@ -142,9 +142,9 @@ def test_any_node_of_a_cluster_takes_webhooks_and_waits_for_results(tmp_path, sa
 def test_a_stop_answers_those_who_wait(make_node, sandbox):
     node = make_node({**sandbox.settings("stripe"), **ONLY_WEBHOOKS})
     sandbox.faults(delayMs=60_000)
-    number = id_of(node.post("/orders", json=open_cafe(node)).headers["Location"])
+    order_id = id_of(node.post("/orders", json=open_cafe(node)).headers["Location"])
     with node.connect() as waiting:
-        waiting.sendall(f"GET /orders/{number} HTTP/1.1\r\nHost: localhost\r\nPrefer: wait=30\r\n\r\n".encode())
+        waiting.sendall(f"GET /orders/{order_id} HTTP/1.1\r\nHost: localhost\r\nPrefer: wait=30\r\n\r\n".encode())
         wait_until(lambda: "\ncrema_http_requests_in_flight 1\n" in node.get("/actuator/prometheus").text, "the request to wait")
         node.terminate()
         assert waiting.recv(4096).startswith(b"HTTP/1.1 200")

@@ -19,11 +19,11 @@ import staff
 from cafe import basket
 from chromium import TOUCH, expect
 from cluster import BalancedCluster, answered
-from crema import all_rows, barrier, books_balance, wait_until
+from crema import all_rows, barrier, assert_invariants_hold, wait_until
 from devices import DEVICES, invite, join, owner_link
 from hostile import NOTE, Hostile
 from paying_shop import quick
-from public_cafe import exceeded_budgets
+from public_cafe import exceeded_quotas
 from shifted_clock import ShiftedClock
 
 SEOUL = zoneinfo.ZoneInfo("Asia/Seoul")
@@ -48,7 +48,7 @@ def won_in(text):
 
 @dataclasses.dataclass
 class Sale:
-    number: int
+    order_id: int
     pickup: int
     method: str
     lines: list
@@ -57,16 +57,16 @@ class Sale:
 
 def insist(page, tap, outcome):
     """Taps again if the page reports that nothing was done, which can happen during an election."""
-    refusal = page.locator(".notice.not-done, .basket-alert:text-matches('Please try again|다시 시도하거나')")
+    rejection = page.locator(".notice.not-done, .basket-alert:text-matches('Please try again|다시 시도하거나')")
     for _ in range(10):
-        expect(outcome.or_(refusal).first).to_be_visible()
+        expect(outcome.or_(rejection).first).to_be_visible()
         if outcome.count():
             return
-        print("refused:", refusal.all_inner_texts())
+        print("rejected:", rejection.all_inner_texts())
         for notice in page.locator(".notice.not-done button").all():
             notice.click()
         tap()
-    raise AssertionError("the order was refused ten times")
+    raise AssertionError("the order was rejected ten times")
 
 
 class Cafe:
@@ -119,7 +119,7 @@ class Cafe:
         return answered(lambda: self.site.get(path)).json()
 
     def hostile_client(self):
-        milk = next(number for number, row in all_rows(self.site, "products") if row["productName"] == TAX_FREE)
+        milk = next(product_id for product_id, row in all_rows(self.site, "products") if row["productName"] == TAX_FREE)
         ports = [node.port for node in (self.site, *self.cluster.nodes.values())]
         return Hostile(ports, basket(milk, price=PRICES[TAX_FREE]), basket(milk, qty=0))
 
@@ -136,15 +136,15 @@ class Cafe:
         meanwhile()
         panel = page.locator(".order-panel")
         insist(page, page.get_by_role("button", name=re.compile("^(Take cash|The card was approved|QR code)$")).click, panel)
-        number = int(panel.get_attribute("data-order"))
+        order_id = int(panel.get_attribute("data-order"))
         if method == "Cash":
             self.drawer += received - won_in(staff.instruction(page).inner_text()) if received else due
         if method == "Provider":
             expect(page.get_by_role("img", name="QR code of the payment page")).to_be_visible()
-            self.phones[0].goto(self.read(f"/orders/{number}")["paymentUrl"])
+            self.phones[0].goto(self.read(f"/orders/{order_id}")["paymentUrl"])
             guests.pay(self.phones[0])
             expect(self.phones[0].get_by_text("the counter has the result")).to_be_visible()
-        self.sales.append(Sale(number, staff.pickup_number(page), method, lines))
+        self.sales.append(Sale(order_id, staff.pickup_number(page), method, lines))
 
     def serve_wave(self, counts_taps=False, disaster=lambda: None):
         """Both phones and the counter order concurrently. Then two more customers order at the counter, and all drinks are made."""
@@ -174,7 +174,7 @@ class Cafe:
         for phone, lines in zip(self.phones, baskets):
             insist(phone, guests.order_button(phone).tap, guests.way_to_pay(phone))
             guests.pay(phone)
-            self.sales.append(Sale(guests.order_number(phone), guests.pickup_number(phone), "Provider", lines))
+            self.sales.append(Sale(guests.order_id_in(phone), guests.pickup_number(phone), "Provider", lines))
         if counts_taps:
             assert 0 < phone_taps() <= 8 and 0 < counter_taps() <= 6
         self.sell(baskets[3], "Terminal")
@@ -226,7 +226,7 @@ def sums_of(sales):
 
 def check_receipts(cafe):
     """Returns the tax on the receipts of real money."""
-    expected = [(sale.number, sale.pickup, sale.method, amount) for sale in cafe.sales for amount in (price_of(sale.lines), -price_of(sale.refunded)) if amount]
+    expected = [(sale.order_id, sale.pickup, sale.method, amount) for sale in cafe.sales for amount in (price_of(sale.lines), -price_of(sale.refunded)) if amount]
     real, of_tests = ([row for _, row in all_rows(cafe.site, name)] for name in ("receipts", "testReceipts"))
     assert all(sorted(r["receiptNumber"] for r in series) == list(range(1, len(series) + 1)) for series in (real, of_tests))
     receipts = real + of_tests
@@ -240,8 +240,8 @@ def check_receipts(cafe):
         tax[receipt["orderId"]] += receipt["tax"]["amount"]
     for sale in cafe.sales:
         taxed = price_of(line for line in sale.lines[len(sale.refunded):] if line != (TAX_FREE,))
-        assert abs(tax[sale.number] - taxed / 11) <= (0 if not taxed else 1.5 if sale.refunded else 0.5), sale
-    return sum(tax[sale.number] for sale in cafe.sales if sale.method != "Provider")
+        assert abs(tax[sale.order_id] - taxed / 11) <= (0 if not taxed else 1.5 if sale.refunded else 0.5), sale
+    return sum(tax[sale.order_id] for sale in cafe.sales if sale.method != "Provider")
 
 
 def expect_figures(page, figures):
@@ -266,7 +266,7 @@ def test_a_whole_day_in_seoul(cafe, sandbox, request):
             first_wave()
             for _ in range(orders // WAVE // 4 - 1):
                 cafe.serve_wave()
-        wait_until(lambda: all("127.0.1.1" in exceeded_budgets(node).values() for node in cafe.cluster.nodes.values()), "exceeded budgets")
+        wait_until(lambda: all("127.0.1.1" in exceeded_quotas(node).values() for node in cafe.cluster.nodes.values()), "exceeded quotas")
     assert sorted(sale.pickup for sale in cafe.sales) == list(range(1, orders + 1))
     methods = ("Cash", "Terminal", "Provider")
     for method in methods:
@@ -274,7 +274,7 @@ def test_a_whole_day_in_seoul(cafe, sandbox, request):
         cafe.refund(cafe.paid_by(method)[-1], is_whole=True)
     online = cafe.paid_by("Provider")
     sandbox.barrier(cafe.site)
-    assert all(cafe.read(f"/orders/{sale.number}").get("refund") == "Refunded" for sale in online if sale.refunded)
+    assert all(cafe.read(f"/orders/{sale.order_id}").get("refund") == "Refunded" for sale in online if sale.refunded)
 
     cafe.set_time(26)
     barrier(cafe.site)
@@ -283,7 +283,7 @@ def test_a_whole_day_in_seoul(cafe, sandbox, request):
     barrier(cafe.site)
     staff.close_day(cafe.owner, cafe.drawer)
     expect(staff.figure(cafe.owner, "Difference")).to_have_text("No difference")
-    books_balance(cafe.site)
+    assert_invariants_hold(cafe.site)
     hostile = collections.Counter(row.get("note") == NOTE for _, row in all_rows(cafe.site, "orders"))
     assert hostile[False] == orders and hostile[True] > 0
     ledger = sandbox.ledger()

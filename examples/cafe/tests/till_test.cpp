@@ -26,10 +26,10 @@ struct test_till {
     INFO(to_string(decided));
     REQUIRE(decided.ok());
     for (const value& e : decided->events) {
-      if (const auto* closed = e.as<day_closed>()) past.take(closings.emplace_back(*closed));
-      if (const auto* opened = e.as<day_opened>()) past.take(*opened);
+      if (const auto* closed = e.as<day_closed>()) past.apply(closings.emplace_back(*closed));
+      if (const auto* opened = e.as<day_opened>()) past.apply(*opened);
       if (const auto* issued = e.as<receipt_issued>()) {
-        past.take(*issued);
+        past.apply(*issued);
         last = issued->issued;
       }
     }

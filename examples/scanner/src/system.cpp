@@ -42,7 +42,7 @@ system_declaration declare() {
       .on_create<place_order>()
       .on_rejected<reserve, decline_order>([](const reserve&, const rejection& why) { return compose<decline_order>(reason{why.detail}); });
 
-  s.whenever<order_placed>().tell<reserve>(number_as<order_id>);
+  s.whenever<order_placed>().tell<reserve>(id_as<order_id>);
   s.whenever<reserved>().tell<confirm_order>().at(&reserved::order_id);
 
   s.view<demand>("order", "demand", "demands").keyed_by(&demand::sku).projects<order_placed>();

@@ -76,7 +76,7 @@ def test_kills_lose_no_label_and_book_no_scan_twice(scanner):
     await_labels([scanner], scans)
     assert on_hand(scanner) == sum(scans)
     wait_until(lambda: scanner.get("/actuator/groups").json()[0]["lag"] == 0, "the last commit")
-    assert scanner.get("/actuator/health").json()["components"]["duties"]["details"]["subscriptions/labels"]["status"] == "UP"
+    assert scanner.get("/actuator/health").json()["components"]["backgroundJobs"]["details"]["subscriptions/labels"]["status"] == "UP"
     printed = len(scanner.labels())
     scanner.restart().book([2001])
     await_labels([scanner], [*scans, 2001])

@@ -27,7 +27,7 @@ void a_scan_is_booked_once_and_gets_a_label() {
   expect_equal(lines.count("s1: 5 on hand"), 2UL);
   expect_equal(lines.count("label: 5 of A"), 1UL);
   expect_equal(lines.count("s2 failed: Field 'qty' must be between 1 and 10000."), 1UL);
-  expect(lines.rbegin()->starts_with("s3 failed: The gateway does not take this message."), "a gateway rejects a command that it lacks");
+  expect(lines.rbegin()->starts_with("s3 failed: The gateway cannot handle this message."), "a gateway rejects a command that it lacks");
 }
 
 void an_order_for_an_unknown_product_is_declined() {

@@ -5,7 +5,7 @@
 namespace domain {
 
 result<outcome> decide(const invoice&, const issue_invoice& c, const given& g) {
-  const reference own{g.number(), c.key + "-" + std::to_string(c.start.yyyymmdd)};
+  const reference own{g.id, c.key + "-" + std::to_string(c.start.yyyymmdd)};
   return record_event<invoice_issued>(c, own).then_call<charge>(c, own);
 }
 
@@ -28,15 +28,17 @@ result<outcome> decide(const invoice& s, const note_charge&, const given&) {
 result<outcome> decide(const invoice& s, const note_decline&, const given&) {
   constexpr int retry_days[] = {1, 3, 7};
   if (s.status != invoice_status::charging) return nothing();
-  const declines so_far{s.declines + 1};
+  const declines decline_count{s.declines + 1};
   if (s.is_final || s.declines > std::ssize(retry_days))
-    return record_event<charge_declined>(so_far, status{invoice_status::uncollectible});
-  if (s.declines == std::ssize(retry_days)) return record_event<invoice_written_off>(s, so_far, status{invoice_status::uncollectible});
-  return record_event<charge_declined>(so_far, status{invoice_status::past_due})
+    return record_event<charge_declined>(decline_count, status{invoice_status::uncollectible});
+  if (s.declines == std::ssize(retry_days))
+    return record_event<invoice_written_off>(s, decline_count, status{invoice_status::uncollectible});
+  return record_event<charge_declined>(decline_count, status{invoice_status::past_due})
       .then_after("retry", std::chrono::days(retry_days[s.declines]), retry_charge{});
 }
 
-// The card may have been charged. The invoice asks the gateway until it knows, and is not charged again before that.
+// The charge got no answer, so the card may have been charged. The invoice queries the gateway until it learns the result, and does not
+// charge again before that.
 result<outcome> decide(const invoice&, const note_no_answer&, const given&) {
   return nothing().then_after(std::chrono::hours(1), inquire{});
 }

@@ -9,11 +9,13 @@ struct subscription_id {
   std::int64_t subscription_id = 0;
   static field_list fields() { return {field<&subscription_id::subscription_id>("subscriptionId")}; }
 };
-/// How the gateway names an invoice. If a restore issues it again, it may get another number, but it gets the same token.
+/// Identifies an invoice at the gateway. An invoice that is issued again after a restore may get another id, but gets the same token.
 struct reference {
-  std::int64_t number = 0;
+  std::int64_t invoice_id = 0;
   std::string token;
-  static field_list fields() { return {field<&reference::number>("invoice").mandatory(), field<&reference::token>("token").mandatory()}; }
+  static field_list fields() {
+    return {field<&reference::invoice_id>("invoice").mandatory(), field<&reference::token>("token").mandatory()};
+  }
 };
 struct declines {
   std::int64_t declines = 0;

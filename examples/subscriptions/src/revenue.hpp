@@ -1,4 +1,4 @@
-// The revenue of the periods that began in one month. The number of a row is that month: /revenues/202701.
+// The revenue of the periods that began in one month. The id of a row is that month: /revenues/202701.
 #pragma once
 
 #include <crema/declaration.hpp>

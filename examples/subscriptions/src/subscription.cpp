@@ -11,10 +11,10 @@ timestamp renewal_time(const billing_cycle& cycle, const terms& agreed) {
   return to_instant(add_months(cycle.first_day, cycle.months), std::chrono::hours(9), agreed.time_zone);
 }
 
-outcome begin_period(outcome so_far, const subscribed& s, const billing_cycle& cycle) {
+outcome begin_period(outcome decided, const subscribed& s, const billing_cycle& cycle) {
   const billing_cycle next{cycle.first_day, cycle.months + 1};
   const period billed{add_months(cycle.first_day, cycle.months), add_days(add_months(next.first_day, next.months), -1)};
-  return std::move(so_far).also<period_began>(s, billed, next).then_at("renewal", renewal_time(next, s), compose<renew>(next));
+  return std::move(decided).also<period_began>(s, billed, next).then_at("renewal", renewal_time(next, s), compose<renew>(next));
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ struct period {
   calendar_date start, end;
   static field_list fields() { return {field<&period::start>("periodStart"), field<&period::end>("periodEnd")}; }
 };
-/// Random, so it stays unique if a restore reuses the subscription's number.
+/// A random key, which stays unique even if a restore causes the subscription's id to be reused.
 struct billing_key {
   std::string key;
   static field_list fields() { return {field<&billing_key::key>("billingKey")}; }

@@ -38,11 +38,11 @@ system_declaration declare() {
       .finder("findByEmail", &invoice::email)
       .permits_own("customer", &invoice::email, {"read", "retry"});
 
-  s.whenever<period_began>().tell<issue_invoice>(number_as<subscription_id>);
+  s.whenever<period_began>().tell<issue_invoice>(id_as<subscription_id>);
   s.whenever<invoice_paid>().tell<note_payment>().at(&invoice_paid::subscription_id);
   s.whenever<invoice_written_off>().tell<pause_subscription>().at(&invoice_written_off::subscription_id);
   s.whenever<canceled>().tell_all<stop_retries>(
-      [](const canceled&, const event_meta& m) { return compose<stop_retries>(subscription_id{m.number()}); }, "findBySubscriptionId",
+      [](const canceled&, const event_meta& m) { return compose<stop_retries>(subscription_id{m.id}); }, "findBySubscriptionId",
       &stop_retries::subscription_id);
 
   auto api = s.external("gateway", "http://127.0.0.1:8090");
@@ -50,9 +50,9 @@ system_declaration declare() {
   api.call<inquiry>(gateway::make_inquiry, gateway::read_result).only_reads().if_unknown<note_no_answer>();
   api.webhook_secret("webhookSecret", "Signs the gateway's webhooks.").webhook("/webhooks/disputes", gateway::read_dispute);
 
-  s.book("invoices", "Each period has one invoice.")
+  s.invariant("invoices", "Each period has one invoice.")
       .left("periods", adds<period_began>)
-      .right("invoices", numbered_by(&invoice_issued::subscription_id), adds<invoice_issued>);
+      .right("invoices", matched_by(&invoice_issued::subscription_id), adds<invoice_issued>);
 
   s.view<revenue>("invoice", "revenue", "revenues").adds_up(&revenue::invoices, &revenue::net).projects<invoice_paid, invoice_disputed>();
 

@@ -8,7 +8,7 @@ import threading
 import pytest
 
 from cluster import Cluster, answered, back_up
-from crema import BINARY, SETTABLE_CLOCK, Node, barrier, books_balance, embedded, id_of, run, run_ok, set_clock
+from crema import BINARY, SETTABLE_CLOCK, Node, barrier, assert_invariants_hold, embedded, id_of, run, run_ok, set_clock
 from gateway import Gateway
 from layouts import in_layout
 
@@ -38,9 +38,9 @@ def points(node):
 
 def subscribe_eight(node, points_each=1):
     plan = create(node, "/plans", {"name": "Monthly", "price": {"amount": 1800, "currency": "EUR"}})
-    numbers = [create(node, "/subscriptions", {"email": f"{name}@example.com", "planId": plan}) for name in ["declined", *"abcdefg"]]
+    subscription_ids = [create(node, "/subscriptions", {"email": f"{name}@example.com", "planId": plan}) for name in ["declined", *"abcdefg"]]
     assert points(node) == [0] + [points_each] * 7
-    return numbers
+    return subscription_ids
 
 
 def check_upgrade(backup):
@@ -48,7 +48,7 @@ def check_upgrade(backup):
         return {path: path.read_bytes() for path in backup.rglob("*") if path.is_file() and "lock" not in path.name}
     before = files()
     done = run_ok("check-upgrade", backup, binary=NEW)
-    for line in ["/subscriptions is folded again, as version 2", "/subscriptions: 7 of 8 rows differ", "points: 1 -> 18", "/invoices: 0 of 8"]:
+    for line in ["/subscriptions is rebuilt from its events, as version 2", "/subscriptions: 7 of 8 rows differ", "points: 1 -> 18", "/invoices: 0 of 8"]:
         assert line in done.stdout
     assert files() == before
 
@@ -63,7 +63,7 @@ def test_each_period_gets_one_invoice_and_one_charge(tmp_path, settings, layout,
     set_clock(node.start(), datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=40))
     assert points(node) == [0, 18] + [36] * 6
     assert sum(result["paid"] for result in Gateway.results.values()) == 7 + 6
-    books_balance(node)
+    assert_invariants_hold(node)
 
 
 def test_an_upgrade_does_what_its_check_reports_and_can_be_rolled_back(tmp_path, settings):
@@ -112,7 +112,7 @@ def test_a_rolling_upgrade_leaves_one_rule_on_every_node(tmp_path, settings):
         for node in nodes:
             node.binary = OLD
         cluster.start()
-        numbers = subscribe_eight(nodes[0])
+        subscription_ids = subscribe_eight(nodes[0])
         back_up(nodes[0], tmp_path / "backup")
         check_upgrade(tmp_path / "backup")
         for node in nodes:
@@ -120,7 +120,7 @@ def test_a_rolling_upgrade_leaves_one_rule_on_every_node(tmp_path, settings):
             node.restart()
         for node in nodes:
             assert points(node) == [0] + [18] * 7
-            assert [answered(lambda: node.get(f"/subscriptions/{n}")).json()["points"] for n in numbers] == [0] + [18] * 7
+            assert [answered(lambda: node.get(f"/subscriptions/{n}")).json()["points"] for n in subscription_ids] == [0] + [18] * 7
             assert sum(r["net"]["amount"] for r in embedded(answered(lambda: node.get("/revenues")), "revenues")) == 7 * 1800
             for invoice in embedded(answered(lambda: node.get("/invoices")), "invoices"):
                 assert id_of(invoice["_links"]["subscription"]["href"]) % 2 == id_of(invoice["_links"]["self"]["href"]) % 2

@@ -1,4 +1,4 @@
-// The rules of an order. Each is a pure function of the state, the command and what is given.
+// The rules of an order. Each is a pure function of the state, the command and `given`, which has the time, the id and other inputs.
 #include "order.hpp"
 
 #include <set>
@@ -11,7 +11,7 @@ const money seat_price{15000, "KRW"};
 result<outcome> decide(const order&, const place_order& c, const given& g) {
   if (std::set(c.seats.begin(), c.seats.end()).size() < c.seats.size()) return rejection::invalid("seats", "Name each seat once.");
   if (g.replies.empty())
-    return ask_each(c.seats, [&](const std::string& name) { return ask<take_seat>(c, seat_name{name}, order_id{g.number()}); });
+    return ask_each(c.seats, [&](const std::string& name) { return ask<take_seat>(c, seat_name{name}, order_id{g.id}); });
   if (payments::has_provider(g) && !g.reply<payments::checkout_requested>())
     return payments::ask_for_payment(g, seat_price * std::ssize(c.seats), "Tickets", "seats");
   return record_event<order_placed>(c, status{order_status::placed}).then_after(hold_time, expire_order{});

@@ -1,4 +1,4 @@
-// What each show has sold. The number of a row is the number of the show.
+// What each show has sold. The id of a row is the id of the show.
 #pragma once
 
 #include <crema/declaration.hpp>

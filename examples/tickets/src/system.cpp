@@ -27,20 +27,20 @@ system_declaration declare() {
 
   const auto its_seats = [](const auto& e, const event_meta& m) {
     std::vector<release_seat> all;
-    for (const auto& name : e.seats) all.push_back(compose<release_seat>(e, seat_name{name}, order_id{m.number()}));
+    for (const auto& name : e.seats) all.push_back(compose<release_seat>(e, seat_name{name}, order_id{m.id}));
     return all;
   };
   s.whenever<order_expired>().tell_each<release_seat>(its_seats);
   s.whenever<order_canceled>().tell_each<release_seat>(its_seats);
 
   const auto seat_count = [](const auto& e) { return e.seats.size(); };
-  s.book("seats", "An order that is placed or paid has all of its seats.")
+  s.invariant("seats", "An order that is placed or paid has all of its seats.")
       .left("orders", adds<order_placed>(seat_count), subtracts<order_expired, order_canceled>(seat_count))
-      .right("seats", numbered_by(&order_id::order_id), adds<seat_taken>, subtracts<seat_released>);
+      .right("seats", matched_by(&order_id::order_id), adds<seat_taken>, subtracts<seat_released>);
 
   s.view<sales>("order", "sale", "sales").projects<order_paid>();
 
-  payments::declare(s, "/orders/{number}");
+  payments::declare(s, "/orders/{id}");
   s.whenever<payments::checkout_paid>().tell<confirm_order>();
   s.whenever<payments::checkout_closed>().tell<expire_order>();
   s.whenever<order_expired>().tell<payments::cancel_checkout>();

@@ -53,7 +53,7 @@ void no_seat_is_sold_twice(const system_data& end) {
 void simulate(simulation& layout) {
   layout.values("showId", {"1", "2", "3"})
       .values("seats", {R"(["A1"])", R"(["A1","A2"])", R"(["A3","A2"])", R"(["B1","B2","B3"])"})
-      .invariant("no seat is sold twice", no_seat_is_sold_twice)
+      .final_check("no seat is sold twice", no_seat_is_sold_twice)
       .run();
 }
 

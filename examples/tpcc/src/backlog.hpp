@@ -18,7 +18,7 @@ struct backlog : state<"backlog", district_id, oldest_o_id> {};
 struct open_backlog : command<"open_backlog", district_id, oldest_o_id> {};
 struct deliver_oldest : command<"deliver_oldest", district_id, carrier_id> {};
 
-/// 0: no order of the district was waiting.
+/// The o_id of the delivered order, or 0 if no order of the district was waiting.
 struct backlog_reply : named<"backlog_reply", o_id> {};
 
 result<outcome> decide(const backlog&, const open_backlog&, const given&);

@@ -1,4 +1,4 @@
-// The root of the transaction Delivery. Its aggregates are the result file that clause 2.7.2 asks for.
+// The coordinator of the transaction Delivery. Its aggregates are the result file that clause 2.7.2 asks for.
 #pragma once
 
 #include "fields.hpp"

@@ -21,7 +21,7 @@ struct d_id {
   std::int64_t d_id = 0;
   static field_list fields() { return {field<&d_id::d_id>("d_id").mandatory().at_least(1).at_most(10)}; }
 };
-/// 0 in a payment of a customer who is chosen by name.
+/// The customer's id. It is 0 in a payment that selects the customer by last name.
 struct c_id {
   std::int64_t c_id = 0;
   static field_list fields() { return {field<&c_id::c_id>("c_id").at_least(0)}; }
@@ -38,12 +38,12 @@ using district_id = facts<w_id, d_id>;
 using customer_id = facts<district_id, c_id>;
 using order_id = facts<district_id, o_id>;
 
-/// The number of an order's aggregate. It differs from the o_id, which is unique only within a district.
+/// The id of an order's aggregate. It differs from the o_id, which is unique only within a district.
 struct order_no {
   std::int64_t order_no = 0;
   static field_list fields() { return {field<&order_no::order_no>("order_no")}; }
 };
-/// The number of a payment's aggregate.
+/// The id of a payment's aggregate.
 struct payment_no {
   std::int64_t payment_no = 0;
   static field_list fields() { return {field<&payment_no::payment_no>("payment_no")}; }

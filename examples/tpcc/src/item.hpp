@@ -1,4 +1,4 @@
-// ITEM. It is reference data, so a rule in any shard reads it without an ask. The number of its aggregate is its i_id.
+// ITEM. It is reference data, so a rule in any shard reads it without an ask. The id of its aggregate is its i_id.
 #pragma once
 
 #include "fields.hpp"
@@ -32,7 +32,7 @@ inline result<outcome> decide(const item&, const import_item& c, const given& g)
 
 inline rejection unknown_item() { return rejection::invalid("wanted", "Item number is not valid."); }
 
-/// An order line is of a brand if the data of its item and of its stock both say so.
+/// An order line counts as a brand item if the data of both its item and its stock contain "ORIGINAL".
 inline bool is_original(const std::string& data) { return data.find("ORIGINAL") != std::string::npos; }
 
 }  // namespace domain

@@ -1,5 +1,5 @@
-// NEW-ORDER: an order that waits for its delivery, found by its w_id, d_id and o_id. It is archived after the delivery, and still leads
-// from that key to the order's aggregate.
+// NEW-ORDER: an order that waits for its delivery, found by its w_id, d_id and o_id. The aggregate is archived after the delivery, but
+// still maps that key to the id of the order's aggregate.
 #pragma once
 
 #include "fields.hpp"
@@ -19,7 +19,7 @@ struct queue_order : command<"queue_order", order_id, order_no> {};
 struct find_order : command<"find_order", order_id> {};
 struct dequeue_order : command<"dequeue_order", order_id> {};
 
-/// 0: there is no such order.
+/// The id of the order's aggregate, or 0 if there is no such order.
 struct order_address : named<"order_address", order_no> {};
 
 result<outcome> decide(const new_order&, const queue_order&, const given&);

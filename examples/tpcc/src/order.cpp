@@ -1,4 +1,5 @@
-// New-Order (clause 2.4), and the other rules of an order. A rule runs again after each round of asks, and finds its place by the replies.
+// New-Order (clause 2.4), and the other rules of an order. A rule runs again after each round of asks, and tells from the replies that it
+// already has which round comes next.
 #include "order.hpp"
 
 #include <algorithm>
@@ -22,7 +23,7 @@ total sum_of(const lines& all) {
   return sum;
 }
 
-// The last round of New-Order: all partners have replied.
+// The last round of New-Order: all participants have replied.
 result<outcome> record_order(const place_order& c, o_id number, const given& g) {
   const auto stocks = g.replies_of<stock_reply>();
   lines stored;
@@ -46,13 +47,13 @@ result<outcome> record_order(const place_order& c, o_id number, const given& g) 
 }  // namespace
 
 result<outcome> decide(const order&, const place_order& c, const given& g) {
-  const order_no self{g.number()};
+  const order_no self{g.id};
   const auto take = [&](const wanted_line& l) {
     return ask<take_stock>(c, l, w_id{l.supply_w_id}, is_remote{l.supply_w_id != c.w_id}, self);
   };
   if (g.replies.empty()) return ask_all(ask<read_warehouse>(c), ask<read_customer>(c), ask_each(c.wanted, take));
 
-  // All orders of a district meet there, so it is asked late, and locked for the shortest time.
+  // All orders of a district contend for the district's lock, so the district is asked late, and stays locked for the shortest time.
   const auto* const its_district = g.reply<district_reply>();
   if (its_district == nullptr) return ask<take_number>(c, self);
 
@@ -62,7 +63,7 @@ result<outcome> decide(const order&, const place_order& c, const given& g) {
 }
 
 result<outcome> decide(const order&, const import_order& c, const given& g) {
-  if (!c.carrier_id && g.replies.empty()) return ask<queue_order>(c, order_no{g.number()});
+  if (!c.carrier_id && g.replies.empty()) return ask<queue_order>(c, order_no{g.id});
   return record_event<order_imported>(c, summary_of(c.lines, c, g), delivery_d{c.carrier_id ? std::optional(g.now) : std::nullopt});
 }
 

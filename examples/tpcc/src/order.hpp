@@ -1,4 +1,4 @@
-// ORDER with its ORDER-LINEs, and the root of the transaction New-Order. It is found by the number of its aggregate, because its o_id is
+// ORDER with its ORDER-LINEs, and the coordinator of the transaction New-Order. It is found by the id of its aggregate, because its o_id is
 // not known when the transaction begins.
 #pragma once
 

@@ -17,7 +17,7 @@ result<outcome> decide(const payment&, const make_payment& c, const given& g) {
   if (its_customer == nullptr) {
     note text;
     for (const auto n : {who.c_id, c.c_d_id, c.c_w_id, c.d_id, c.w_id, c.amount}) text.note += std::to_string(n) + ' ';
-    const payment_no self{g.number()};
+    const payment_no self{g.id};
     return ask_all(ask<pay_customer>(c, home, who, text), ask<pay_district>(c, self), ask<pay_warehouse>(c, self));
   }
 

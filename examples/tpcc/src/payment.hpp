@@ -1,4 +1,4 @@
-// HISTORY, and the root of the transaction Payment.
+// HISTORY, and the coordinator of the transaction Payment.
 #pragma once
 
 #include "customer.hpp"

@@ -1,4 +1,4 @@
-// The root of the transaction Stock-Level. It only reads, so it has no event, and its collection stays empty.
+// The coordinator of the transaction Stock-Level. It only reads, so it has no event, and its collection stays empty.
 #pragma once
 
 #include "fields.hpp"

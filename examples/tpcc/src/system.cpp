@@ -1,4 +1,4 @@
-// The declaration: the contexts, whom they ask, and the books. Everything but the items lives in the shard of its warehouse.
+// The declaration: the contexts, their asks, and the invariants. Every aggregate except the items is stored in the shard of its warehouse.
 #include "system.hpp"
 
 #include <crema/system_builder.hpp>
@@ -29,10 +29,10 @@ constexpr auto stock_key = [](const auto& c) { return warehouse_key(c) + '-' + s
 // Declares commands that find their aggregate by its key, in the shard of its warehouse.
 template <record... Command, class Context, class Key>
 Context& keyed(Context&& context, Key key) {
-  return context.template handles<Command...>().template keyed_by<Command...>(key).template lives_with<Command...>(home);
+  return context.template handles<Command...>().template keyed_by<Command...>(key).template colocated_with<Command...>(home);
 }
 
-void declare_partners(system_builder& s) {
+void declare_participants(system_builder& s) {
   keyed<import_warehouse, read_warehouse, pay_warehouse>(s.context<warehouse>("warehouse", "warehouse", "warehouses"), warehouse_key)
       .records<warehouse_imported, warehouse_paid>()
       .overlaps<pay_warehouse>()
@@ -72,13 +72,13 @@ void declare_partners(system_builder& s) {
       .asks<dequeue_order, deliver_order, bill_customer>();
 }
 
-// Order-Status has no root. It is two queries: of a customer, and of the index of the orders.
-void declare_roots(system_builder& s) {
+// Order-Status has no coordinator. It is two queries: of a customer, and of the index of the orders.
+void declare_coordinators(system_builder& s) {
   s.context<order>("order", "order", "orders")
       .handles<place_order, import_order, read_order, deliver_order>()
       .records<order_placed, order_imported, order_delivered>()
       .asks<read_warehouse, read_customer, take_stock, take_number, queue_order>()
-      .lives_with<place_order, import_order>(home)
+      .colocated_with<place_order, import_order>(home)
       .on_create<place_order>()
       .for_import_only<import_order>()
       .index(&order::w_id, &order::d_id, &order::c_id, &order::o_id);
@@ -87,7 +87,7 @@ void declare_roots(system_builder& s) {
       .handles<make_payment, import_payment>()
       .records<payment_made, payment_imported>()
       .asks<pick_namesake, pay_customer, pay_district, pay_warehouse>()
-      .lives_with<make_payment, import_payment>(home)
+      .colocated_with<make_payment, import_payment>(home)
       .on_create<make_payment>()
       .for_import_only<import_payment>()
       .sum_all("sumByWarehouse", home);
@@ -96,31 +96,33 @@ void declare_roots(system_builder& s) {
       .handles<deliver>()
       .records<delivery_made>()
       .asks<deliver_oldest>()
-      .lives_with<deliver>(home)
+      .colocated_with<deliver>(home)
       .on_create<deliver>();
 
   s.context<stock_check>("stockcheck", "stockCheck", "stockChecks")
       .handles<check_stock>()
       .asks<read_district, find_order, read_order, read_stock>()
-      .lives_with<check_stock>(home)
+      .colocated_with<check_stock>(home)
       .on_create<check_stock>();
 }
 
-// A book compares two sums under the number of one aggregate. These books check the steps that keep the consistency conditions 1, 2 and 4
-// of clause 3.3.2 true.
-void declare_books(system_builder& s) {
-  const auto by_payment = numbered_by(&payment_no::payment_no);
-  const auto by_order = numbered_by(&order_no::order_no);
-  s.book("warehouses", "Each payment is in its warehouse's total.")
+// An invariant compares two sums under the id of one aggregate. These invariants check the steps that keep the consistency conditions 1, 2
+// and 4 of clause 3.3.2 true.
+void declare_invariants(system_builder& s) {
+  const auto by_payment = matched_by(&payment_no::payment_no);
+  const auto by_order = matched_by(&order_no::order_no);
+  s.invariant("warehouses", "Each payment is in its warehouse's total.")
       .sums(&amount::amount)
       .left("payments", adds<payment_made>)
       .right("warehouses", by_payment, adds<warehouse_paid>);
-  s.book("districts", "Each payment is in its district's total.")
+  s.invariant("districts", "Each payment is in its district's total.")
       .sums(&amount::amount)
       .left("payments", adds<payment_made>)
       .right("districts", by_payment, adds<district_paid>);
-  s.book("numbers", "Each order has taken one number.").left("orders", adds<order_placed>).right("numbers", by_order, adds<number_taken>);
-  s.book("lines", "Each line has taken its stock.")
+  s.invariant("numbers", "Each order has taken one number.")
+      .left("orders", adds<order_placed>)
+      .right("numbers", by_order, adds<number_taken>);
+  s.invariant("lines", "Each line has taken its stock.")
       .left("lines", adds<order_placed>(&o_summary::ol_cnt))
       .right("stocks", by_order, adds<stock_taken>);
 }
@@ -129,9 +131,9 @@ void declare_books(system_builder& s) {
 
 system_declaration declare() {
   system_builder s("tpcc");
-  declare_partners(s);
-  declare_roots(s);
-  declare_books(s);
+  declare_participants(s);
+  declare_coordinators(s);
+  declare_invariants(s);
   return std::move(s).build();
 }
 

@@ -25,12 +25,12 @@ void conditions_hold(const system_data& end) {
   for (const auto& [id, d] : end.rows<district>()) {
     paid[d.w_id] += d.ytd;
     std::set<std::int64_t> orders, waiting;
-    for (const auto& [number, o] : end.rows<order>()) {
+    for (const auto& [row_id, o] : end.rows<order>()) {
       if (o.w_id != d.w_id || o.d_id != d.d_id) continue;
       expect(orders.insert(o.o_id).second, "an o_id is used once");
       expect(o.ol_cnt == std::ssize(o.lines), "condition 4");
     }
-    for (const auto& [number, o] : end.rows<new_order>())
+    for (const auto& [row_id, o] : end.rows<new_order>())
       if (o.w_id == d.w_id && o.d_id == d.d_id) waiting.insert(o.o_id);
     expect(d.next_o_id - 1 == (orders.empty() ? 0 : *orders.rbegin()), "condition 2, for orders");
     expect(waiting.empty() || *waiting.rbegin() == d.next_o_id - 1, "condition 2, for new orders");
@@ -99,7 +99,7 @@ void simulate(simulation& layout) {
                                              R"([{"i_id":1,"supply_w_id":1,"quantity":5},{"i_id":2,"supply_w_id":1,"quantity":6}])",
                                              R"([{"i_id":1,"supply_w_id":2,"quantity":5},{"i_id":1,"supply_w_id":2,"quantity":6}])",
                                              R"([{"i_id":2,"supply_w_id":2,"quantity":7},{"i_id":3,"supply_w_id":2,"quantity":1}])"})
-                          .invariant("the conditions 1 to 4", conditions_hold)
+                          .final_check("the conditions 1 to 4", conditions_hold)
                           .run();
   expect(report.events_never_recorded.empty(), "the runs reach every rule");
 }

@@ -1,5 +1,5 @@
-// How the test kit reports a failure: it throws. Catch2, GoogleTest and doctest print the message of an exception that leaves a test, so
-// the kit needs no adapter. run_tests() is for a program that has no framework.
+// The assertions of the test kit. A failed assertion throws an exception. Catch2, GoogleTest and doctest all print the message of an
+// exception that escapes from a test, so the kit needs no adapter for them. A program without a test framework can use run_tests().
 #pragma once
 
 #include <concepts>
@@ -14,41 +14,42 @@
 
 namespace crema::testing {
 
-/// The line of the test that called the kit. Leave such a parameter out. (Clang 14 has no std::source_location.)
+/// The file and line from which a test called the kit, for failure messages. Omit parameters of this type: the default argument records the
+/// caller. (It replaces std::source_location, which Clang 14 lacks.)
 struct call_site {
   explicit call_site(const char* in_file = __builtin_FILE(), int at_line = __builtin_LINE()) noexcept : file(in_file), line(at_line) {}
   const char* file;
   int line;
 };
 
-/// An expectation does not hold. what() says what was expected and what happened.
+/// The exception that a failed assertion throws. what() says what was expected, and what happened instead.
 class failure : public std::runtime_error {
  public:
   explicit failure(const std::string& message) : std::runtime_error(message) {}
-  /// The message begins with "file:line: ".
+  /// Prefixes the message with "file:line: ".
   failure(const std::string& message, call_site where);
 };
 
-/// A command, event, state or row of any type, as an argument.
+/// A parameter type that accepts a command, event, state or row of any type.
 struct any_record : value {
   template <record T>
   any_record(T object) : value(value::of(std::move(object))) {}  // NOLINT(google-explicit-constructor)
   any_record(value erased) : value(std::move(erased)) {}         // NOLINT(google-explicit-constructor)
 };
 
-/// `Ordered {"qty":2,"status":"Ordered"}`: the type's name and every field, also the hidden ones.
+/// Formats a record as its type name and all its fields, including hidden fields: `Ordered {"qty":2,"status":"Ordered"}`.
 std::string to_string(const any_record& object);
-/// `conflict: This order has been placed already.`
+/// Formats a rejection as its kind and its message: `conflict: This order has been placed already.`
 std::string to_string(const rejection& why);
 
-/// Whether both have the same type and the same value in every field.
+/// Whether the two records have the same type, and the same value in every field.
 bool same(const any_record& a, const any_record& b);
 
-/// Throws a failure with this message unless `holds`.
+/// Throws a `failure` with this message if `holds` is false.
 void expect(bool holds, std::string_view message, call_site where = call_site());
-/// Throws a failure that names each field that differs.
+/// If the records differ, throws a `failure` that names each differing field.
 void expect_equal(const any_record& actual, const any_record& expected, call_site where = call_site());
-/// Throws a failure with both numbers.
+/// If the values differ, throws a `failure` that shows both values.
 void expect_equal(std::int64_t actual, std::int64_t expected, call_site where = call_site());
 void expect_equal(std::string_view actual, std::string_view expected, call_site where = call_site());
 
@@ -56,7 +57,7 @@ namespace detail {
 const void* data_as(const value& v, const record_type& expected, call_site where);
 }
 
-/// The record that `v` holds. Throws a failure if it is empty or of another type.
+/// Returns the record in `v`. Throws a `failure` if `v` is empty, or contains a record of another type.
 template <record T>
 T as(const value& v, call_site where = call_site()) {
   return *static_cast<const T*>(detail::data_as(v, type_of<T>(), where));
@@ -67,8 +68,8 @@ struct test_case {
   void (*run)();
 };
 
-/// Runs the tests whose names contain argv[1], or all of them, and prints one line for each. Returns the exit code for main(): 0 if at
-/// least one test ran and none threw.
+/// Runs the tests whose names contain argv[1], or all tests if there is no argument, and prints one line for each test. Returns the exit
+/// code for main(), which is 0 if at least one test ran and no test threw.
 ///
 ///   int main(int argc, char** argv) {
 ///     return run_tests(argc, argv, {{"a paid order cannot be paid again", [] { … }}});

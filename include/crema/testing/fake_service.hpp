@@ -1,5 +1,6 @@
-// An external service in a simulation. Implement only its normal behavior: a state, and a function from request to response. The simulation
-// adds the faults. It loses and delays requests, responses and webhooks, and stops the service for days.
+// The base class of a fake external service in a simulation. Implement only the normal behavior of the service: its state, and a function
+// from request to response. The simulation adds the faults: it loses and delays requests, responses and webhooks, and makes the service
+// unavailable for days.
 //
 //   struct fake_carrier : fake_service {
 //     explicit fake_carrier(service_environment&) { keys = idempotency_keys{24h}; }
@@ -22,33 +23,39 @@ namespace crema::testing {
 
 class fake_service {
  public:
-  /// How the service recognizes a repeated request. The simulation does that for it: handle() sees a key once, and its response is
-  /// replayed.
+  /// Describes how the service deduplicates requests by their idempotency key. The simulation implements the deduplication: handle()
+  /// receives only the first request with a key, and repeated requests get the stored response.
   struct idempotency_keys {
-    /// From the first request with a key. A request that comes later is carried out again, and fails the simulation.
+    /// How long the service remembers a key, counted from the first request with that key. A request that is repeated after this time is
+    /// executed again, which fails the simulation.
     std::chrono::milliseconds lifetime{};
     std::string header = "Idempotency-Key";
-    /// The response to a repetition while the first request is still running.
+    /// The response to a repeated request while the first request is still being executed.
     http_response while_running{409};
-    /// Sometimes this is stored as the key's response. The request may be executed anyway, up to two minutes later.
+    /// The simulation sometimes stores this error as the response for an idempotency key. As with a real service, the error does not prove
+    /// that nothing happened: the request may still be executed, up to two minutes later.
     http_response internal_error{500};
   };
 
   virtual ~fake_service() = default;
 
-  /// Carries out a request, which has the headers of authorized_by(). An exception fails the simulation.
+  /// Executes a request and returns the response. The request includes the headers of service_builder::authorized_by(). An exception fails
+  /// the simulation.
   virtual http_response handle(const http_request& request) = 0;
-  /// Called at the start of each quiet day. Use it for daily manual tasks.
+  /// Called at the start of each simulated day without faults (see `quiet_days`). Use it to simulate tasks that a person would do daily.
   virtual void begin_quiet_day() {}
-  /// Called at the end of each quiet day, when the system is idle. It may throw, as check() does.
+  /// Called at the end of each simulated day without faults, when the system is idle. It may throw to fail the simulation.
   virtual void end_quiet_day(const system_data& /*now*/) const {}
-  /// Compares the service's state with the system's at the end of a run, and throws if they disagree, for example by expect().
+  /// Called at the end of a run. Compare the state of the service with the system's data here, and throw if they disagree, for example with
+  /// expect().
   virtual void check(const system_data& /*end*/) const {}
 
-  // The constructor sets these.
-  service_secrets secrets;               ///< passed to the nodes: each secret that the service declares
-  std::optional<idempotency_keys> keys;  ///< nullopt: requests are not deduplicated
-  int quiet_days = 0;                    ///< fault-free days before check(), so that a schedule can repair losses
+  // The constructor of the derived class sets the following members.
+  service_secrets secrets;               ///< a value for each secret that the service declares; the nodes receive these values
+  std::optional<idempotency_keys> keys;  ///< if nullopt, the service does not deduplicate requests
+  /// The number of days without faults that pass before check() is called. They give the system's schedules time to repair the effects of
+  /// lost messages.
+  int quiet_days = 0;
 };
 
 }  // namespace crema::testing

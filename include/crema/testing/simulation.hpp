@@ -1,12 +1,14 @@
-// Runs a system under random commands, schedules and faults, in virtual time. The commands are generated from the declaration.
+// Deterministic simulation: runs a system in virtual time with random commands, random scheduling and injected faults. The commands are
+// generated from the system's declaration.
 //
-//   simulation(tickets).invariant("no seat is sold twice", [](const system_data& end) { … }).run();
+//   simulation(tickets).final_check("no seat is sold twice", [](const system_data& end) { … }).run();
 //   simulation(tickets).nodes(3).seeds(10).run();
 //   simulation(tickets).microservices().run();
 //
-// One seed is one run: eight clients send HTTP requests while actors are killed, disks fail, clocks jump and peer connections are cut. Then
-// the faults end, all timers fire, and the run is checked: the runtime's guarantees, the system's books, and the invariants.
-// docs/testing.md lists the checks. The same seed gives the same run. Only one simulation can run in a process at a time.
+// Each seed gives one run, and the same seed always gives the same run. In a run, eight clients send HTTP requests while actors are killed,
+// disks fail, clocks jump and connections between nodes are cut. Then the faults end, and all timers fire. Finally, the simulation checks
+// the runtime's guarantees, the system's invariants and your final checks; docs/testing.md has the list. Only one simulation can run in a
+// process at a time.
 //
 // Two environment variables take precedence over the code: CREMA_SEEDS=1-5000 chooses the seeds, and CREMA_REPLAY repeats one run.
 // With CREMA_LOG=1, a repeated run also prints the warnings and errors of its nodes.
@@ -29,31 +31,34 @@
 
 namespace crema::testing {
 
-/// The outcomes of the requests for one command, over all seeds. The others got no answer, or an error that a fault caused.
+/// The outcomes of the requests with one type of command, over all seeds. Requests that are neither accepted nor rejected got no response,
+/// or got an error that an injected fault caused.
 struct command_count {
   std::uint64_t sent = 0, accepted = 0, rejected = 0;
-  std::string most_common_rejection;  ///< the most frequent one; "not found" or "stale" only if there was no other
+  std::string most_common_rejection;  ///< the most frequent rejection; "not found" and "stale" count only if there was no other
 };
 
 struct simulation_report {
   std::uint64_t runs = 0, faults = 0;
   std::size_t nodes = 1;
   bool is_split = false;                             ///< see simulation::microservices()
-  std::map<shard_id, std::uint64_t> runs_by_shards;  ///< by the number of shards
-  /// By "asker -> partner": the asks that went to another shard. A placement that keeps both together would save each two commits.
+  std::map<shard_id, std::uint64_t> runs_by_shards;  ///< the number of runs, by the number of shards that they had
+  /// The number of asks that went to another shard, by "asking context -> participant". Storing both aggregates in one shard (see
+  /// context_builder::colocated_with) would save two commits for each of these asks.
   std::map<std::string, std::uint64_t> cross_shard_asks;
-  /// By "context: command": the asks that waited for a pending step of another chain. If the command declared `overlaps`, they would not.
+  /// The number of asks that had to wait for an uncommitted step (intent) of another transaction, by "context: command". They would not
+  /// wait if the command were declared with context_builder::overlaps.
   std::map<std::string, std::uint64_t> conflicts;
-  std::map<std::string, command_count> commands;   ///< by the command's name; each that has an HTTP verb or an action
-  std::vector<std::string> events_never_recorded;  ///< rules that no run has reached
-  std::map<std::string, std::uint64_t> cases;      ///< counts of the cases that external services saw: "response lost", "paid late"
+  std::map<std::string, command_count> commands;   ///< by command name, for each command that has an HTTP operation
+  std::vector<std::string> events_never_recorded;  ///< the event types that no run recorded, so their rules are untested
+  std::map<std::string, std::uint64_t> cases;      ///< how often external services saw each scenario, such as "response lost"
   std::vector<std::string> violations;             ///< one sentence for each check that failed; empty if the simulation passed
-  std::uint64_t seed = 0;                          ///< the seed that failed; 0 if none did
-  std::string replay;                              ///< its smallest run that still fails, for replay() or CREMA_REPLAY
-  std::vector<std::string> limits;                 ///< the limits and settings that the seed chose, where they are not the defaults
-  std::vector<std::string> requests;               ///< the commands of that run, each with its answer
-  std::vector<std::string> events;                 ///< that run's events
-  std::vector<std::string> services;               ///< that run's traffic with external services
+  std::uint64_t seed = 0;                          ///< the seed that failed, or 0 if all seeds passed
+  std::string replay;                              ///< the smallest run of that seed that still fails; pass it to replay() or CREMA_REPLAY
+  std::vector<std::string> limits;                 ///< the limits and settings that the failed seed changed from their defaults
+  std::vector<std::string> requests;               ///< the commands of the failed run, each with its response
+  std::vector<std::string> events;                 ///< the events of the failed run
+  std::vector<std::string> services;               ///< the traffic of the failed run with external services
 
   bool passed() const noexcept { return violations.empty(); }
 };
@@ -67,50 +72,57 @@ class simulation {
   explicit simulation(std::function<system_declaration()> declare);
   ~simulation();
 
-  /// Runs the seeds 1 to `count`; 50 by default.
+  /// Runs the seeds from 1 to `count`. The default is 50.
   simulation& seeds(std::uint64_t count);
-  /// 1 (the default), 3 or 5. Every second seed has three shards, and the others one. Each node has a replica of each.
+  /// Sets the number of nodes: 1 (the default), 3 or 5. Every second seed uses three shards, and the other seeds use one shard. Each node
+  /// has a replica of every shard.
   simulation& nodes(std::size_t count);
-  /// Each seed splits the system into random microservices. Before its run with faults, it sends the same commands to that split and to one
-  /// process, with the same times and outages. Their responses, events and rows must agree, but for the numbers.
+  /// Tests the system split into microservices, with a random split for each seed. Each seed first sends the same commands, with the same
+  /// timing and outages, to the split system and to an unsplit system. Their responses, events and rows must be equal, except for ids. The
+  /// normal run with faults follows.
   simulation& microservices();
-  /// Runs only the run that a failure has printed. It is the same run as long as the declaration and Crema's version are the same.
+  /// Repeats only the run whose description a failed simulation has printed. The run is identical as long as the declaration and the
+  /// version of Crema have not changed.
   simulation& replay(std::string run);
 
-  /// Each run first imports this file of JSON lines, as `crema import` does. The nodes crash meanwhile, and each line must take effect
-  /// exactly once. Then the clients begin, and know the imported aggregates. Keep the file small, because every run imports it.
+  /// Makes each run begin by importing this file of JSON lines, as `crema import` does. The nodes crash during the import, and the
+  /// simulation checks that each line takes effect exactly once. The clients start afterwards, and also send commands to the imported
+  /// aggregates. Keep the file small, because every run imports it.
   simulation& starts_from(const std::string& file);
 
-  /// Each seed takes one of these values for one of the system's own settings. Other settings have their defaults.
+  /// Makes each seed choose one of these values for a setting that the system declares. The other settings keep their defaults.
   simulation& setting(std::string name, std::initializer_list<setting_value> one_of);
-  /// The currency of the money in generated commands. By default, each field's example decides.
+  /// Sets the currency of money in generated commands. By default, each field uses the currency of its example.
   simulation& currency(std::string code);
-  /// Every field with this name takes one of these JSON values, in place of generated ones: values("coupon", {R"("SPRING")", "null"}).
+  /// Makes every field with this name use one of these JSON values instead of generated values: values("coupon", {R"("SPRING")", "null"}).
   simulation& values(std::string field_name, std::initializer_list<std::string_view> json_values);
-  /// After the faults, virtual time passes until no timer is left, or for this long: 400 days by default. Shorten it for a system whose
-  /// timers set further timers without end.
+  /// Limits the virtual time that passes after the faults, while the remaining timers fire. The default is 400 days. Shorten it for a
+  /// system whose timers keep setting new timers.
   simulation& runs_timers_for(std::chrono::milliseconds limit);
 
-  /// Simulates an external service that the system declares. Each run in which the settings use the service makes a new fake.
+  /// Simulates an external service that the system declares. `make` creates a new fake for each run whose settings use the service.
   simulation& service(std::string name, std::function<std::unique_ptr<fake_service>(service_environment&)> make);
   template <class Fake>
   simulation& service(std::string name) {
     return service(std::move(name), [](service_environment& world) { return std::make_unique<Fake>(world); });
   }
-  /// Simulates the services of a module, such as payments::fake_providers(). service(), setting() and currency() take precedence.
+  /// Simulates the external services of a module, such as payments::fake_providers(). Calls of service(), setting() and currency() override
+  /// what the module provides.
   simulation& services(fake_services of_module);
 
-  /// Checked at the end of each run. `check` throws if the invariant does not hold, for example by expect().
-  simulation& invariant(std::string name, std::function<void(const system_data&)> check);
-  /// The simulation fails if a command was accepted in none of its runs, as its rule is then untested. This exempts a command.
+  /// Adds a check that runs at the end of each run. `check` reports a violation by throwing, for example with expect().
+  simulation& final_check(std::string name, std::function<void(const system_data&)> check);
+  /// Exempts a command from the coverage check. By default, the simulation fails if a command was not accepted in any run, because its rule
+  /// is then untested.
   template <record Command>
   simulation& may_never_accept() {
     return may_never_accept(type_of<Command>());
   }
 
-  /// Prints the report to standard output if the simulation passes. Otherwise throws a failure whose message is the report.
+  /// Runs the simulation. If it passes, prints the report to standard output. Otherwise throws a `failure` whose message is the report.
   simulation_report run(call_site where = call_site()) const;
-  /// Prints nothing, and throws only for a mistake in the calls above, such as an unknown setting or field.
+  /// Like run(), but prints nothing, and returns the report even if the simulation fails. Throws only if the simulation is configured
+  /// incorrectly, for example with an unknown setting or field.
   simulation_report try_run() const;
 
  private:

@@ -1,7 +1,7 @@
-// Read access to a running system's stored data, from a test_node or in an invariant of a simulation.
+// Read access to a running system's stored data, from a test_node or in a final check of a simulation.
 //
-// A collection is found by the type of its rows. If two collections have the same type, name one, as in rows<total>("dailyTotals").
-// An unknown type, collection or finder throws a `failure` that lists the known ones.
+// The functions find a collection by the type of its rows. If two collections have the same row type, also pass the collection's name, as
+// in rows<total>("dailyTotals"). An unknown type, collection or finder throws a `failure` that lists the valid choices.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ namespace crema::testing {
 
 class virtual_node;
 
-/// An event, and the number of the aggregate that recorded it.
+/// An event, and the id of the aggregate that recorded it.
 template <class Event>
 struct recorded_event {
   std::uint64_t id = 0;
@@ -37,24 +37,24 @@ class system_data {
  public:
   virtual ~system_data() = default;
 
-  /// All aggregates with this state that are not archived, or all rows of the view with this row, by number.
+  /// Returns all rows of a collection, by id. If Row is the state of a context, these are the aggregates that are not archived.
   template <record Row>
   std::map<std::uint64_t, Row> rows(std::string_view collection = {}, call_site where = call_site()) const {
     return typed<Row>(list(type_of<Row>(), collection, where));
   }
-  /// One of them. Throws a failure if there is none with this number.
+  /// Returns the aggregate or the view's row with this id. Throws a `failure` if there is none.
   template <record Row>
   Row row(std::uint64_t id, std::string_view collection = {}, call_site where = call_site()) const {
     return as<Row>(get(type_of<Row>(), collection, id, where));
   }
-  /// The result of a finder or a sum, by number: find<order>("findByStatus", {"Paid"}).
+  /// Returns the rows that a declared search (finder) or sum gives, by id: find<order>("findByStatus", {"Paid"}).
   template <record Row>
   std::map<std::uint64_t, Row> find(std::string_view finder, std::initializer_list<finder_argument> arguments,
                                     std::string_view collection = {}, call_site where = call_site()) const {
     return typed<Row>(search(type_of<Row>(), collection, finder, arguments, where));
   }
 
-  /// The event feed, oldest first.
+  /// Returns all events in the event feed, oldest first. events<Event>() returns only the events of one type.
   std::vector<recorded_event<value>> events() const;
   template <record Event>
   std::vector<recorded_event<Event>> events() const {
@@ -63,9 +63,10 @@ class system_data {
       if (const auto* one = e.event.template as<Event>()) found.push_back({e.id, e.at, *one});
     return found;
   }
-  /// The notifications that were delivered, oldest first. Redeliveries after a crash are omitted.
+  /// Returns the notifications (messages to people) that were delivered, oldest first. A notification that was delivered again after a
+  /// crash is listed once.
   std::vector<notification> notifications() const;
-  /// One sentence for each dead letter, with the command and the reason.
+  /// Returns one sentence for each dead letter, with its command and the reason for the failure.
   std::vector<std::string> dead_letters() const;
 
  protected:
@@ -79,9 +80,9 @@ class system_data {
                                     std::initializer_list<finder_argument> arguments, call_site where) const;
   template <record Row>
   static std::map<std::uint64_t, Row> typed(const std::vector<reference_row>& all) {
-    std::map<std::uint64_t, Row> by_number;
-    for (const auto& one : all) by_number.emplace(one.id, *one.state.template as<Row>());
-    return by_number;
+    std::map<std::uint64_t, Row> by_id;
+    for (const auto& one : all) by_id.emplace(one.id, *one.state.template as<Row>());
+    return by_id;
   }
 };
 

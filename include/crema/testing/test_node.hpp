@@ -1,12 +1,13 @@
-// A whole node in the test's own thread: the real actors, journal, views and HTTP routes, with a store in memory and a virtual clock.
+// A complete node that runs in the test's own thread. It uses the real actors, journal, views and HTTP routes, with an in-memory store and
+// a virtual clock.
 //
 //   test_node node(tickets());
 //   const auto id = node.create(place);
 //   node.advance(10min);
 //   expect(node.row<order>(id).status == order_status::expired, "the hold ends after ten minutes");
 //
-// Each call returns when the node has nothing left to do at the present virtual time: policies have run, and views are up to date. Time
-// passes only in advance(), and while a command waits for a time-out. Tests are deterministic.
+// Each call returns when the node has no more work at the current virtual time, so policies have run and views are up to date. Virtual time
+// passes only in advance(), and while a command waits for a timeout. Tests are therefore deterministic.
 #pragma once
 
 #include <chrono>
@@ -27,72 +28,79 @@
 namespace crema::testing {
 
 struct node_options {
-  system_settings settings{};    ///< overrides of the system's own settings
-  std::string time_zone{"UTC"};  ///< of `given::local`
-  /// By external service, as in {{"carrier", {{"apiKey", "k"}}}}. Calls wait while a secret that they need is missing.
+  system_settings settings{};    ///< values that replace the defaults of the system's own settings
+  std::string time_zone{"UTC"};  ///< the node's time zone, from which `given::local` is computed
+  /// The secrets of each external service, as in {{"carrier", {{"apiKey", "k"}}}}. A call waits while a secret that it needs is missing.
   std::map<std::string, service_secrets> secrets{};
-  /// The virtual time at the start. By default, it is that of the backup's last record, or else 2021-02-25T04:00:00Z.
+  /// The virtual time at the start. The default is 2021-02-25T04:00:00Z, or the time of the backup's last record if `backup` is set.
   std::optional<timestamp> start{};
-  /// The directory of a backup, with any number of shards. Its journal is replayed into memory, and its files are only read.
+  /// The directory of a backup from which the node starts. The backup may have any number of shards. Its journal is replayed into memory,
+  /// and its files are not modified.
   std::string backup{};
-  /// From 1 to 64. With several, aggregates are spread as in a cluster, and their numbers are not consecutive.
+  /// The number of shards, from 1 to 64. With several shards, aggregates are distributed as in a cluster, and their ids are not
+  /// consecutive.
   shard_id shards = 1;
 };
 
-/// A token for test_node::request_with(), as in token({"customer"}, {{"email", "ann@example.com"}}). It is valid at any virtual time.
+/// Returns a token with these roles and claims for test_node::request_with(), as in token({"customer"}, {{"email", "ann@example.com"}}).
+/// The token is valid at any virtual time.
 std::string token(const std::vector<std::string>& roles, const std::vector<std::pair<std::string, std::string>>& claims = {});
 
 class test_node final : public system_data {
  public:
-  /// Throws a failure for a setting that the system does not declare or allow, or a backup that it cannot read.
+  /// Starts the node. Throws a `failure` if a setting is unknown or has an invalid value, or if the backup cannot be read.
   explicit test_node(system_declaration system, const node_options& options = {});
   ~test_node() override;
 
-  /// Sends a command to a new aggregate, or to the one that the command's key finds, and returns its number. Throws a failure if the
-  /// command is rejected. The command goes straight to its context, so it needs no HTTP verb, and the limits of its fields are not checked.
+  /// Sends a command to a new aggregate, or to the aggregate with the command's key, and returns the aggregate's id. Throws a `failure` if
+  /// the command is rejected. The command bypasses the HTTP API, so it needs no HTTP operation, and the limits of its fields are not
+  /// checked.
   std::uint64_t create(const any_record& command, call_site where = call_site());
-  /// Likewise, to the aggregate with this number.
+  /// Sends a command to the aggregate with this id, bypassing the HTTP API. Throws a `failure` if the command is rejected.
   void send(std::uint64_t id, const any_record& command, call_site where = call_site());
-  /// As above, for a command that may be rejected.
+  /// Like create() and send(), but these two functions return a rejection instead of throwing.
   result<std::uint64_t> try_create(const any_record& command, call_site where = call_site());
   result<std::uint64_t> try_send(std::uint64_t id, const any_record& command, call_site where = call_site());
 
-  /// The calls of node::client(), in virtual time. A future is ready, and a callback has run, when its call returns. Subscriptions run
-  /// in the test's thread, during each call of this node, and go on after a restart. An event that was not acknowledged needs advance().
+  /// Returns a client like that of node::client(), which works in virtual time. When a call of the client returns, its future is ready, or
+  /// its callback has run. The handlers of subscriptions run in the test's thread during calls of this node, and subscriptions continue
+  /// after a restart. An event that was not acknowledged is delivered again only after advance().
   system_client client();
 
-  /// One request to the HTTP API, without a socket or a token: request("POST", "/orders", R"({"seat": 7})").
+  /// Sends one request to the HTTP API, without a socket and without a token: request("POST", "/orders", R"({"seat": 7})").
   http_response request(std::string_view method, std::string_view target, std::string_view json_body = {}, call_site where = call_site());
 
-  /// The same as to a node that requires sign-in, so the system's grants apply. With an empty token, the request has none.
+  /// Sends one request to the HTTP API as if the node required sign-in, so the system's permissions (grants) apply. If `bearer_token` is
+  /// empty, the request has no token.
   http_response request_with(std::string_view bearer_token, std::string_view method, std::string_view target,
                              std::string_view json_body = {}, call_site where = call_site());
 
-  /// Like request(), with headers, such as a webhook. The bytes of the body are sent as they are.
+  /// Sends a complete request with headers, such as a webhook, to the HTTP API. The body is sent unchanged.
   http_response request(const http_request& whole, call_site where = call_site());
 
-  /// Simulates an external service from now on. `respond` gets each attempt of a call or a lookup, with the headers of authorized_by(). If
-  /// it returns nothing, the attempt has no response and times out. Without it, the service cannot be reached. Retries need advance().
+  /// Simulates an external service from now on. `respond` receives each attempt of a call or a lookup, including the headers of
+  /// authorized_by(). If it returns nullopt, the attempt gets no response and times out. Until answer_calls() is called, the service is
+  /// unreachable. Retries happen only during advance().
   void answer_calls(std::string_view service, std::function<std::optional<http_response>(const http_request&)> respond);
-  /// The requests that `respond` has got, oldest first.
+  /// Returns the requests that the `respond` function of this service has received, oldest first.
   std::vector<http_request> calls_to(std::string_view service) const;
 
   timestamp now() const;
   /// Advances virtual time. Each timer fires at its due time. A virtual hour takes a few milliseconds.
   void advance(std::chrono::milliseconds duration);
 
-  /// Stops a context as an operator would. Commands for it are rejected, and messages to it wait.
+  /// Stops a context as an operator would. Commands for the context are then rejected, and durable messages to it wait.
   void stop_context(std::string_view name, call_site where = call_site());
   void start_context(std::string_view name, call_site where = call_site());
 
-  /// Ends the node as `kill -9` does, and starts it again on the same data.
+  /// Simulates a crash, as by `kill -9`, and starts the node again on the same data.
   void crash_and_restart();
-  /// Starts the next version of the system on the same data and clock, and runs its builds. If the node refuses to start, this
-  /// throws a failure with the node's message, and the former version runs again.
+  /// Simulates an upgrade: starts another version of the system on the same data and clock, and lets it build its new and changed views. If
+  /// the new version does not start, the previous version runs again, and this throws a `failure` with the node's error message.
   void restart_with(system_declaration system, const node_options& options = {}, call_site where = call_site());
 
-  /// Throws a failure if a book does not balance, a message was dead-lettered, or `crema verify` would report a fault. Call it when no saga
-  /// waits for a timer, a call or a stopped context.
+  /// Throws a `failure` if an invariant is violated, a message has become a dead letter, or `crema verify` would report a problem. Call it
+  /// only when no saga is waiting for a timer, a call or a stopped context.
   void verify(call_site where = call_site()) const;
 
  private:

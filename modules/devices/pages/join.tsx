@@ -26,9 +26,9 @@ function SignedIn({ name }: { name: string }) {
 }
 
 function UseLink() {
-  const [wasRefused, setWasRefused] = useState(false);
+  const [wasRejected, setWasRejected] = useState(false);
   useEffect(() => {
-    const forget = () => setWasRefused(false); // another link in the same tab does not load the page again
+    const forget = () => setWasRejected(false); // another link in the same tab does not load the page again
     addEventListener("hashchange", forget);
     return () => removeEventListener("hashchange", forget);
   }, []);
@@ -38,14 +38,14 @@ function UseLink() {
       location.replace(href(""));
     } catch (why) {
       if (!(why instanceof Problem) || why.status !== 401) throw why;
-      setWasRefused(true);
+      setWasRejected(true);
     }
   };
   // Over plain HTTP the browser would drop the cookie, and the link would be used up.
-  if (wasRefused || !isSecureContext)
+  if (wasRejected || !isSecureContext)
     return (
       <p class="failure" role="alert">
-        {say(wasRefused ? "unusable" : "needsHttps")}
+        {say(wasRejected ? "unusable" : "needsHttps")}
       </p>
     );
   return (

@@ -1,12 +1,12 @@
 // A manager adds devices by one-time links, and revokes them. The key of a link is made here; the node keeps only its digest.
 
 import { day, parseTime } from "crema-web/core/format";
-import { newKey } from "crema-web/core/intents";
 import { anyEventOf, useLoaded } from "crema-web/core/live";
 import { request } from "crema-web/core/node";
+import { newKey } from "crema-web/core/pending_requests";
 import { language } from "crema-web/core/preferences";
 import { href } from "crema-web/core/router";
-import { numbered, readAll } from "crema-web/core/rows";
+import { readAll, withId } from "crema-web/core/rows";
 import { session, signOut } from "crema-web/core/session";
 import { roleNames } from "crema-web/pages";
 import { Sure } from "crema-web/parts/act";
@@ -95,7 +95,7 @@ export default function Devices() {
   ];
   const invite = async (values: Values) => {
     const key = newKey();
-    const { id } = numbered(await request<object>("POST", "/devices", { body: { ...values, key }, isSecret: true }));
+    const { id } = withId(await request<object>("POST", "/devices", { body: { ...values, key }, isSecret: true }));
     setLink({ id, url: `${location.origin}${href("join")}#${id}.${key}` });
     reload();
   };

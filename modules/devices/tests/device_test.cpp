@@ -18,12 +18,12 @@ aggregate_fixture<device> none() {
   return aggregate_fixture<device>().with_settings(defaults_of(std::move(s).build()));
 }
 
-invite_device invitation(const std::string& role = "clerk", const std::string& of_history = "first", bool is_for_owner = false) {
-  return compose<invite_device>(name_and_role{"Tablet", role}, link_key{"link"}, data_history{of_history}, is_owner_link{is_for_owner});
+invite_device invitation(const std::string& role = "clerk", const std::string& of_timeline = "first", bool is_for_owner = false) {
+  return compose<invite_device>(name_and_role{"Tablet", role}, link_key{"link"}, data_timeline{of_timeline}, is_owner_link{is_for_owner});
 }
 
-sign_in_device use_of(const std::string& link, const std::string& of_history = "first") {
-  return compose<sign_in_device>(link_key{link}, key_digest{"session"}, data_history{of_history});
+sign_in_device use_of(const std::string& link, const std::string& of_timeline = "first") {
+  return compose<sign_in_device>(link_key{link}, key_digest{"session"}, data_timeline{of_timeline});
 }
 
 template <class Event, class Command>
@@ -52,7 +52,7 @@ TEST_CASE("device: a link works once") {
   for (const auto* const key : {"link", "session"}) active().when(use_of(key)).then_rejected(rejection_kind::not_found);
 }
 
-TEST_CASE("device: a link is refused if it is wrong or expired or revoked or restored") {
+TEST_CASE("device: a link is rejected if it is wrong or expired or revoked or restored") {
   invited().when(use_of("guess")).then_rejected(rejection_kind::not_found);
   invited().at(invited().state.link_expires_at).when(use_of("link")).then_rejected(rejection_kind::not_found);
   after<device_revoked>(invited(), revoke_device{}).when(use_of("link")).then_rejected(rejection_kind::not_found);
@@ -66,8 +66,8 @@ TEST_CASE("device: only unused links and restored devices are removed without a 
   CHECK_FALSE(after<device_revoked>(invited(true), revoke_owner_link{}).exists());
   invited().when(revoke_owner_link{}).then_nothing();
   active(true).when(revoke_owner_link{}).then_nothing();
-  CHECK_FALSE(after<device_revoked>(active(), compose<revoke_restored_device>(data_history{"second"})).exists());
-  active().when(compose<revoke_restored_device>(data_history{"first"})).then_nothing();
+  CHECK_FALSE(after<device_revoked>(active(), compose<revoke_restored_device>(data_timeline{"second"})).exists());
+  active().when(compose<revoke_restored_device>(data_timeline{"first"})).then_nothing();
 }
 
 TEST_CASE("device: it expires 90 days after its last recorded use") {

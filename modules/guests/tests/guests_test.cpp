@@ -78,7 +78,7 @@ TEST_CASE("guests: a key shows only its own rows") {
     CHECK(s.status(identity::digest_of(her_key), path) == 404);
   }
   CHECK(s.status(her_key, "/visits/2") == 404);
-  for (const auto* const path : {"/visits", "/events", "/visits/1/trace", "/actuator/books"}) CHECK(s.status(her_key, path) == 403);
+  for (const auto* const path : {"/visits", "/events", "/visits/1/trace", "/actuator/invariants"}) CHECK(s.status(her_key, path) == 403);
 }
 
 TEST_CASE("guests: a malformed key is rejected only where a grant names guests") {
@@ -94,7 +94,7 @@ TEST_CASE("guests: a malformed key is rejected only where a grant names guests")
 
 TEST_CASE("guests: the hidden parts come from the request and never from its body") {
   setup s;
-  s.r.network = {{http::client_id::strangers, 16, 16, 5, 7}};
+  s.r.network = {{http::client_id::anonymous, 16, 16, 5, 7}};
   const auto made = *s.create(her_key).command.as<begin_visit>();
   CHECK(made.guest_digest == identity::digest_of(her_key));
   CHECK(made.guest_network == 7);

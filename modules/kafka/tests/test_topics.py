@@ -24,7 +24,7 @@ ONE_PARTITION = {"kafka.aliases": "all=cafeteria/1"}
 
 
 @pytest.mark.parametrize("compression, codec", [("none", 0), ("gzip", 1), ("zstd", 0)])  # Wire's Fetch version predates zstd
-def test_a_record_is_an_event_with_its_number_time_and_headers(make_node, make_consumer, compression, codec):
+def test_a_record_is_an_event_with_its_id_time_and_headers(make_node, make_consumer, compression, codec):
     node = make_node({**listening(), **ONE_PARTITION, "kafka.compression": compression})
     order(node, 20)
     lines = list(event_lines(node))
@@ -32,8 +32,8 @@ def test_a_record_is_an_event_with_its_number_time_and_headers(make_node, make_c
     consumer.assign(partitions("all", count=1))
     messages = take(consumer, len(lines))
     assert [(m.offset(), m.value()) for m in messages] == list(enumerate(lines))
-    history = node.get("/events?from=end").headers["Crema-History"]
-    events = {f"{history}-{event['offset']}": event for event in map(json.loads, lines)}
+    timeline = node.get("/events?from=end").headers["Crema-Timeline"]
+    events = {f"{timeline}-{event['offset']}": event for event in map(json.loads, lines)}
     for message, (position, event) in zip(messages, events.items()):
         headers = {name: value.decode() for name, value in message.headers()}
         assert (int(message.key()), headers["type"], headers["position"]) == (event["id"], event["eventType"], position)
@@ -156,7 +156,7 @@ def test_a_member_that_keeps_running_misses_no_event_after_a_recovery(make_node,
     assert int(take(consumer, 1)[0].key()) == 7
 
 
-def test_writing_is_refused_with_a_sentence(make_node):
+def test_writing_is_rejected_with_a_sentence(make_node):
     node = make_node(listening())
     errors = []
     producer = Producer({"bootstrap.servers": address_of(node)})
@@ -288,11 +288,11 @@ def test_roles_decide_on_topics_and_groups_as_on_events(make_node, tmp_path):
             for group in (None, "by-http"):
                 answer = node.get("/events", params={"context": context, "group": group}, headers={"Authorization": f"Bearer {keys[role]}"})
                 assert answer.status_code == (200 if may else 403)
-    refused = KafkaError.GROUP_AUTHORIZATION_FAILED
+    rejected = KafkaError.GROUP_AUTHORIZATION_FAILED
     assert wires["manager"].join("billing", "cafeteria") == wires["barista"].join("bar", "cafeteria.drink") == 0
-    assert wires["barista"].join("billing", "cafeteria.drink") == wires["barista"].join("other", "cafeteria") == refused
-    assert wires["barista"].join("manager", "cafeteria.drink") == refused  # it has offsets, and no member now
-    assert short(wires["barista"].ask(42, 0, array(text("manager"))), -2) == refused
+    assert wires["barista"].join("billing", "cafeteria.drink") == wires["barista"].join("other", "cafeteria") == rejected
+    assert wires["barista"].join("manager", "cafeteria.drink") == rejected  # it has offsets, and no member now
+    assert short(wires["barista"].ask(42, 0, array(text("manager"))), -2) == rejected
     assert b"billing" in wires["manager"].ask(16, 0) and b"billing" not in wires["barista"].ask(16, 0)
     directories = wires["barista"].ask(35, 1, struct.pack(">i", -1))
     assert b"cafeteria.drink" in directories and b"cafeteria.payment" not in directories
@@ -313,7 +313,7 @@ def test_only_a_manager_reads_who_made_a_change(make_node, tmp_path):
         assert (b'"principal":{"kind":"key","id":"manager"}' in batch) == (role == "manager")
 
 
-def test_after_a_handshake_of_version_0_the_key_comes_bare_and_a_refusal_is_logged(make_node, tmp_path):
+def test_after_a_handshake_of_version_0_the_key_comes_bare_and_a_rejection_is_logged(make_node, tmp_path):
     key = run("key", tmp_path / "machines.json", "billing", "--role", "manager").stdout.strip()
     node = make_node({**listening(), "security.machinesFile": tmp_path / "machines.json"})
 
@@ -381,8 +381,8 @@ def test_clients_come_by_tls_with_a_key_a_token_or_a_certificate(make_node, make
     for consumer in (connect(sasl_mechanism="PLAIN", sasl_username="billing", sasl_password=key), connect("books", "SSL"),
                      connect(sasl_mechanism="OAUTHBEARER", oauth_cb=lambda _: (token, time.time() + 3600))):
         assert take(consumer, 1)[0].key() == b"1"
-    stranger = connect(sasl_mechanism="PLAIN", sasl_username="billing", sasl_password=key + "0", error_cb=errors.append)
-    wait_until(lambda: stranger.poll(0) is None and any("is not valid" in e.str() for e in errors))
+    anonymous = connect(sasl_mechanism="PLAIN", sasl_username="billing", sasl_password=key + "0", error_cb=errors.append)
+    wait_until(lambda: anonymous.poll(0) is None and any("is not valid" in e.str() for e in errors))
 
 
 def test_in_a_cooperative_rebalance_a_member_gives_up_only_what_moves(make_node, make_consumer):
@@ -400,7 +400,7 @@ def test_in_a_cooperative_rebalance_a_member_gives_up_only_what_moves(make_node,
     assert sorted(p.partition for p in revoked) == sorted(p.partition for p in second.assignment())
 
 
-def test_strangers_do_not_keep_consumers_out(make_node, tmp_path):
+def test_anonymous_clients_do_not_keep_consumers_out(make_node, tmp_path):
     machines = tmp_path / "machines.json"
     key = run("key", machines, "billing", "--role", "manager").stdout.strip()
     node = make_node({**listening(), "security.machinesFile": machines, "kafka.connectionsMax": 1, "http.connectionsMax": 10})

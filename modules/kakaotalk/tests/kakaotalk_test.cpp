@@ -8,7 +8,7 @@ namespace crema::kakaotalk_test {
 
 namespace {
 
-using kind = call_verdict::kind;
+using kind = call_result::kind;
 
 struct setup {
   setup() {
@@ -19,7 +19,7 @@ struct setup {
 
   call_context context(bool is_repeatable = true) const { return {"k1", {1798761540000}, {}, &settings, is_repeatable}; }
   http_request request() const { return service.calls.at(0).make_request(&told, context()); }
-  kind verdict(std::string body, unsigned status = 200) const {
+  kind result_of(std::string body, unsigned status = 200) const {
     return service.calls.at(0).read_response(&told, {status, {}, std::move(body)}, context()).is;
   }
   kind lookup(const std::string& messages, bool is_repeatable) const {
@@ -44,7 +44,7 @@ TEST_CASE("kakaotalk: a message carries its key, and the notification as the tem
   CHECK(r.target == "/alimtalk/v2.3/appkeys/a%2Fp/messages");
   CHECK(r.header("X-NC-API-IDEMPOTENCY-KEY") == "k1");
   CHECK(nlohmann::json::parse(r.body) == nlohmann::json::parse(R"({"senderKey":"s","templateCode":"Made","senderGroupingKey":"k1",
-    "recipientList":[{"recipientNo":"4915123456789","templateParameter":{"number":"7","status":"Made","text":"준비"}}]})"));
+    "recipientList":[{"recipientNo":"4915123456789","templateParameter":{"aboutId":"7","status":"Made","text":"준비"}}]})"));
 }
 
 TEST_CASE("kakaotalk: a long text is cut between two characters") {
@@ -79,15 +79,15 @@ TEST_CASE("kakaotalk: settings that would invalidate stored requests are reporte
 
 TEST_CASE("kakaotalk: the code in the body determines the result, not the status") {
   const setup s;
-  CHECK(s.verdict(with_code(0, of_recipient(0))) == kind::succeeded);
-  CHECK(s.verdict(with_code(0, of_recipient(-5000))) == kind::failed);
-  CHECK(s.verdict(with_code(-3003)) == kind::failed);
-  CHECK(s.verdict(with_code(-1001)) == kind::unauthorized);
-  CHECK(s.verdict(with_code(-1005)) == kind::look_up);
-  CHECK(s.verdict(with_code(-9999)) == kind::retry);
-  CHECK(s.verdict("<html>", 404) == kind::retry);
-  CHECK(s.verdict(with_code(-3003), 502) == kind::retry);
-  CHECK_THROWS(s.verdict(with_code(0)));  // causes a retry
+  CHECK(s.result_of(with_code(0, of_recipient(0))) == kind::succeeded);
+  CHECK(s.result_of(with_code(0, of_recipient(-5000))) == kind::failed);
+  CHECK(s.result_of(with_code(-3003)) == kind::failed);
+  CHECK(s.result_of(with_code(-1001)) == kind::unauthorized);
+  CHECK(s.result_of(with_code(-1005)) == kind::look_up);
+  CHECK(s.result_of(with_code(-9999)) == kind::retry);
+  CHECK(s.result_of("<html>", 404) == kind::retry);
+  CHECK(s.result_of(with_code(-3003), 502) == kind::retry);
+  CHECK_THROWS(s.result_of(with_code(0)));  // causes a retry
 }
 
 TEST_CASE("kakaotalk: a lookup uses the key and Korean time, and an empty result counts only at the end") {

@@ -16,7 +16,7 @@ namespace crema::webhook_test {
 
 namespace {
 
-using verdict = call_verdict::kind;
+using result_kind = call_result::kind;
 namespace beast = boost::beast;
 using std::chrono::milliseconds;
 
@@ -74,7 +74,7 @@ TEST_CASE("webhook: a POST is signed as the documentation of Standard Webhooks s
 TEST_CASE("webhook: given a receiver that takes it, then id, to and text arrive as JSON under a stable key") {
   receiver server(ok);
   auto sink = sink_to(server.url("/hook?a=1"));
-  CHECK(deliver(sink, letter("guest 10", "say \"hi\"\n")).is == verdict::succeeded);
+  CHECK(deliver(sink, letter("guest 10", "say \"hi\"\n")).is == result_kind::succeeded);
   const auto got = server.requests();
   REQUIRE(got.size() == 1);
   CHECK(got[0].method_string() == "POST");
@@ -89,7 +89,7 @@ TEST_CASE("webhook: given a receiver that takes it, then id, to and text arrive 
 TEST_CASE("webhook: given a URL without a path, then / is posted to") {
   receiver server({"HTTP/1.1 204 No Content\r\n\r\n"});
   auto sink = sink_to(server.url(""));
-  CHECK(deliver(sink).is == verdict::succeeded);
+  CHECK(deliver(sink).is == result_kind::succeeded);
   CHECK(server.requests().at(0).target() == "/");
 }
 
@@ -97,10 +97,10 @@ TEST_CASE("webhook: traceparent is propagated, and tracestate if present") {
   receiver server(ok);
   auto sink = sink_to(server.url("/hook"));
   auto n = letter();
-  CHECK(deliver(sink, n).is == verdict::succeeded);
+  CHECK(deliver(sink, n).is == result_kind::succeeded);
   n.trace.state = std::make_shared<const std::string>("vendor=1,other=2");
   n.trace.sampled = false;
-  CHECK(deliver(sink, n).is == verdict::succeeded);
+  CHECK(deliver(sink, n).is == result_kind::succeeded);
   const auto got = server.requests();
   REQUIRE(got.size() == 2);
   CHECK(header(got[0], "traceparent") == "00-abababababababababababababababab-cdcdcdcdcdcdcdcd-01");
@@ -110,21 +110,21 @@ TEST_CASE("webhook: traceparent is propagated, and tracestate if present") {
 }
 
 TEST_CASE("webhook: 408, 425, 429, 5xx and invalid HTTP are retryable, and any other 4xx is final") {
-  const auto verdict_on = [](const std::string& answer) {
+  const auto result_on = [](const std::string& answer) {
     INFO(answer);
     return answered({answer}).first.is;
   };
   for (const std::string status : {"408 Request Timeout", "425 Too Early", "429 Too Many Requests", "500 Internal Server Error", "503 x"})
-    CHECK(verdict_on("HTTP/1.1 " + status + "\r\nContent-Length: 0\r\n\r\n") == verdict::retry);
+    CHECK(result_on("HTTP/1.1 " + status + "\r\nContent-Length: 0\r\n\r\n") == result_kind::retry);
   for (const std::string status : {"400 Bad Request", "401 x", "404 Not Found", "410 Gone", "422 Unprocessable Content"})
-    CHECK(verdict_on("HTTP/1.1 " + status + "\r\nContent-Length: 0\r\n\r\n") == verdict::failed);
-  CHECK(verdict_on("good morning\r\n\r\n") == verdict::retry);
-  CHECK(verdict_on("HTTP/1.1 100 Continue\r\n\r\n") == verdict::retry);
+    CHECK(result_on("HTTP/1.1 " + status + "\r\nContent-Length: 0\r\n\r\n") == result_kind::failed);
+  CHECK(result_on("good morning\r\n\r\n") == result_kind::retry);
+  CHECK(result_on("HTTP/1.1 100 Continue\r\n\r\n") == result_kind::retry);
 }
 
 TEST_CASE("webhook: 100 Continue is not the answer: exactly one post is made, and what follows counts") {
   const auto [report, requests] = answered({"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 204 No Content\r\n\r\n"});
-  CHECK(report.is == verdict::succeeded);
+  CHECK(report.is == result_kind::succeeded);
   CHECK(report.http->status == 204);
   CHECK(requests.size() == 1);
   CHECK(requests.at(0).count("Expect") == 0);
@@ -137,31 +137,32 @@ TEST_CASE("webhook: a header of more than 8 KiB is read, one without end is not"
     return all;
   };
   const auto [taken, requests] = answered({"HTTP/1.1 200 OK\r\n" + fill(40) + "Content-Length: 0\r\n\r\n"});
-  CHECK(taken.is == verdict::succeeded);
+  CHECK(taken.is == result_kind::succeeded);
   CHECK(requests.size() == 1);
   const auto lines = outbound::header_bytes_max / 1000 + 2;
   CHECK(answered({"HTTP/1.1 200 OK\r\n" + fill(lines)}).first.reason == "the response is too long");
 }
 
 TEST_CASE("webhook: a status line needs no reason phrase") {
-  CHECK(answered({"HTTP/1.1 200\r\nContent-Length: 0\r\n\r\n"}).first.is == verdict::succeeded);
-  CHECK(answered({"HTTP/1.1 422\r\nContent-Length: 0\r\n\r\n"}).first.is == verdict::failed);
+  CHECK(answered({"HTTP/1.1 200\r\nContent-Length: 0\r\n\r\n"}).first.is == result_kind::succeeded);
+  CHECK(answered({"HTTP/1.1 422\r\nContent-Length: 0\r\n\r\n"}).first.is == result_kind::failed);
 }
 
 TEST_CASE("webhook: a chunked response is accepted") {
-  CHECK(answered({"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n"}).first.is == verdict::succeeded);
+  CHECK(answered({"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n"}).first.is == result_kind::succeeded);
 }
 
 TEST_CASE("webhook: a response beyond the read limit is judged by its status") {
   const std::string body(outbound::request{}.body_bytes_max + 1, 'x');
-  CHECK(answered({"HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body}).first.is == verdict::succeeded);
+  CHECK(answered({"HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body}).first.is ==
+        result_kind::succeeded);
 }
 
 TEST_CASE("webhook: 301, 302 and 303 are not followed: they would change the method") {
   for (const std::string status : {"301", "302", "303"}) {
     const auto [report, requests] = answered({"HTTP/1.1 " + status + " x\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n", ok.front()});
-    CHECK(report.is == verdict::retry);
-    CHECK(report.reason == "it answered " + status);
+    CHECK(report.is == result_kind::retry);
+    CHECK(report.reason == "the webhook answered " + status);
     CHECK(requests.size() == 1);
   }
 }
@@ -169,7 +170,7 @@ TEST_CASE("webhook: 301, 302 and 303 are not followed: they would change the met
 TEST_CASE("webhook: 307 and 308 are followed with the same method, body and headers, up to the limit") {
   for (const std::string status : {"307", "308"}) {
     const auto [report, requests] = answered({"HTTP/1.1 " + status + " x\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n", ok.front()});
-    CHECK(report.is == verdict::succeeded);
+    CHECK(report.is == result_kind::succeeded);
     REQUIRE(requests.size() == 2);
     CHECK(requests[1].method_string() == "POST");
     CHECK(requests[1].target() == "/other");
@@ -177,7 +178,7 @@ TEST_CASE("webhook: 307 and 308 are followed with the same method, body and head
     CHECK(header(requests[1], "Idempotency-Key") == "cafeteria-00c0ffee-4711-1");
   }
   const auto [report, requests] = answered({"HTTP/1.1 307 x\r\nLocation: /hook\r\nContent-Length: 0\r\n\r\n"});
-  CHECK(report.reason == "it answered 307");
+  CHECK(report.reason == "the webhook answered 307");
   CHECK(requests.size() == outbound::redirects_max + 1);
 }
 
@@ -201,7 +202,7 @@ TEST_CASE("webhook: given a proxy in the environment, then the proxy receives th
   receiver proxy(ok);
   const environment_variable named("http_proxy", proxy.url(""));
   auto sink = sink_to("http://receiver.invalid/hook");
-  CHECK(deliver(sink).is == verdict::succeeded);
+  CHECK(deliver(sink).is == result_kind::succeeded);
   REQUIRE(proxy.requests().size() == 1);
   CHECK(proxy.requests()[0].target() == "http://receiver.invalid/hook");
 }
@@ -211,7 +212,7 @@ TEST_CASE("webhook: given no listener at the address, then the delivery is retri
   { url = receiver(ok).url("/hook"); }
   auto sink = sink_to(url);
   const auto report = deliver(sink);
-  CHECK(report.is == verdict::retry);
+  CHECK(report.is == result_kind::retry);
   CHECK(report.reason == "Connection refused");
 }
 
@@ -222,9 +223,9 @@ TEST_CASE("webhook: given a receiver that never responds, then the attempt times
   std::promise<delivery_report> report;
   const auto began = std::chrono::steady_clock::now();
   slow.deliver(letter(), [&](delivery_report r) { report.set_value(std::move(r)); });
-  CHECK(deliver(fast).is == verdict::succeeded);
+  CHECK(deliver(fast).is == result_kind::succeeded);
   const auto late = report.get_future().get();
-  CHECK(late.is == verdict::retry);
+  CHECK(late.is == result_kind::retry);
   CHECK(late.reason == "timed out while waiting for the response");
   CHECK(std::chrono::steady_clock::now() - began >= milliseconds(100));
 }
@@ -239,7 +240,7 @@ TEST_CASE("webhook: given attempts in flight when the client is destroyed, then 
     for (int i = 0; i < tries; ++i)
       sink.deliver(letter(), [&, i](const delivery_report& r) {
         ++told[static_cast<std::size_t>(i)];
-        delivered += r.is == verdict::succeeded ? 1 : 0;
+        delivered += r.is == result_kind::succeeded ? 1 : 0;
       });
   }
   for (const auto& n : told) CHECK(n == 1);
@@ -248,19 +249,19 @@ TEST_CASE("webhook: given attempts in flight when the client is destroyed, then 
 
 TEST_CASE("client: an exchange beyond the limit completes immediately, unless it is exempt from the limit") {
   receiver dead(silence);
-  std::atomic<int> refused{0};
-  std::atomic<bool> ending{false}, is_uncounted_refused{false};
+  std::atomic<int> rejected{0};
+  std::atomic<bool> ending{false}, is_uncounted_rejected{false};
   outbound::client all;
   outbound::request r;
   r.url = dead.url("/hook");
   r.time_limit = std::chrono::minutes(5);
   constexpr std::size_t beyond = 5;
   for (std::size_t i = 0; i < outbound::client::exchanges_max + beyond; ++i)
-    all.send(r, [&](const outbound::answer& a) { refused += ending || a.status != 0 ? 0 : 1; });
-  CHECK(refused >= static_cast<int>(beyond));
+    all.send(r, [&](const outbound::response& a) { rejected += ending || a.status != 0 ? 0 : 1; });
+  CHECK(rejected >= static_cast<int>(beyond));
   r.is_counted = false;
-  all.send(r, [&](const outbound::answer& a) { is_uncounted_refused = a.failure_reason.starts_with("too many requests"); });
-  CHECK_FALSE(is_uncounted_refused);
+  all.send(r, [&](const outbound::response& a) { is_uncounted_rejected = a.failure_reason.starts_with("too many requests"); });
+  CHECK_FALSE(is_uncounted_rejected);
   ending = true;
 }
 
@@ -270,11 +271,11 @@ TEST_CASE("webhook: given an https:// receiver, then delivery succeeds if its CA
   receiver server(ok, server_tls(ca.issue("IP:127.0.0.1")));
   {
     auto sink = sink_to(server.url("/hook"), patience, file.path());
-    CHECK(deliver(sink).is == verdict::succeeded);
+    CHECK(deliver(sink).is == result_kind::succeeded);
   }
   CHECK(server.requests().at(0)["Idempotency-Key"] == "cafeteria-00c0ffee-4711-1");
   auto suspicious = sink_to(server.url("/hook"));
-  CHECK(deliver(suspicious).is == verdict::retry);
+  CHECK(deliver(suspicious).is == result_kind::retry);
   CHECK(server.requests().size() == 1);
 }
 

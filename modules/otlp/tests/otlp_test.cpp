@@ -260,16 +260,16 @@ TEST_CASE("otlp: a collector that is busy gets the same batch again") {
 }
 
 TEST_CASE("otlp: a batch that is rejected or exhausts its attempts is dropped and counted, and the next batch is sent") {
-  for (const unsigned refusal : {400U, 503U}) {
-    collector c(refusal == 400 ? std::vector<unsigned>{400, 200} : std::vector<unsigned>{503, 503, 200});
+  for (const unsigned error_status : {400U, 503U}) {
+    collector c(error_status == 400 ? std::vector<unsigned>{400, 200} : std::vector<unsigned>{503, 503, 200});
     bench b;
     auto s = quick(c.url());
     s.tries_max = 2;
     otlp::exporter e(std::make_shared<outbound::client>(), s, b.sources(), b.metrics);
     b.record(1);
-    REQUIRE(c.wait_for_posts(refusal == 400 ? 1 : 2));
+    REQUIRE(c.wait_for_posts(error_status == 400 ? 1 : 2));
     b.record(2);
-    REQUIRE(c.wait_for_posts(refusal == 400 ? 2 : 3));
+    REQUIRE(c.wait_for_posts(error_status == 400 ? 2 : 3));
     e.stop();
     CHECK(counted(b.metrics, "crema_spans_dropped_total") == 1);
     CHECK(counted(b.metrics, "crema_spans_exported_total") == 1);

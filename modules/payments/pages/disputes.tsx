@@ -3,7 +3,7 @@
 import { exactTime, parseTime } from "crema-web/core/format";
 import { anyEventOf, useLoaded } from "crema-web/core/live";
 import type { Money } from "crema-web/core/money";
-import { type Numbered, readAll } from "crema-web/core/rows";
+import { readAll, type WithId } from "crema-web/core/rows";
 import { Failure } from "crema-web/parts/shown";
 import { type Host, type Mode, money, Subject, TestBadge } from "./parts";
 import { say } from "./texts";
@@ -16,7 +16,7 @@ interface Dispute {
   readonly respondBy: string | null;
 }
 
-interface Checkout extends Numbered {
+interface Checkout extends WithId {
   readonly price: Money;
   readonly mode: Mode;
   readonly disputes: readonly Dispute[];
@@ -51,7 +51,7 @@ export function Disputes({ host }: { host: Host }) {
               <li key={dispute.providerId}>
                 {say("disputed", { amt: money({ ...price, amount: dispute.amount }), reason: dispute.reason })}{" "}
                 <NextStep of={dispute} host={host} /> <TestBadge mode={mode} />
-                <Subject number={id} providerId={dispute.providerId} host={host} />
+                <Subject id={id} providerId={dispute.providerId} host={host} />
               </li>
             )),
         )}

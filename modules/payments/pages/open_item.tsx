@@ -2,7 +2,7 @@
 
 import type { Money } from "crema-web/core/money";
 import { request } from "crema-web/core/node";
-import type { Numbered } from "crema-web/core/rows";
+import type { WithId } from "crema-web/core/rows";
 import { Sure } from "crema-web/parts/act";
 import { explained } from "crema-web/parts/notices";
 import { type Host, type Mode, money, Subject, TestBadge } from "./parts";
@@ -10,9 +10,9 @@ import { say } from "./texts";
 
 type Resolution = "Accept" | "Refund" | "Offset" | "Waive" | "Exclude";
 
-export interface Item extends Numbered {
+export interface Item extends WithId {
   readonly collection: "checkouts" | "accountMovements";
-  readonly number: number;
+  readonly aggregateId: number;
   readonly kind:
     | "UnmatchedPayment"
     | "MissingPayment"
@@ -47,16 +47,16 @@ function wordingOf({ collection, kind }: Item, resolution: Resolution) {
 }
 
 export function OpenItem({ item, host, onSent }: { item: Item; host: Host; onSent: () => void }) {
-  const { collection, number, kind, amount, resolutions, providerId, mode } = item;
+  const { collection, aggregateId, kind, amount, resolutions, providerId, mode } = item;
   const resolve = (resolution: Resolution) =>
-    explained(request("POST", `/${collection}/${number}/resolve`, { body: { kind, amount, resolution } }), {
+    explained(request("POST", `/${collection}/${aggregateId}/resolve`, { body: { kind, amount, resolution } }), {
       conflict: say("changedMeanwhile"),
     }).finally(onSent);
   return (
     <li class="row">
       <div>
         {describe(item)} {item.explanation && <q>{item.explanation}</q>} <TestBadge mode={mode} />
-        <Subject number={number} providerId={providerId} host={host} />
+        <Subject id={aggregateId} providerId={providerId} host={host} />
       </div>
       {resolutions.map(resolution => (
         <Sure

@@ -1,12 +1,12 @@
-import { AboveBooks, LazyProviderBook } from "./slots";
+import { AboveInvariants, LazyProviderLedger } from "./slots";
 
 export const moduleName = "payments";
 
 export const pages = [];
 
-export const slots = { books: AboveBooks, providerBook: LazyProviderBook };
+export const slots = { invariants: AboveInvariants, providerLedger: LazyProviderLedger };
 
-export const booksInKorean = {
+export const invariantsInKorean = {
   "Each open item has been resolved.": "미결 항목은 모두 처리되었습니다.",
   "Each payout equals its parts, and each other movement has been accepted.":
     "정산금은 내역의 합계와 일치하고, 그 밖의 변동은 모두 확인되었습니다.",

@@ -3,7 +3,7 @@
 import { localDay, parseTime } from "crema-web/core/format";
 import { anyEventOf, useLoaded } from "crema-web/core/live";
 import type { Money } from "crema-web/core/money";
-import { type Numbered, rowsOf } from "crema-web/core/rows";
+import { rowsOf, type WithId } from "crema-web/core/rows";
 import { type Column, Table } from "crema-web/parts/table";
 import { type Host, type Mode, money, TestBadge } from "./parts";
 import { say } from "./texts";
@@ -16,7 +16,7 @@ const parts = [
   ["other", 1],
 ] as const;
 
-interface Payout extends Numbered {
+interface Payout extends WithId {
   readonly createdAt: string;
   readonly mode: Mode;
   readonly amount: Money;

@@ -4,11 +4,11 @@ import { notifyFailure } from "crema-web/parts/notices";
 import type { SlotProps } from "crema-web/parts/slot";
 import { useEffect, useState } from "preact/hooks";
 
-export function LazyProviderBook(props: SlotProps["providerBook"]) {
-  const [loaded, setLoaded] = useState<typeof import("./provider_book")>();
-  useEffect(() => void import("./provider_book").then(setLoaded, notifyFailure), []);
-  return loaded ? <loaded.ProviderBook {...props} /> : null;
+export function LazyProviderLedger(props: SlotProps["providerLedger"]) {
+  const [loaded, setLoaded] = useState<typeof import("./provider_ledger")>();
+  useEffect(() => void import("./provider_ledger").then(setLoaded, notifyFailure), []);
+  return loaded ? <loaded.ProviderLedger {...props} /> : null;
 }
 
-export const AboveBooks = ({ names }: SlotProps["books"]) =>
-  names.includes("provider-net") ? <LazyProviderBook /> : null;
+export const AboveInvariants = ({ names }: SlotProps["invariants"]) =>
+  names.includes("provider-net") ? <LazyProviderLedger /> : null;

@@ -11,7 +11,7 @@ export const say = texts({
   openItems: ["Open items", "미결 항목"],
   openCount: ["{count} to resolve", "미결 {count}건"],
   noneOpen: ["No open items", "미결 항목 없음"],
-  order: ["Order #{number}", "주문 #{number}"],
+  order: ["Order #{id}", "주문 #{id}"],
   test: ["Test mode", "테스트 모드"],
 
   UnmatchedPayment: [

@@ -22,7 +22,7 @@ void fake_manager::resolve_one_item(const std::string& provider_id) {
 
 void fake_manager::resolve_all_items(int rounds_left) {
   read_items([this, rounds_left](const json& items) {
-    if (items.empty() || rounds_left == 0) return;  // the checks find what is left
+    if (items.empty() || rounds_left == 0) return;  // the checks at the end of the simulation report items that are still open
     for (const auto& item : items) world_.after(std::chrono::milliseconds(world_.below(20)), [this, item] { resolve(item); });
     world_.after(std::chrono::minutes(1), [this, rounds_left] { resolve_all_items(rounds_left - 1); });
   });
@@ -40,7 +40,7 @@ void fake_manager::resolve(const json& item) {
                     provider_id = item.at("providerId");
   const std::int64_t amount = item.at("amount").at("amount");
   chosen_.emplace(provider_id, resolution);
-  post("/" + collection + "/" + item.at("number").dump() + "/resolve",
+  post("/" + collection + "/" + item.at("aggregateId").dump() + "/resolve",
        {{"kind", kind}, {"amount", item.at("amount")}, {"resolution", resolution}}, [=, this] {
          world_.count(kind + ": " + resolution);
          if (resolution == "Waive") on_cash_paid_(provider_id, amount);

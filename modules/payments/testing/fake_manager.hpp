@@ -1,4 +1,5 @@
-// The manager of a simulated system with payments. She uses only the HTTP API, and chooses at random among the resolutions that it offers.
+// Simulates the manager of a system with payments. It uses only the HTTP API, and chooses at random among the resolutions that an open item
+// offers.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +27,7 @@ class fake_manager {
   /// Resolves items until none is open. One resolution may open another item.
   void resolve_all_items(int rounds_left = 20);
 
-  /// Whether she has sent this resolution for the payment or movement, whatever the response.
+  /// Whether the manager has sent this resolution for the payment or movement, whatever the response was.
   bool has_chosen(const std::string& provider_id, const std::string& resolution) const {
     return chosen_.contains({provider_id, resolution});
   }

@@ -15,7 +15,7 @@ using testing::expect;
 
 namespace {
 
-// A reference begins with the number of its checkout.
+// A reference begins with the id of its checkout.
 std::string checkout_path(const std::string& reference) { return "/checkouts/" + reference.substr(0, reference.find('-')); }
 
 timestamp expiry_of_checkout(const json& checkout) {
@@ -30,7 +30,8 @@ fake_provider::fake_provider(testing::service_environment& world, merchant_recor
     : world_(world),
       merchant_(std::move(merchant)),
       manager_(world, [this](const std::string& id, std::int64_t amount) { on_cash_paid(id, amount); }) {
-  quiet_days = 2;  // one reconciliation finds what webhooks did not bring, the manager acts on it, and the next finds nothing
+  // On day 1, a reconciliation finds what webhooks missed. The manager resolves that, so the reconciliation of day 2 finds nothing.
+  quiet_days = 2;
 }
 
 void fake_provider::attach(provider_account& account) {
@@ -46,7 +47,7 @@ http_response fake_provider::handle(const http_request& r) {
     return account_->execute(r);
   } catch (const provider_api::invalid_request& e) {
     if (e.is_malformed) throw;
-    world_.count("request refused");
+    world_.count("request rejected");
     return e.response;
   }
 }
@@ -111,7 +112,7 @@ void fake_provider::refund_in_dashboard(ledger_payment& p, std::int64_t amount) 
   alert_manager(p);
 }
 
-// The merchant may have lost patience while the system could not reach the provider.
+// Sometimes refunds in the dashboard first, as a merchant might while the system cannot reach the provider.
 void fake_provider::before_refunds_are_read(ledger_payment& p) {
   if (p.state != payment_state::paid) return;
   if (p.refunds.empty() && world_.one_in(8)) refund_in_dashboard(p, some_part_of(p.amount));
@@ -154,7 +155,7 @@ void fake_provider::on_moved(const ledger_movement& m) {
 
 void fake_provider::pay_out() {
   is_payout_planned_ = false;
-  const auto missing = world_.one_in(8) ? some_part_of(100) : 0;  // the provider's mistake
+  const auto missing = world_.one_in(8) ? some_part_of(100) : 0;  // sometimes the provider pays out a wrong amount
   const auto* const payout = account_->is_payout_id_used() ? nullptr : account_->pay_out(missing);
   if (payout == nullptr) return;
   world_.count("paid out");
@@ -192,7 +193,7 @@ crema::testing::fake_services crema::payments::fake_providers(amounts_by_order s
   const sim::merchant_records merchant{std::move(standing), std::move(till)};
   return {.fakes = {{"stripe", [merchant](testing::service_environment& world) { return sim::make_fake_stripe(world, merchant); }},
                     {"toss", [merchant](testing::service_environment& world) { return sim::make_fake_toss(world, merchant); }}},
-          // A checkout that lasts a second expires while faults fire.
+          // The settings include a checkout lifetime of one second, so that checkouts expire while faults are being injected.
           .settings = {{"payment.provider", {std::string("stripe"), std::string("toss")}},
                        {"payment.expiryMs", {std::int64_t{1000}, std::int64_t{900'000}}},
                        {"payment.pollMs", {std::int64_t{60'000}, std::int64_t{300'000}}}},

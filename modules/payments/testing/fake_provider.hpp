@@ -1,5 +1,6 @@
-// An account of providers/ in a simulation, with the people who act there at random: customers at the payment pages, and the merchant
-// in the dashboard. The fakes speak HTTP only, so the real requests, readers and signature checks run.
+// Runs a fake provider account (providers/) in a simulation, with random actions of customers on the payment pages and of the merchant in
+// the dashboard. The system reaches the fakes only through HTTP messages, so its real requests, response readers and signature checks are
+// tested.
 #pragma once
 
 #include <chrono>
@@ -19,7 +20,8 @@ std::unique_ptr<testing::fake_service> make_fake_toss(testing::service_environme
 class fake_provider : public testing::fake_service, protected account_environment {
  public:
   http_response handle(const http_request& r) final;
-  /// From the first quiet day on, only the system moves money, and no refund fails. On the second, the manager resolves all open items.
+  /// Begins a simulated day without faults. From the first fault-free day on, only the system moves money, and no refund fails. On the
+  /// second fault-free day, the manager resolves all open items (differences from the provider's records).
   void begin_quiet_day() final;
   void end_quiet_day(const testing::system_data& now) const final;
   void check(const testing::system_data& end) const final;
@@ -31,14 +33,15 @@ class fake_provider : public testing::fake_service, protected account_environmen
 
   fake_provider(testing::service_environment& world, merchant_records merchant);
 
-  /// The constructor of a subclass calls it with its account.
+  /// Connects the fake to its account. The constructor of a subclass must call it.
   void attach(provider_account& account);
-  /// The manager may see to an open item of this payment, sooner or later.
+  /// With some probability, makes the manager resolve an open item of this payment after a random delay.
   void alert_manager(const ledger_payment& p);
   bool is_quiet() const { return quiet_days_begun_ > 0; }
   /// The customer's browser follows the provider's redirect, unless the tab is closed.
   void send_back(const std::string& url);
-  /// Mostly within a second, so that it meets faults; sometimes up to `longest`.
+  /// Returns a random delay. It is usually below a second, so that the action coincides with injected faults, and sometimes up to
+  /// `longest`.
   std::chrono::milliseconds some_time(std::chrono::milliseconds longest);
 
   /// The customer submits the page of an open payment.
@@ -54,12 +57,13 @@ class fake_provider : public testing::fake_service, protected account_environmen
   void after(std::chrono::milliseconds delay, std::function<void()> action) final { world_.after(delay, std::move(action)); }
   void send_webhook(const std::string& event_type, std::string body) final;
   bool allows_refund(ledger_payment& p) final;
-  /// Most succeed at once. Some are pending first, and some fail, also after they have succeeded if `refunds_fail_late_`.
+  /// Most refunds succeed at once. Some are pending first, and some fail. With `refunds_fail_late_`, a refund can fail after it has
+  /// succeeded.
   void process_refund(ledger_payment& p, ledger_refund& r) final;
-  /// Its customer comes once the system shows its page.
+  /// The simulated customer arrives once the system shows the payment's page.
   void on_opened(ledger_payment& p) final { await_page(p, 0); }
   void on_paid(ledger_payment& p) final;
-  /// A payout follows.
+  /// Schedules a payout of the balance, unless one is already scheduled.
   void on_moved(const ledger_movement& m) final;
   void before_refunds_are_read(ledger_payment& p) final;
 

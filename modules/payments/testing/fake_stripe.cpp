@@ -35,7 +35,7 @@ class fake_stripe final : public fake_provider {
     send_back(stripe_.submit_page(p, is_late ? page_action::pay_late : page_action::pay));
   }
 
-  // Of a payment method that confirms later, such as a bank debit.
+  // Completes a payment whose method confirms later, such as a bank debit.
   void settle(ledger_payment& p) {
     const bool fails = world_.one_in(3);
     world_.count(fails ? "declined later" : "paid later");
@@ -75,7 +75,7 @@ class fake_stripe final : public fake_provider {
     });
   }
 
-  // The bank does not know what was refunded.
+  // The disputed amount ignores earlier refunds, because the bank does not know about them.
   void open_dispute(ledger_payment& p) {
     const auto amount = world_.one_in(4) ? p.amount / 2 : p.amount;
     stripe_.open_dispute(p, amount, world_.one_in(4) ? dispute_state::inquiry : dispute_state::chargeback);
@@ -98,7 +98,7 @@ class fake_stripe final : public fake_provider {
   }
 
   const bool converts_ = world_.one_in(2);  // the balance has another currency than the payments
-  const bool rounds_ = world_.one_in(2);    // to larger units
+  const bool rounds_ = world_.one_in(2);    // whether that currency has larger units, so that amounts are rounded
   stripe_account stripe_{*this};
 };
 

@@ -20,7 +20,7 @@ using movement_type = ledger_movement::type;
 // One payment, as the provider has it and as the system has it.
 struct payment_pair {
   const ledger_payment& real;
-  std::uint64_t number;
+  std::uint64_t id;
   const payments::checkout& known;
 
   bool has_order() const { return known.status != payments::checkout_status::unmatched; }
@@ -49,9 +49,10 @@ class ledger_audit {
       check_payment({p, found->first, found->second});
       checkouts.erase(found);
     }
-    if (!standing_.empty()) throw testing::failure("order " + to_string(standing_.begin()->first) + " stands, and was not paid");
-    for (const auto& [number, c] : checkouts)
-      expect(!payments::is_waiting(c) && c.payment_id.empty(), "the ledger does not bear out " + testing::to_string(c));
+    if (!standing_.empty()) throw testing::failure("order " + to_string(standing_.begin()->first) + " is valid, but was not paid");
+    for (const auto& [id, c] : checkouts)
+      expect(!payments::is_waiting(c) && c.payment_id.empty(),
+             "the provider's ledger has no payment that matches " + testing::to_string(c));
     if (merchant_.till) check_till();
   }
 
@@ -70,14 +71,15 @@ class ledger_audit {
              "the movement " + id + " needs an open item of " + to_string(unexplained));
       known.erase(found);
     }
-    if (!known.empty()) throw testing::failure("the ledger does not bear out " + testing::to_string(known.begin()->second));
+    if (!known.empty())
+      throw testing::failure("the provider's ledger has no payment that matches " + testing::to_string(known.begin()->second));
   }
 
  private:
-  void note_event(std::uint64_t number, const value& event) {
+  void note_event(std::uint64_t id, const value& event) {
     const auto enter = [&](std::int64_t takings, std::int64_t net) {
-      book_[number].takings += takings;
-      book_[number].provider_net += net;
+      sides_[id].takings += takings;
+      sides_[id].provider_net += net;
     };
     if (const auto* const e = event.as<payments::checkout_paid>()) enter(e->price.amount, e->price.amount);
     if (const auto* const e = event.as<payments::balance_changed>()) enter(e->takings, e->provider_net);
@@ -85,7 +87,7 @@ class ledger_audit {
     if (const auto* const e = event.as<payments::refund_requested>()) refund_keys_.insert(e->refund.key);
     if (const auto* const e = event.as<payments::refund_held>()) refund_keys_.erase(e->refund.key);
     if (const auto* const e = event.as<payments::item_resolved>(); e != nullptr && e->resolution == payments::item_resolution::waive)
-      cash_[number] += e->amount.amount;
+      cash_[id] += e->amount.amount;
   }
 
   std::int64_t open_amount(const std::string& provider_id) {
@@ -94,7 +96,8 @@ class ledger_audit {
     return sum;
   }
   bool has_chosen(const payment_pair& p, const std::string& resolution) const { return manager_.has_chosen(p.real.payment_id, resolution); }
-  // False for a refund in the dashboard, and for one whose request a restore has lost.
+  // Whether the system has a record of requesting this refund. False for a refund made in the provider's dashboard, and for a refund whose
+  // request was lost in a restore.
   bool is_requested(const ledger_refund& r) const {
     return std::ranges::any_of(refund_keys_, [&](const auto& key) { return r.note.ends_with(key); });
   }
@@ -105,21 +108,21 @@ class ledger_audit {
     check_dispute(p);
     if (p.has_order()) check_order(p);
     if (!has_chosen(p, "Accept") && !has_chosen(p, "Offset")) check_nothing_is_absorbed(p);
-    const auto& booked = book_[p.number];
+    const auto& booked = sides_[p.id];
     const auto open = open_amount(p.real.payment_id);
-    p.require(booked.provider_net == p.real.net(), "is in the book with " + to_string(booked.provider_net));
+    p.require(booked.provider_net == p.real.net(), "is in the invariant with " + to_string(booked.provider_net));
     p.require(booked.takings + open == p.real.net(),
               "has takings of " + to_string(booked.takings) + " and open items of " + to_string(open));
-    expected_till_[p.has_order() ? p.number : 0] += p.real.net() - open;
+    expected_till_[p.has_order() ? p.id : 0] += p.real.net() - open;
   }
 
   void check_order(const payment_pair& p) {
     p.require(p.known.reference == p.real.reference, "counts for another order");
-    const auto order = standing_.extract(p.number);
-    if (!order) return p.require(p.known.refund_due == p.real.amount, "belongs to no order that stands");
+    const auto order = standing_.extract(p.id);
+    if (!order) return p.require(p.known.refund_due == p.real.amount, "belongs to no valid order");
     p.require(order.mapped() == p.real.amount, "is not the price of its order");
     p.require(std::ranges::count(p.known.refunds, payments::refund_cause::cancel, &payments::refund_entry::cause) == 0,
-              "was refunded though its order stands");
+              "was refunded although its order is valid");
   }
 
   void check_refunds(const payment_pair& p) {
@@ -130,7 +133,7 @@ class ledger_audit {
       p.require(shown_sessions_.contains(p.real.id), "lost its order in a restore, and was refunded without the manager");
     }
     p.require(!p.real.was_refunded_blindly, "was refunded in the dashboard, and again without the manager");
-    p.require(p.known.waived == cash_[p.number], "was refunded with " + to_string(cash_[p.number]) + " in cash");
+    p.require(p.known.waived == cash_[p.id], "was refunded with " + to_string(cash_[p.id]) + " in cash");
   }
 
   static void check_dispute(const payment_pair& p) {
@@ -142,13 +145,14 @@ class ledger_audit {
               "has a dispute that is not shown with its status and deadline");
   }
 
-  // Until the manager decides, all that others have done with the money is open, under its own name.
+  // Checks that each change that Crema did not request, such as a dashboard refund or a chargeback, is an open item of the right kind until
+  // the manager resolves it.
   void check_nothing_is_absorbed(const payment_pair& p) {
-    if (!p.has_order()) return p.require(book_[p.number].takings == cash_[p.number], "became a sale without the manager");
+    if (!p.has_order()) return p.require(sides_[p.id].takings == cash_[p.id], "became a sale without the manager");
     auto& items = items_[p.real.payment_id];
     std::int64_t unrequested = 0;
     for (const auto& r : p.real.refunds) unrequested += is_requested(r) ? 0 : r.returned();
-    if (cash_[p.number] > 0)
+    if (cash_[p.id] > 0)
       p.require(items[item_kind::excess_refund] == -unrequested,
                 "was refunded in cash, and no item names the excess of " + to_string(unrequested));
     else
@@ -159,10 +163,9 @@ class ledger_audit {
 
   void check_till() const {
     auto surplus = merchant_.till(system_);
-    for (const auto& [number, amount] : expected_till_) surplus[number] -= amount;
-    for (const auto& [number, amount] : surplus)
-      expect(amount == 0,
-             "the till and the open items of order " + to_string(number) + " exceed the provider's net by " + to_string(amount));
+    for (const auto& [id, amount] : expected_till_) surplus[id] -= amount;
+    for (const auto& [id, amount] : surplus)
+      expect(amount == 0, "the till and the open items of order " + to_string(id) + " exceed the provider's net by " + to_string(amount));
   }
 
   // Returns by how much the payout exceeds its parts.
@@ -173,7 +176,7 @@ class ledger_audit {
       const auto open = items_[payout.payout_id][item_kind::failed_payout];
       expect(open == -payout.amount || manager_.has_chosen(payout.payout_id, "Accept"), "no item names the failed " + payout.payout_id);
     }
-    // The manager has accepted that its parts could not be read, or they no longer count.
+    // The payout's parts are not checked if the payout has failed, or if the manager has accepted that the parts could not be read.
     if (known.has_failed || !known.is_itemized) return open_amount(payout.payout_id);
     std::map<movement_type, std::int64_t> sums;
     std::int64_t left = 0;
@@ -198,7 +201,7 @@ class ledger_audit {
   const testing::system_data& system_;
   std::map<std::uint64_t, std::int64_t> standing_;  // the orders whose payment has not been checked yet
   std::map<std::uint64_t, std::int64_t> cash_, expected_till_;
-  std::map<std::uint64_t, payments::payment_balance> book_;         // the two sides of the book provider-net
+  std::map<std::uint64_t, payments::payment_balance> sides_;        // the two sides of the invariant provider-net
   std::map<std::string, std::map<item_kind, std::int64_t>> items_;  // by the provider's id
   std::set<std::string> shown_sessions_, refund_keys_;
 };

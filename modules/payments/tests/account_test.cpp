@@ -9,7 +9,7 @@ namespace {
 
 struct a_check : running<account> {
   a_check() {
-    tell(compose<note_refused_checkout>(reason{"No tax code."}));
+    tell(compose<note_rejected_checkout>(reason{"No tax code."}));
     tell(check_account{});
   }
   std::string hear_session(bool is_open, payment_mode stated = payment_mode::test) {
@@ -22,7 +22,7 @@ TEST_CASE("payment check: it creates and expires a session, and then waits for t
   CHECK(c.hear_session(true) == "PaymentCheckProgressed close_check_session");
   c.hear_session(false);
   CHECK(c.s.check == check_result::pending);
-  CHECK(c.s.refused_checkouts.count == 0);
+  CHECK(c.s.rejected_checkouts.count == 0);
   SECTION("it arrives") {
     c.tell(compose<note_check_webhook>(c.s));
     CHECK(c.s.check == check_result::passed);
@@ -39,11 +39,11 @@ TEST_CASE("payment check: it creates and expires a session, and then waits for t
 
 TEST_CASE("payment check: without a session it fails, and says nothing about the webhook") {
   a_check c;
-  SECTION("refused") { c.tell(compose<note_check_refused>(c.s, reason{"HTTP 401"})); }
+  SECTION("rejected") { c.tell(compose<note_check_rejected>(c.s, reason{"HTTP 401"})); }
   SECTION("no answer") { c.tell(end_check{}); }
   CHECK(c.s.check == check_result::failed);
   CHECK(c.s.webhook.result == check_result::unverified);
-  CHECK(c.s.refused_checkouts.count == 1);
+  CHECK(c.s.rejected_checkouts.count == 1);
 }
 
 TEST_CASE("payment check: a session of the other mode fails it") {
@@ -57,8 +57,8 @@ TEST_CASE("payment check: only its own reference counts, and only once") {
   const reference earlier{c.s.reference};
   c.tell(check_account{});
   CHECK(c.tell(compose<note_check_webhook>(earlier)).empty());
-  CHECK(c.tell(compose<note_check_refused>(earlier, reason{})).empty());
-  CHECK(c.tell(compose<note_check_visit>(earlier)) == "refused");
+  CHECK(c.tell(compose<note_check_rejected>(earlier, reason{})).empty());
+  CHECK(c.tell(compose<note_check_visit>(earlier)) == "rejected");
   CHECK(c.tell(compose<note_check_visit>(c.s)) == "PaymentCheckProgressed");
   CHECK(c.tell(compose<note_check_visit>(c.s)).empty());
 }

@@ -135,10 +135,10 @@ TEST_CASE("checkout: the customer's return confirms only the open session, for i
   CHECK(come_back("cs_1", won_4500) == confirms);
   CHECK(come_back("cs_1", won_4500).empty());
   CHECK(c.tell(compose<note_declined>(reference{own_reference}, attempt{1}, reason{})).empty());  // money may be moving
-  CHECK(c.hear(from::confirm, is::open) == "PaymentConfirmRefused");
+  CHECK(c.hear(from::confirm, is::open) == "PaymentConfirmRejected");
   CHECK(come_back("cs_1", won_4500) == confirms);
   c = open_one("stripe");
-  CHECK(come_back("cs_1", won_4500) == "refused");
+  CHECK(come_back("cs_1", won_4500) == "rejected");
 }
 
 TEST_CASE("checkout: a return with a decline ends only the session that it comes from") {
@@ -159,7 +159,7 @@ TEST_CASE("checkout: test money is neither compared nor refunded with a live key
   auto c = paid_one();
   c.settings["payment.mode"] = "live";
   CHECK(c.s.mode == payment_mode::test);
-  CHECK(c.refund(1) == "refused");
+  CHECK(c.refund(1) == "rejected");
   c.tell(c.audit());
   CHECK(c.last->calls.empty());
   c.tell(cancel_checkout{});
@@ -199,7 +199,7 @@ TEST_CASE("checkout: a window at Toss whose closing had no result is closed agai
 
 TEST_CASE("checkout: hints need the reference, and are bounded") {
   auto c = open_one("toss");
-  CHECK(c.hint("11-" + testing::random_token(9)) == "refused");
+  CHECK(c.hint("11-" + testing::random_token(9)) == "rejected");
   for (std::int64_t n = 0; n < hints_max; ++n) CHECK(c.hint() == "PaymentHintFollowed fetch_payment_session");
   CHECK(c.hint().empty());
   CHECK(paid_one().hint().empty());
@@ -220,7 +220,7 @@ TEST_CASE("checkout: an unrelated payment is never accepted as its own") {
     running<checkout> none;
     CHECK(none.tell(compose<note_statement>(statement{told})) == "PaymentUnmatched");
     CHECK(!none.exists);
-    CHECK(testing::policy_commands(declared(), none.events.back()).at(0).to == unmatched_number(told));
+    CHECK(testing::policy_commands(declared(), none.events.back()).at(0).to == unmatched_id(told));
   }
   SECTION("another amount") {
     told.price.amount = 4400;
@@ -237,7 +237,7 @@ TEST_CASE("checkout: an unrelated payment is never accepted as its own") {
 }
 
 TEST_CASE("checkout: refunds never exceed the payment") {
-  CHECK(open_one().refund({}) == "refused");
+  CHECK(open_one().refund({}) == "rejected");
   auto c = paid_one();
   CHECK(c.refund(1500) == "RefundRequested TakingsAdjusted fetch_refunds");
   c.answer_check();
@@ -247,13 +247,13 @@ TEST_CASE("checkout: refunds never exceed the payment") {
   CHECK(c.answer_check() == "RefundSent create_refund");
   CHECK(c.called<create_refund>().refund.amount == 3000);
   CHECK(c.tell(cancel_checkout{}).empty());
-  CHECK(c.refund(1) == "refused");
+  CHECK(c.refund(1) == "rejected");
 }
 
 TEST_CASE("checkout: partial refunds leave room for the last one") {
   auto c = paid_one();
-  for (std::size_t n = 0; n < requested_refunds_max; ++n) REQUIRE(c.refund(1) != "refused");
-  CHECK(c.refund(1) == "refused");
+  for (std::size_t n = 0; n < requested_refunds_max; ++n) REQUIRE(c.refund(1) != "rejected");
+  CHECK(c.refund(1) == "rejected");
   CHECK(c.refund({}) == "RefundRequested CheckoutRefunded TakingsAdjusted fetch_refunds");
 }
 

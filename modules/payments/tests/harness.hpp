@@ -13,7 +13,7 @@ namespace crema::payments::test {
 inline const system_declaration& declared() {
   static const auto all = [] {
     system_builder s("shop");
-    declare(s, "/shop?order={number}");
+    declare(s, "/shop?order={id}");
     return std::move(s).build();
   }();
   return all;
@@ -34,11 +34,11 @@ template <class State>
 struct running : lookups {
   explicit running(const std::string& provider_name = "stripe") : settings(settings_for(provider_name)) {}
 
-  /// The names of the events and then of the calls, or "refused". Events that only carry totals are left out.
+  /// The names of the events and then of the calls, or "rejected". Events that only carry totals are left out.
   template <class Command>
   std::string tell(const Command& c) {
-    last = decide(s, c, given{now, now, id, exists, &settings, {}, this});
-    if (!last) return "refused";
+    last = decide(s, c, given{now, now, static_cast<std::int64_t>(id), exists, &settings, {}, this});
+    if (!last) return "rejected";
     std::string names;
     for (const auto& e : last->events) {
       declared().recorder_of(e.type())->evolver_of(e.type())->evolve(&s, e.data());
@@ -59,12 +59,13 @@ struct running : lookups {
     return testing::as<Call>(last->calls.at(0).call);
   }
   /// Left minus right.
-  std::int64_t difference(std::string_view book_name) const {
+  std::int64_t difference(std::string_view invariant_name) const {
     std::int64_t sum = 0;
-    for (const auto& book : declared().books)
-      for (const auto& entry : book.entries)
+    for (const auto& invariant : declared().invariants)
+      for (const auto& entry : invariant.entries)
         for (const auto& e : events)
-          if (book.name == book_name && entry.event == &e.type()) sum += entry.amount(e.data()) * (entry.side == book_side::left ? 1 : -1);
+          if (invariant.name == invariant_name && entry.event == &e.type())
+            sum += entry.amount(e.data()) * (entry.side == invariant_side::left ? 1 : -1);
     return sum;
   }
 

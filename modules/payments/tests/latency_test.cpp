@@ -33,7 +33,7 @@ system_declaration billing() {
       .asks<payments::open_checkout>()
       .on_create<open_bill>()
       .pending_while([](const bill& b) { return b.page_url.empty(); });
-  payments::declare(s, "/bills/{number}");
+  payments::declare(s, "/bills/{id}");
   s.whenever<payments::checkout_opened>().tell<show_page>();
   return std::move(s).build();
 }
@@ -65,7 +65,7 @@ TEST_CASE("payments: the payment page of a bill is committed at once, however lo
   settings.linger = 2 * patience;
   const tests::temporary_directory directory;
   running_node n(directory.path, billing(), settings, {.transport = std::make_shared<prompt_toss>()});
-  REQUIRE_FALSE(n.ask("bill", {}, open_bill{}).refused);
+  REQUIRE_FALSE(n.ask("bill", {}, open_bill{}).rejected);
   running_node::until([&] { return !n.node->get({false, n.system.context_named("bill").index}, 1)->row.as<bill>()->page_url.empty(); });
 }
 

@@ -9,7 +9,7 @@ namespace crema::payments::test {
 namespace {
 
 using nlohmann::json;
-using verdict = call_verdict::kind;
+using result_kind = call_result::kind;
 using Catch::Contains;
 
 const std::string refund_token = testing::random_token(2);
@@ -27,14 +27,14 @@ struct exchange {
   }
   call_context context() const { return {"KEY", testing::default_time, now, &settings, is_repeatable, may_have_executed}; }
   http_request request() const { return declaration.make_request(&c, context()); }
-  call_verdict read(unsigned status, const json& body, std::vector<http_header> headers = {}) const {
+  call_result read(unsigned status, const json& body, std::vector<http_header> headers = {}) const {
     return by(declaration.read_response, {status, std::move(headers), body.is_string() ? body.get<std::string>() : body.dump()});
   }
-  call_verdict look_up(const json& body) const { return by(declaration.read_lookup, {200, {}, body.dump()}); }
-  call_verdict by(const auto& reader, const http_response& r) const {
+  call_result look_up(const json& body) const { return by(declaration.read_lookup, {200, {}, body.dump()}); }
+  call_result by(const auto& reader, const http_response& r) const {
     try {
       return reader(&c, r, context());
-    } catch (const std::exception& e) { return call_verdict::retry(e.what()); }
+    } catch (const std::exception& e) { return call_result::retry(e.what()); }
   }
 
   system_settings settings;
@@ -44,7 +44,7 @@ struct exchange {
   Call c{};
 };
 
-provider_statement told_in(const call_verdict& v) { return testing::as<note_statement>(v.result).statement; }
+provider_statement told_in(const call_result& v) { return testing::as<note_statement>(v.result).statement; }
 std::string form_field(const http_request& r, std::string_view name) {
   return http_request{"GET", "/?" + r.body}.query(name).value_or("none");
 }
@@ -67,7 +67,7 @@ json stripe_error(const char* code) { return {{"error", {{"code", code}, {"messa
 json stripe_list(std::vector<json> items, bool has_more = false) { return {{"data", items}, {"has_more", has_more}}; }
 const json toss_payment{{"paymentKey", "pk_1"}, {"orderId", own_reference}, {"status", "DONE"}, {"totalAmount", 4500}, {"currency", "KRW"}};
 
-webhook_verdict received(const std::string& provider_name, const http_request& request) {
+webhook_result received(const std::string& provider_name, const http_request& request) {
   const service_secrets secrets{{"webhookSecret", "whsec_1"}};
   const auto settings = settings_for(provider_name);
   for (const auto& w : declared().context_named(provider_name).service->webhooks)
@@ -75,7 +75,7 @@ webhook_verdict received(const std::string& provider_name, const http_request& r
   throw testing::failure("there is no such webhook");
 }
 
-webhook_verdict stripe_event(const std::string& type, const json& object, bool is_live = false) {
+webhook_result stripe_event(const std::string& type, const json& object, bool is_live = false) {
   const auto body = json{{"type", type}, {"livemode", is_live}, {"data", {{"object", object}}}}.dump();
   return received("stripe",
                   {"POST", "/webhooks/stripe", {{"stripe-signature", "t=1000,v1=" + hmac_sha256_hex("whsec_1", "1000." + body)}}, body});
@@ -102,20 +102,20 @@ TEST_CASE("stripe: a session has the key, the version, the reference, and Stripe
   CHECK(std::stoll(form_field(r, "expires_at")) >= testing::default_time.ms / 1000 + 60 + 1800);
 }
 
-TEST_CASE("stripe: a refused session has Stripe's words, and alerts operators unless the amount is the cause") {
+TEST_CASE("stripe: a rejected session has Stripe's words, and alerts operators unless the amount is the cause") {
   const exchange<create_session> x("stripe");
-  const auto refusal = [&](const char* code, const std::string& message) {
+  const auto rejection_with = [&](const char* code, const std::string& message) {
     return x.read(400, {{"error", {{"code", code}, {"message", message}}}}, {{"request-id", "req_1"}});
   };
-  const auto v = refusal("tax_code", "No tax\ncode for rk_live_12.");
-  CHECK(v.is_refusal);
+  const auto v = rejection_with("tax_code", "No tax\ncode for rk_live_12.");
+  CHECK(v.is_rejection);
   CHECK(told_in(v).reason == "HTTP 400 tax_code: No tax code for [key] (request req_1)");
-  const auto small = refusal("amount_too_small", std::string(1000, 'a'));
-  CHECK(!small.is_refusal);
+  const auto small = rejection_with("amount_too_small", std::string(1000, 'a'));
+  CHECK(!small.is_rejection);
   CHECK(told_in(small).failure == payment_failure::amount_too_small);
   CHECK((small.reason.size() <= reason_length_max && small.reason.ends_with("(request req_1)")));
-  CHECK(x.read(500, stripe_error("api_error")).is == verdict::unknown);
-  CHECK(x.read(502, "<html>a proxy</html>").is == verdict::retry);
+  CHECK(x.read(500, stripe_error("api_error")).is == result_kind::unknown);
+  CHECK(x.read(502, "<html>a proxy</html>").is == result_kind::retry);
 }
 
 TEST_CASE("stripe: a signed event that cannot be read is reported") {
@@ -123,7 +123,7 @@ TEST_CASE("stripe: a signed event that cannot be read is reported") {
   const auto thin = stripe_event("v1.checkout.session.completed", nullptr);
   CHECK_THAT(testing::as<note_unreadable_webhook>(thin.command).reason, Contains("thin event"));
   for (const auto& object : {json(), changed(paid_session, {{"amount_total", "4500"}})})
-    CHECK(stripe_event("checkout.session.completed", object).is == webhook_verdict::kind::unreadable);
+    CHECK(stripe_event("checkout.session.completed", object).is == webhook_result::kind::unreadable);
 }
 
 TEST_CASE("payments: a live key needs live mode, sign-in and a public address") {
@@ -158,23 +158,23 @@ TEST_CASE("stripe: amounts go out and come back in Stripe's units") {
   }
 }
 
-TEST_CASE("stripe: only its own final refusal is a failure") {
+TEST_CASE("stripe: only its own final rejection is a failure") {
   const exchange<create_refund> x("stripe");
-  const std::tuple<unsigned, json, const char*, verdict> rows[] = {
-      {200, stripe_refund, "", verdict::succeeded},
-      {400, stripe_error("charge_already_refunded"), "", verdict::failed},
-      {402, stripe_error("card_declined"), "false", verdict::failed},
-      {400, stripe_error("lock_timeout"), "true", verdict::retry},
-      {409, stripe_error("idempotency_key_in_use"), "", verdict::retry},
-      {429, stripe_error("rate_limit"), "", verdict::retry},
-      {429, stripe_error("rate_limit"), "false", verdict::look_up},
-      {400, {{"error", {{"type", "idempotency_error"}}}}, "", verdict::look_up},
-      {500, stripe_error("api_error"), "false", verdict::look_up},
-      {404, "<html>a proxy</html>", "", verdict::look_up},
-      {401, stripe_error("api_key_expired"), "", verdict::unauthorized},
-      {200, "{\"id\":", "", verdict::retry},
-      {200, changed(stripe_refund, {{"payment_intent", "pi_2"}}), "", verdict::retry},
-      {200, changed(stripe_refund, {{"amount", "1500"}}), "", verdict::retry}};
+  const std::tuple<unsigned, json, const char*, result_kind> rows[] = {
+      {200, stripe_refund, "", result_kind::succeeded},
+      {400, stripe_error("charge_already_refunded"), "", result_kind::failed},
+      {402, stripe_error("card_declined"), "false", result_kind::failed},
+      {400, stripe_error("lock_timeout"), "true", result_kind::retry},
+      {409, stripe_error("idempotency_key_in_use"), "", result_kind::retry},
+      {429, stripe_error("rate_limit"), "", result_kind::retry},
+      {429, stripe_error("rate_limit"), "false", result_kind::look_up},
+      {400, {{"error", {{"type", "idempotency_error"}}}}, "", result_kind::look_up},
+      {500, stripe_error("api_error"), "false", result_kind::look_up},
+      {404, "<html>a proxy</html>", "", result_kind::look_up},
+      {401, stripe_error("api_key_expired"), "", result_kind::unauthorized},
+      {200, "{\"id\":", "", result_kind::retry},
+      {200, changed(stripe_refund, {{"payment_intent", "pi_2"}}), "", result_kind::retry},
+      {200, changed(stripe_refund, {{"amount", "1500"}}), "", result_kind::retry}};
   for (const auto& [status, body, advice, expected] : rows) {
     CAPTURE(status, body.dump(), advice);
     const auto v = x.read(status, body, {{"Stripe-Should-Retry", advice}});
@@ -189,21 +189,21 @@ TEST_CASE("stripe: a lookup pages, and concludes a failure only when the request
   const auto other = changed(stripe_refund, {{"id", "re_0"}, {"metadata", json::object()}});
   CHECK(x.look_up(stripe_list({other}, true)).next.query("starting_after") == "re_0");
   CHECK(told_in(x.look_up(stripe_list({other, stripe_refund}))).refunds.at(0).provider_id == "re_1");
-  CHECK(x.look_up(stripe_list({other})).is == verdict::retry);
+  CHECK(x.look_up(stripe_list({other})).is == result_kind::retry);
   x.is_repeatable = false;
-  CHECK(x.look_up(stripe_list({other})).is == verdict::failed);
-  CHECK(x.look_up(json::object()).is == verdict::retry);
+  CHECK(x.look_up(stripe_list({other})).is == result_kind::failed);
+  CHECK(x.look_up(json::object()).is == result_kind::retry);
 }
 
 TEST_CASE("stripe: a complete session is not yet a paid one") {
   const exchange<close_session> x("stripe");
   const auto state_with = [&](const json& patch) { return told_in(x.look_up(changed(paid_session, patch))).state; };
-  CHECK(x.read(400, stripe_error("invalid_request_error")).is == verdict::look_up);
+  CHECK(x.read(400, stripe_error("invalid_request_error")).is == result_kind::look_up);
   CHECK(state_with(json::object()) == session_state::paid);
   CHECK(state_with({{"payment_status", "unpaid"}}) == session_state::processing);
   CHECK(state_with({{"payment_status", "unpaid"}, {"payment_intent", {{"status", "requires_payment_method"}}}}) == session_state::declined);
   CHECK(told_in(x.read(404, stripe_error("resource_missing"))).state == session_state::missing);
-  CHECK(x.read(200, changed(paid_session, {{"client_reference_id", "12"}})).is == verdict::retry);
+  CHECK(x.read(200, changed(paid_session, {{"client_reference_id", "12"}})).is == result_kind::retry);
 }
 
 TEST_CASE("stripe: a webhook needs one matching v1 that is at most 300 seconds old") {
@@ -220,15 +220,15 @@ TEST_CASE("stripe: a webhook needs one matching v1 that is at most 300 seconds o
   for (const auto& [header, is_authentic] : rows) {
     CAPTURE(header);
     CHECK(received("stripe", {"POST", "/webhooks/stripe", {{"Stripe-Signature", header}}, body}).is ==
-          (is_authentic ? webhook_verdict::kind::ignored : webhook_verdict::kind::refused));
+          (is_authentic ? webhook_result::kind::ignored : webhook_result::kind::rejected));
   }
-  CHECK(received("stripe", {"POST", "/webhooks/stripe", {}, body}).is == webhook_verdict::kind::refused);
+  CHECK(received("stripe", {"POST", "/webhooks/stripe", {}, body}).is == webhook_result::kind::rejected);
 }
 
 TEST_CASE("stripe: an event goes to the checkout that its reference names") {
-  const auto told_of = [](const webhook_verdict& v) { return testing::as<note_statement>(v.command).statement; };
+  const auto told_of = [](const webhook_result& v) { return testing::as<note_statement>(v.command).statement; };
   const auto completed = stripe_event("checkout.session.completed", paid_session);
-  CHECK(completed.is == webhook_verdict::kind::accepted);
+  CHECK(completed.is == webhook_result::kind::accepted);
   CHECK(completed.to == 11);
   CHECK(told_of(completed).payment_id == "pi_1");
   CHECK(told_of(stripe_event("checkout.session.async_payment_failed", changed(paid_session, {{"payment_status", "unpaid"}}))).state ==
@@ -238,7 +238,7 @@ TEST_CASE("stripe: an event goes to the checkout that its reference names") {
   CHECK(told_of(stripe_event("charge.refunded", stripe_refund)).coverage == refund_coverage::unlisted);
   for (const auto& foreign : {json(), json("11"), json("0" + own_reference), json(own_reference + "0"), json("-" + own_reference)})
     CHECK(stripe_event("checkout.session.completed", changed(paid_session, {{"client_reference_id", foreign}})).is ==
-          webhook_verdict::kind::ignored);
+          webhook_result::kind::ignored);
 }
 
 const json stripe_intent{
@@ -281,7 +281,7 @@ TEST_CASE("stripe: each balance transaction belongs to a payment or to the accou
   CHECK(page.others.at(1).kind == movement_kind::fee);
   CHECK(page.others.at(2).kind == movement_kind::other);
   CHECK(x.request().query("starting_after") == "txn_1");
-  CHECK(x.read(403, stripe_error("more_permissions_required")).is == verdict::failed);
+  CHECK(x.read(403, stripe_error("more_permissions_required")).is == result_kind::failed);
   next(stripe_list({}));
   CHECK(x.request().target.starts_with("/v1/disputes?"));
   CHECK(next(stripe_list({stripe_dispute("warning_needs_response", {})})).entries.at(0).disputes.at(0).respond_by == timestamp{99'000});
@@ -366,11 +366,11 @@ TEST_CASE("stripe: a payout is summed over its pages, once it is itemized") {
   CHECK(x.c.cursor.empty());
 }
 
-TEST_CASE("payments: a refund waits for a refused key only if it may have been made") {
+TEST_CASE("payments: a refund waits for a rejected key only if it may have been made") {
   exchange<create_refund> x(GENERATE("stripe", "toss"));
-  CHECK(x.read(401, json::object()).is == verdict::unauthorized);
+  CHECK(x.read(401, json::object()).is == result_kind::unauthorized);
   x.may_have_executed = false;
-  CHECK(x.read(401, json::object()).is == verdict::failed);
+  CHECK(x.read(401, json::object()).is == result_kind::failed);
 }
 
 TEST_CASE("payments: a refund that a restore sends again, in a new call, has the same idempotency key") {
@@ -398,24 +398,24 @@ TEST_CASE("toss: the settlements of a day that is over are one payout") {
 TEST_CASE("toss: a confirm has the stored amount, and its code tells the result") {
   const exchange<confirm_session> x("toss");
   CHECK(json::parse(x.request().body) == json{{"paymentKey", "pk_1"}, {"orderId", own_reference}, {"amount", 4500}});
-  const std::tuple<unsigned, const char*, verdict> rows[] = {{403, "REJECT_CARD_COMPANY", verdict::failed},
-                                                             {400, "ALREADY_PROCESSED_PAYMENT", verdict::look_up},
-                                                             {400, "PROVIDER_ERROR", verdict::unknown},
-                                                             {403, "FORBIDDEN_CONSECUTIVE_REQUEST", verdict::unknown},
-                                                             {404, "NOT_FOUND_PAYMENT_SESSION", verdict::failed},
-                                                             {500, "UNKNOWN_PAYMENT_ERROR", verdict::unknown},
-                                                             {400, "", verdict::look_up},
-                                                             {409, "IDEMPOTENT_REQUEST_PROCESSING", verdict::retry},
-                                                             {400, "INVALID_API_KEY", verdict::unauthorized},
-                                                             {200, "", verdict::retry}};
+  const std::tuple<unsigned, const char*, result_kind> rows[] = {{403, "REJECT_CARD_COMPANY", result_kind::failed},
+                                                                 {400, "ALREADY_PROCESSED_PAYMENT", result_kind::look_up},
+                                                                 {400, "PROVIDER_ERROR", result_kind::unknown},
+                                                                 {403, "FORBIDDEN_CONSECUTIVE_REQUEST", result_kind::unknown},
+                                                                 {404, "NOT_FOUND_PAYMENT_SESSION", result_kind::failed},
+                                                                 {500, "UNKNOWN_PAYMENT_ERROR", result_kind::unknown},
+                                                                 {400, "", result_kind::look_up},
+                                                                 {409, "IDEMPOTENT_REQUEST_PROCESSING", result_kind::retry},
+                                                                 {400, "INVALID_API_KEY", result_kind::unauthorized},
+                                                                 {200, "", result_kind::retry}};
   for (const auto& [status, code, expected] : rows) {
     CAPTURE(status, code);
     CHECK(x.read(status, {{"code", code}}).is == expected);
   }
   CHECK(told_in(x.look_up(toss_payment)).payment_id == "pk_1");
-  CHECK(x.look_up(changed(toss_payment, {{"status", "IN_PROGRESS"}})).is == verdict::retry);
-  CHECK(x.look_up(changed(toss_payment, {{"status", "EXPIRED"}})).is == verdict::failed);
-  CHECK(x.read(200, changed(toss_payment, {{"orderId", "another-order"}})).is == verdict::retry);
+  CHECK(x.look_up(changed(toss_payment, {{"status", "IN_PROGRESS"}})).is == result_kind::retry);
+  CHECK(x.look_up(changed(toss_payment, {{"status", "EXPIRED"}})).is == result_kind::failed);
+  CHECK(x.read(200, changed(toss_payment, {{"orderId", "another-order"}})).is == result_kind::retry);
 }
 
 TEST_CASE("toss: a lookup that finds no approved payment ends nothing while one may still come") {
@@ -426,9 +426,9 @@ TEST_CASE("toss: a lookup that finds no approved payment ends nothing while one 
   exchange<confirm_session> x("toss");
   const auto look_up = [&] { return x.by(x.declaration.read_lookup, {404, {}, not_found.dump()}).is; };
   x.now.ms += 15 * 60'000 - 1;
-  CHECK(look_up() == verdict::retry);
+  CHECK(look_up() == result_kind::retry);
   ++x.now.ms;
-  CHECK(look_up() == verdict::failed);
+  CHECK(look_up() == result_kind::failed);
 }
 
 TEST_CASE("toss: a window's page is a URL, and its title has at most 100 characters") {
@@ -437,7 +437,7 @@ TEST_CASE("toss: a window's page is a URL, and its title has at most 100 charact
   CHECK(json::parse(x.request().body)["orderName"] == std::string(99, 'a') + "차");
   const auto ready = [](const char* url) { return changed(toss_payment, {{"status", "READY"}, {"checkout", {{"url", url}}}}); };
   CHECK(told_in(x.read(200, ready("https://pay/1"))).page_url == "https://pay/1");
-  CHECK(x.read(200, ready("javascript:alert(1)")).is == verdict::retry);
+  CHECK(x.read(200, ready("javascript:alert(1)")).is == result_kind::retry);
 }
 
 TEST_CASE("toss: a payment window ends when it is closed, unless it has been confirmed") {
@@ -457,7 +457,7 @@ TEST_CASE("toss: a cancel names its amount unless it is whole, and is found by i
     return changed(toss_payment, {{"status", "PARTIAL_CANCELED"}, {"cancels", json::array({one})}});
   };
   CHECK(told_in(x.read(200, with(cancel))).refunds == std::vector<refund_entry>{{refund_token, "tx_1", 1500, refund_status::pending}});
-  CHECK(x.look_up(with(changed(cancel, {{"cancelReason", "by hand"}}))).is == verdict::retry);
+  CHECK(x.look_up(with(changed(cancel, {{"cancelReason", "by hand"}}))).is == result_kind::retry);
   x.c.refund.amount = 4500;
   CHECK(!json::parse(x.request().body).contains("cancelAmount"));
 }
@@ -481,7 +481,7 @@ TEST_CASE("toss: its webhook and the browser's return are only hints") {
   const auto posted = received("toss", {"POST", "/webhooks/toss", {}, json{{"data", toss_payment}}.dump()});
   const auto returned = received("toss", {"GET", "/webhooks/toss/return?reference=" + own_reference + "&code=PAY_PROCESS_CANCELED"});
   for (const auto& v : {posted, returned}) {
-    CHECK(v.is == webhook_verdict::kind::hint);
+    CHECK(v.is == webhook_result::kind::hint);
     testing::expect_equal(v.command, hint);
   }
   const auto command_of = [](const std::string& query) {
@@ -490,7 +490,7 @@ TEST_CASE("toss: its webhook and the browser's return are only hints") {
   testing::expect_equal(command_of("&amount=4500&paymentKey=pk_1"), compose<note_authorized>(hint, session_id{"pk_1"}, price{won_4500}));
   testing::expect_equal(command_of("&attempt=2&code=REJECT"), compose<note_declined>(hint, attempt{2}, reason{"REJECT"}));
   CHECK(returned.redirect == "https://shop.example/shop?order=11");
-  CHECK(received("toss", {"GET", "/webhooks/toss/return?reference=//evil.example"}).is == webhook_verdict::kind::refused);
+  CHECK(received("toss", {"GET", "/webhooks/toss/return?reference=//evil.example"}).is == webhook_result::kind::rejected);
 }
 
 }  // namespace

@@ -12,7 +12,7 @@ namespace {
 
 std::string stored(const text_formats::parser& parse, std::string_view text) {
   const auto parsed = parse(text);
-  return parsed ? *parsed : "refused";
+  return parsed ? *parsed : "rejected";
 }
 
 }  // namespace
@@ -30,7 +30,7 @@ TEST_CASE("phone numbers: all common spellings have the same canonical form") {
 TEST_CASE("phone numbers: an invalid number is rejected") {
   for (const auto* text :
        {"abc", "1", "010", "010-1234-ABCD", "Kim 01012345678", "010-1234-5678#12", "0101234567890123", "+999 1234567", "+320053981659"}) {
-    CHECK(stored(parser_for("KR"), text) == "refused");
+    CHECK(stored(parser_for("KR"), text) == "rejected");
   }
 }
 

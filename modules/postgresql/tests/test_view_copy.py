@@ -41,10 +41,10 @@ def test_each_view_has_the_rows_that_the_node_answers(make_node, database, syste
 
     def differences(name):
         stored = {row["id"]: row for row in database.ask(f'SELECT * FROM "{system}"."{column(name)}"')}
-        for number, row in all_rows(node, name):
+        for row_id, row in all_rows(node, name):
             told = {field: comparable(value, value) for field, value in row.items() if field not in ("_links", "id")}
-            if number not in stored or {field: comparable(stored[number][column(field)], row[field]) for field in told} != told:
-                yield stored.get(number), told
+            if row_id not in stored or {field: comparable(stored[row_id][column(field)], row[field]) for field in told} != told:
+                yield stored.get(row_id), told
 
     for name in views:
         assert list(differences(name)) == [], name
@@ -155,7 +155,7 @@ def test_restored_data_get_a_new_copy_below_what_people_built_on_the_old_one(mak
 
 
 def test_data_that_went_back_get_a_new_copy(make_node, database):
-    """Replaces the directory with an older copy: the history id is the same, but the journal diverges."""
+    """Replaces the directory with an older copy: the timeline id is the same, but the journal diverges."""
     node = make_node({"postgresql.url": database.url})
     place(node)
     node.stop()
@@ -179,10 +179,10 @@ def test_the_copy_loses_what_a_recovered_microservice_has_lost(tmp_path, databas
     request.addfinalizer(services.end)
     gateway, order = services.start().gateway, services.nodes["order"]
 
-    def check_orders(numbers):
+    def check_orders(row_ids):
         barrier(gateway)
         for rows in ("SELECT order_id AS id FROM cafeteria.mypages", "SELECT id FROM cafeteria.events WHERE type = 'Ordered'"):
-            assert sorted(row["id"] for row in database.ask(rows)) == numbers, rows
+            assert sorted(row["id"] for row in database.ask(rows)) == row_ids, rows
 
     def payments_schema():
         return database.ask("SELECT schema FROM cafeteria.copies WHERE shard = (SELECT min(event_offset % shards) FROM cafeteria.events WHERE context = 'payment')")
@@ -208,7 +208,7 @@ def test_schemas_of_others_stay(make_node, database):
     assert database.ask("SELECT count(*) AS n FROM pg_namespace WHERE nspname = 'cafeteria_2024'") == [{"n": 1}]
 
 
-def test_a_database_that_refuses_is_told_of_and_tried_again(make_node, database):
+def test_a_database_that_rejects_is_told_of_and_tried_again(make_node, database):
     node = make_node({"postgresql.url": database.url.rsplit("/", 1)[0] + "/shop"})
     place(node)
     told = node.get("/actuator/health").json()
@@ -231,7 +231,7 @@ def test_a_stop_waits_for_no_server_that_is_silent(make_node):
             assert time.monotonic() - begun < 7  # the connection attempt times out after 10 s
 
 
-def test_a_url_with_a_password_is_refused(tmp_path):
+def test_a_url_with_a_password_is_rejected(tmp_path):
     told = run("serve", "--data", tmp_path, "--set", "postgresql.url=postgresql://crema:secret@db/shop")
     assert told.returncode == 2
     assert "postgresql.passwordFile" in told.stderr and "secret" not in told.stderr
@@ -264,7 +264,7 @@ def test_the_copies_of_several_shards_are_shown_together(tmp_path, database, sys
         second.kill9()
         barrier(third)
         assert database.ask(f"SELECT count(*) AS n FROM pg_views WHERE schemaname = '{system}' AND viewname = 'events'") == [{"n": 1}]
-        assert {row["id"] for row in database.ask(f"SELECT id FROM {system}.mypages")} == {number for number, _ in all_rows(third, "mypages")}
+        assert {row["id"] for row in database.ask(f"SELECT id FROM {system}.mypages")} == {row_id for row_id, _ in all_rows(third, "mypages")}
         offsets = {row["event_offset"] for row in database.ask(f"SELECT event_offset FROM {system}.events")}
         assert offsets == {e["offset"] for e in all_events(third)}
 

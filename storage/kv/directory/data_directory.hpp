@@ -1,8 +1,9 @@
 // The layout of a data directory: its file names, its lock, and the file `contents`, which records whether the directory holds one system
 // or several, and whether its creation has finished. Format: docs/formats/README.md.
 //
-// A missing or empty data file looks like a new one, and `serve SYSTEM` and `serve --all` would each see the other's directory as unused.
-// So `contents` is written first, and a new store is created only in a directory that never had one.
+// Without the file `contents`, a missing or empty data file would look like a new store, and `serve SYSTEM` and `serve --all` would each
+// regard the other's directory as unused. So `contents` is written first, and a new store is created only in a directory that never had a
+// store.
 #pragma once
 
 #include <cstddef>
@@ -18,37 +19,37 @@
 namespace crema::storage {
 
 inline constexpr const char* data_file_name = "data.mdb";
-inline constexpr const char* unfinished_copy_name = "data.mdb.part";  ///< a backup's data file until it is complete
+inline constexpr const char* unfinished_copy_name = "data.mdb.part";  ///< the name of a copied data file until the copy is complete
 inline constexpr const char* contents_file_name = "contents";
 inline constexpr const char* log_directory_name = "log";
 inline constexpr const char* shard_directory_prefix = "shard-";
 
-/// Ends the message of an error about lost or damaged data. It begins with a semicolon.
+/// Returns the advice that ends an error message about lost or damaged data. The text begins with a semicolon.
 std::string recovery_advice();
 
 /// The directory name of a shard in a data directory or backup with several shards.
 std::string name_of_shard(std::size_t shard);
-/// The highest shard number that has a subdirectory, plus 1. 0 if there is none.
+/// Returns the highest shard number that has a subdirectory, plus 1. Returns 0 if there is no shard directory.
 std::size_t shards_in(const std::filesystem::path& directory);
 
 enum class directory_state : std::uint8_t {
   being_created,   ///< creation is unfinished; holds no acknowledged data
-  being_restored,  ///< likewise, and must not be served until the restore has finished
-  whole,           ///< holds data, so a missing file means data loss
+  being_restored,  ///< a restore is unfinished; the directory must not be served
+  whole,           ///< complete and in use, so a missing file means data loss
 };
 
 struct directory_contents {
-  bool several = false;  ///< systems, each in a directory of its own below this one
+  bool several = false;  ///< whether it holds several systems, each in its own subdirectory
   directory_state state = directory_state::being_created;
   std::vector<std::string> systems;  ///< if `several`: the systems that were created
 };
 
 /// Returns nullopt if the file does not exist. Throws storage_error: format (malformed), io.
 std::optional<directory_contents> read_contents(const std::filesystem::path& directory);
-/// Durable when it returns. Throws storage_error (full, io).
+/// Replaces the file `contents` atomically and durably. Throws storage_error (full, io).
 void write_contents(const std::filesystem::path& directory, const directory_contents& c);
 
-/// Before one system is served from `directory`: throws storage_error (format) where it holds several.
+/// Call it before serving a single system from `directory`. Throws storage_error (format) if the directory holds several systems.
 void require_one_system(const std::filesystem::path& directory);
 
 enum class directory_use : std::uint8_t { write, read };
@@ -59,7 +60,7 @@ enum class directory_use : std::uint8_t { write, read };
 /// A writer locks the file `lock` and the directory itself. A reader locks the directory alone, so a read-only medium can be read.
 class directory_lock {
  public:
-  /// Throws storage_error: locked (names the holder), unsupported (a network file system, to write to), io.
+  /// Throws storage_error: locked (the message names the process that holds the lock), unsupported (writing to a network file system), io.
   explicit directory_lock(const std::filesystem::path& directory, directory_use use = directory_use::write);
 
  private:

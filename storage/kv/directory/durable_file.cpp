@@ -19,20 +19,21 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// "data" and "data/" are in the working directory.
+// Returns the parent directory. For a bare name, such as "data" or "data/", that is the working directory.
 fs::path parent_of(const fs::path& path) {
   const auto named = path.has_filename() ? path : path.parent_path();
   return named.has_parent_path() ? named.parent_path() : fs::path(".");
 }
 
-int open_or_refuse(const fs::path& path, int flags) {
+int open_or_reject(const fs::path& path, int flags) {
   const int file = open_private(path, flags);
   if (file < 0) throw_file_error("open", path, errno);
   return file;
 }
 
-// The directory's creator may not have synced its name. The name of a non-empty directory was synced. Crema may lack read permission on the
-// parent of a directory that an operator created.
+// Makes the name of an existing, empty directory durable, because the process that created it may not have synced its parent. For a
+// non-empty directory this was done earlier. The sync is skipped if the parent is not readable, which can happen when an operator created
+// the directory.
 void sync_name_of_empty(const fs::path& directory) {
   std::error_code error;
   const auto above = parent_of(directory);
@@ -77,7 +78,7 @@ void throw_file_error(std::string_view doing, const fs::path& path, int why) {
 }
 
 void sync_path(const fs::path& path) {
-  const file_descriptor file(open_or_refuse(path, O_RDONLY));
+  const file_descriptor file(open_or_reject(path, O_RDONLY));
   if (fsync(file.get()) != 0) throw_file_error("sync", path, errno);
 }
 
@@ -88,7 +89,7 @@ void make_private_directories(const fs::path& directory) {
   make_private_directories(above);
   if (mkdir(directory.c_str(), private_directory_mode) != 0 && !(errno == EEXIST && fs::is_directory(directory)))
     throw storage_error(storage_errc::io, "Cannot create the data directory " + directory.string() + ": " + std::strerror(errno) +
-                                              "; choose one that crema's user may write.");
+                                              "; choose a directory to which the user that runs this program may write.");
   sync_path(above);
 }
 
@@ -96,13 +97,14 @@ void make_empty_directory(const fs::path& directory) {
   make_private_directories(directory);
   std::error_code error;
   if (!fs::is_empty(directory, error) || error)
-    throw storage_error(storage_errc::unsupported, "The directory " + directory.string() + " is not empty; copy into a new one.");
+    throw storage_error(storage_errc::unsupported,
+                        "The directory " + directory.string() + " is not empty; a copy of the data needs a new or empty directory.");
 }
 
 void replace_file(const fs::path& path, std::string_view text) {
   const fs::path fresh = path.string() + ".new";
   {
-    const file_descriptor file(open_or_refuse(fresh, O_WRONLY | O_CREAT | O_TRUNC));
+    const file_descriptor file(open_or_reject(fresh, O_WRONLY | O_CREAT | O_TRUNC));
     if (!write_all(file.get(), text)) throw_file_error("write", fresh, errno);
     if (fsync(file.get()) != 0) throw_file_error("sync", fresh, errno);
   }
@@ -118,10 +120,11 @@ void rename_durably(const fs::path& from, const fs::path& to) {
   sync_path(parent_of(to));
 }
 
-// Few pieces, however large the file: each takes the device's latency.
+// The number of chunks is limited however large the file is, because each chunk costs one round trip to the device.
 bool write_back_in_chunks(int file, std::uint64_t from, std::uint64_t to) noexcept {
   constexpr std::uint64_t piece_bytes_min = 512U << 10U, pieces_max = 128;
-  if (sync_file_range(file, 0, 0, 0) != 0 && (errno == ENOSYS || errno == EPERM)) return true;  // a sandbox without this call
+  // Skips the write-back if sync_file_range is unavailable, as in some sandboxes. The later sync still writes the data.
+  if (sync_file_range(file, 0, 0, 0) != 0 && (errno == ENOSYS || errno == EPERM)) return true;
   for (const auto piece = std::max(piece_bytes_min, (to - from) / pieces_max); from < to; from += piece)
     if (sync_file_range(file, static_cast<off_t>(from), static_cast<off_t>(std::min(piece, to - from)),
                         SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) != 0)

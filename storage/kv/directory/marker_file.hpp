@@ -1,5 +1,6 @@
-// A fact about a data directory that is kept outside its data file, which may be missing, damaged or replaced. It is a file with a decimal
-// number, or an empty one. Each fact has its own file, so writers need no common lock. Meanings: docs/formats/README.md.
+// A marker file records one fact about a data directory. The fact is stored outside the data file, because the data file may be missing,
+// damaged or replaced. A marker file is empty or contains one decimal number. Each fact has its own file, so writers need no common lock.
+// docs/formats/README.md explains each marker.
 #pragma once
 
 #include <fstream>
@@ -10,17 +11,17 @@
 namespace crema::storage {
 
 struct marker_file {
-  const char* name;  ///< FROZEN
+  const char* name;  ///< the file name, which is FROZEN
 
   bool exists(const std::filesystem::path& directory) const { return std::filesystem::exists(directory / name); }
   std::optional<std::uint64_t> read(const std::filesystem::path& directory) const {
     std::uint64_t number = 0;
     return std::ifstream(directory / name) >> number ? std::optional(number) : std::nullopt;
   }
-  /// Atomic and durable. Throws storage_error.
+  /// Creates or replaces the file, atomically and durably. Throws storage_error.
   void write(const std::filesystem::path& directory) const { replace_file(directory / name, {}); }
   void write(const std::filesystem::path& directory, std::uint64_t n) const { replace_file(directory / name, std::to_string(n) + "\n"); }
-  /// Durable only after the directory is synced. Throws storage_error.
+  /// Removes the file. The removal is durable only after the directory is synced. Throws storage_error.
   void remove(const std::filesystem::path& directory) const { remove_file(directory / name); }
 };
 

@@ -1,4 +1,5 @@
-// The one error with which a node refuses an empty, reverted, half-restored or foreign data directory (docs/adr/0089).
+// The error with which a node rejects a data directory that is unexpectedly empty, was reverted to an older state, is only partly restored,
+// or belongs to another system (docs/adr/0089).
 #pragma once
 
 #include <string>

@@ -14,7 +14,7 @@ struct commit_fault {
   bool torn = false;  ///< kill the process during the commit
   std::chrono::milliseconds delay{0};
 };
-/// Asked before each commit, on the writer's thread.
+/// Returns the fault to inject into the next commit. It is called before each commit, on the writer's thread.
 using commit_fault_hook = std::function<commit_fault()>;
 
 }  // namespace crema::storage

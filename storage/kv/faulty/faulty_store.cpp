@@ -16,9 +16,9 @@ namespace {
   throw storage_error(code, std::string("Cannot ") + doing + ": a failure was injected; end the fault injection.");
 }
 
-class faulty_transaction final : public transaction {
+class faulty_transaction final : public write_transaction {
  public:
-  faulty_transaction(std::unique_ptr<transaction> inner, std::shared_ptr<fault_plan> plan, std::atomic<bool>& broken)
+  faulty_transaction(std::unique_ptr<write_transaction> inner, std::shared_ptr<fault_plan> plan, std::atomic<bool>& broken)
       : inner_(std::move(inner)), plan_(std::move(plan)), broken_(broken) {}
 
   std::optional<std::string_view> get(table t, std::string_view key) const override { return live().get(t, key); }
@@ -59,7 +59,7 @@ class faulty_transaction final : public transaction {
     fail(*of_commit_->failure, "commit");
   }
 
-  transaction& live() const {
+  write_transaction& live() const {
     if (!inner_) throw std::logic_error("a transaction is used after its end");
     return *inner_;
   }
@@ -70,18 +70,18 @@ class faulty_transaction final : public transaction {
     fail(*v.failure, doing);
   }
 
-  std::unique_ptr<transaction> inner_;
+  std::unique_ptr<write_transaction> inner_;
   std::shared_ptr<fault_plan> plan_;
   std::atomic<bool>& broken_;
   std::optional<storage_errc> failed_;
-  std::optional<fault_plan::verdict> of_commit_;
+  std::optional<fault_plan::fault_outcome> of_commit_;
 };
 
 class faulty_store final : public wrapping_store {
  public:
   faulty_store(std::shared_ptr<store> below, std::shared_ptr<fault_plan> plan) : wrapping_store(std::move(below)), plan_(std::move(plan)) {}
 
-  std::unique_ptr<transaction> write() override {
+  std::unique_ptr<write_transaction> write() override {
     if (broken_) fail(storage_errc::io, "begin to write after a failed commit");
     return std::make_unique<faulty_transaction>(below_->write(), plan_, broken_);
   }
@@ -108,14 +108,14 @@ void fault_plan::fail_all(storage_errc code) {
   all_ = code;
 }
 
-void fault_plan::advise(commit_fault_hook ask) {
+void fault_plan::set_commit_hook(commit_fault_hook hook) {
   const lock_guard guard(mutex_);
-  ask_ = std::move(ask);
+  hook_ = std::move(hook);
 }
 
-void fault_plan::on_torn(std::function<void()> die) {
+void fault_plan::on_torn(std::function<void()> crash) {
   const lock_guard guard(mutex_);
-  die_ = std::move(die);
+  crash_ = std::move(crash);
 }
 
 void fault_plan::clear() {
@@ -135,26 +135,26 @@ std::uint64_t fault_plan::operations(write_operation op) const {
   return counts_[static_cast<std::size_t>(op)];
 }
 
-fault_plan::verdict fault_plan::next(write_operation op) {
+fault_plan::fault_outcome fault_plan::next(write_operation op) {
   unique_lock guard(mutex_);
   ++counts_[static_cast<std::size_t>(op)];
   auto v = fire_fault(op);
   if (op != write_operation::commit) return v;
   std::chrono::milliseconds delay{0};
-  if (ask_) {
-    const auto advice = ask_();
+  if (hook_) {
+    const auto advice = hook_();
     if (advice.failure) v = {advice.failure, false};
-    if (advice.torn) v = {storage_errc::io, die_ || random_() % 2 == 0};
-    if (advice.torn && die_) die_();
+    if (advice.torn) v = {storage_errc::io, crash_ || random_() % 2 == 0};
+    if (advice.torn && crash_) crash_();
     delay = advice.delay;
   }
-  guard.unlock();  // a slow commit must not hold up a change of the plan
+  guard.unlock();  // a delayed commit must not block changes to the plan
   if (delay.count() > 0) sleep_(delay);
   return v;
 }
 
-fault_plan::verdict fault_plan::fire_fault(write_operation op) {
-  verdict v{all_, false};
+fault_plan::fault_outcome fault_plan::fire_fault(write_operation op) {
+  fault_outcome v{all_, false};
   for (auto& f : faults_) {
     if (f.left == 0 || (f.op && *f.op != op) || --f.left > 0) continue;
     v.failure = f.code;

@@ -24,52 +24,57 @@ namespace crema::storage {
 
 enum class write_operation : std::uint8_t { put, erase, commit };
 
-/// Whether a commit that failed with `io` is stored; real disks do both. Any other failure leaves the old state.
+/// Whether a commit that failed with an I/O error is stored nevertheless. On a real disk, either can happen. A commit that fails with any
+/// other error is never stored.
 enum class failed_commit : std::uint8_t { lost, kept, by_seed };
 
 class fault_plan {
  public:
   using sleeper = std::function<void(std::chrono::milliseconds)>;
 
-  /// The seed decides by_seed; `sleep` (by default the thread sleeps) lets delays pass in virtual time.
+  /// `seed` decides the outcome of failed_commit::by_seed. `sleep` applies injected delays, so that a test can use virtual time; by default
+  /// the thread really sleeps.
   explicit fault_plan(std::uint64_t seed = 1, sleeper sleep = {});
 
-  /// The nth operation of this kind from now on fails, once; 1 is the next one.
+  /// Makes the nth operation of this kind from now on fail, once. 1 means the next operation.
   void fail_nth(std::optional<write_operation> op, std::uint64_t nth, storage_errc code, failed_commit after = failed_commit::lost);
-  /// The same, counted over all kinds: with nth = 1 … operations() of a good run, every place is tried.
+  /// Makes the nth operation of any kind fail. To try every possible failure, a test counts the operations() of a successful run, and
+  /// repeats the run with nth = 1, 2, … up to that count.
   void fail_nth(std::uint64_t nth, storage_errc code, failed_commit after = failed_commit::lost) { fail_nth({}, nth, code, after); }
   /// Every operation fails until clear(). Simulates a full disk, a lost disk or a dying process.
   void fail_all(storage_errc code);
-  /// If false, the disk has space only for work in progress (store::current_shortage).
+  /// With false, the store reports a shortage of disk space (store::current_shortage), but its writes still succeed.
   void set_space_available(bool yes) { room_ = yes; }
   bool is_space_available() const noexcept { return room_; }
-  /// `ask` is called at each commit, on the writer's thread, and adds to the plan's own faults. {} removes it.
-  void advise(commit_fault_hook ask);
-  /// `die` is called at the start of a torn commit; it returns, and the process dies soon after. Without it, a torn commit fails with `io`,
-  /// and the seed decides whether it is stored, as after a real crash.
-  void on_torn(std::function<void()> die);
+  /// `hook` is called at each commit, on the writer's thread, and its faults are injected in addition to those of the plan. An empty
+  /// function removes the hook.
+  void set_commit_hook(commit_fault_hook hook);
+  /// Sets the callback that simulates a crash in the middle of a commit (a "torn" commit). `crash` is called when that commit starts. It
+  /// must return, and kill the process soon afterwards. Without this callback, a torn commit fails with `io`, and the random seed decides
+  /// whether the commit is stored.
+  void on_torn(std::function<void()> crash);
   /// Removes all faults. Keeps the counters.
   void clear();
 
   std::uint64_t operations() const;
   std::uint64_t operations(write_operation op) const;
 
-  struct verdict {
+  struct fault_outcome {
     std::optional<storage_errc> failure;
     bool kept = false;
   };
   /// Called by the store: counts the operation, applies its delay and returns its outcome.
-  verdict next(write_operation op);
+  fault_outcome next(write_operation op);
 
  private:
   struct fault {
-    std::optional<write_operation> op;  // nullopt: any
-    std::uint64_t left;                 // operations until the fault fires; 0: fired
+    std::optional<write_operation> op;  // nullopt matches any operation
+    std::uint64_t left;                 // operations until the fault fires; 0 once it has fired
     storage_errc code;
     failed_commit after;
   };
 
-  verdict fire_fault(write_operation op) REQUIRES(mutex_);
+  fault_outcome fire_fault(write_operation op) REQUIRES(mutex_);
 
   mutable mutex mutex_;
   std::mt19937_64 random_ GUARDED_BY(mutex_);
@@ -77,12 +82,12 @@ class fault_plan {
   std::vector<fault> faults_ GUARDED_BY(mutex_);
   std::optional<storage_errc> all_ GUARDED_BY(mutex_);
   std::array<std::uint64_t, 3> counts_ GUARDED_BY(mutex_){};
-  commit_fault_hook ask_ GUARDED_BY(mutex_);
-  std::function<void()> die_ GUARDED_BY(mutex_);
+  commit_fault_hook hook_ GUARDED_BY(mutex_);
+  std::function<void()> crash_ GUARDED_BY(mutex_);
   std::atomic<bool> room_{true};
 };
 
-/// `inner` is shared, so that it outlives the node that wrote to it, and can be wrapped again by the next one.
+/// `inner` is shared, so that it outlives the node that wrote to it. A test simulates a restart by wrapping it again for a new node.
 std::unique_ptr<store> make_faulty_store(std::shared_ptr<store> inner, std::shared_ptr<fault_plan> plan);
 
 }  // namespace crema::storage

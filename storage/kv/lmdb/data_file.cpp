@@ -34,12 +34,15 @@ std::string advice(storage_errc code) {
     case storage_errc::full: return "free disk space";
     case storage_errc::io: return with_program_name("check the disk and the kernel's log, then restart crema: it recovers from disk");
     case storage_errc::locked: return "stop the other process";
-    case storage_errc::corrupt: return with_program_name("'crema recover' shows what this directory or a backup can bring back");
-    case storage_errc::format: return with_program_name("point crema at a directory that it made, or use the version that made it");
+    case storage_errc::corrupt:
+      return with_program_name("'crema recover' shows which data can be recovered from this directory or from a backup");
+    case storage_errc::format:
+      return with_program_name("use a data directory that crema has created, with the version of crema that created it");
     case storage_errc::stopped:
     case storage_errc::expired:
     case storage_errc::outdated: return "try again";
-    case storage_errc::unsupported: return "stay within the store's limits, or raise them";
+    case storage_errc::unsupported:
+      return "a limit of the store was exceeded (memory, concurrent readers or key size), so reduce the load or raise that limit";
   }
   return "";
 }
@@ -54,17 +57,17 @@ check_of_value check_of(table t, std::string_view key, std::string_view value) n
   return bytes;
 }
 
-[[noreturn]] void refuse_value(table t, const std::string& entry, const char* why) {
+[[noreturn]] void reject_value(table t, const std::string& entry, const char* why) {
   throw storage_error(storage_errc::corrupt, corruption_message(t, entry, why));
 }
 
 MDB_dbi main_table(MDB_txn* txn) {
   MDB_dbi dbi = 0;
-  check(mdb_dbi_open(txn, nullptr, 0, &dbi), "open the table of tables");
+  check(mdb_dbi_open(txn, nullptr, 0, &dbi), "open the list of tables");
   return dbi;
 }
 
-// Probes with a block that the file already has, so that nothing changes.
+// Tests whether the file system supports preallocation. The test reserves a block that the file already has, so that nothing changes.
 bool can_reserve(int file) { return fallocate(file, FALLOC_FL_KEEP_SIZE, 0, 1) == 0 || (errno != EOPNOTSUPP && errno != ENOSYS); }
 
 void require_space(int file, std::uint64_t bytes, const fs::path& directory, const copy_limits& limits) {
@@ -77,7 +80,8 @@ void require_space(int file, std::uint64_t bytes, const fs::path& directory, con
                           " MiB are reserved (data.reserveBytes and data.preallocateBytes); free disk space, or choose another disk.");
 }
 
-// Only the last piece is short, so the writes do not depend on the timing of two threads. A simulation's seed must decide each one.
+// Reads from the pipe until the buffer is full. Only the last chunk is short, so the sizes of the writes do not depend on the timing of the
+// two threads. The simulation needs that to be deterministic.
 std::size_t fill(std::vector<char>& piece, int from) {
   std::size_t bytes = 0;
   while (const auto n = read(from, piece.data() + bytes, piece.size() - bytes)) {
@@ -87,7 +91,7 @@ std::size_t fill(std::vector<char>& piece, int from) {
   return bytes;
 }
 
-// From the pipe that LMDB writes to, into the file.
+// Copies the data from the pipe that LMDB writes to into the target file.
 void write_copy(int from, int to, const fs::path& directory, const copy_limits& limits) {
   constexpr std::uint64_t sync_each_bytes = 32ULL << 20U;  // bounds the delay of concurrent commits
   std::vector<char> piece(1U << 20U);
@@ -107,14 +111,14 @@ void copy_through_pipe(MDB_env* env, int to, const fs::path& directory, const co
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC) != 0) check(errno, "copy the store");
   file_descriptor from(ends[0]), into(ends[1]);
-  (void)fcntl(into.get(), F_SETPIPE_SZ, 1 << 20);  // fewer switches between the threads, where it is allowed
+  (void)fcntl(into.get(), F_SETPIPE_SZ, 1 << 20);  // a larger pipe saves thread switches; the kernel may not allow it
   std::exception_ptr failed;
   std::thread writer([&] {
     try {
       write_copy(from.get(), to, directory, limits);
     } catch (...) {
       failed = std::current_exception();
-      from.reset();  // LMDB's next write fails, and it ends
+      from.reset();  // closing the pipe makes LMDB's next write fail, which ends its copy
     }
   });
   std::exception_ptr damaged;
@@ -129,7 +133,7 @@ void copy_through_pipe(MDB_env* env, int to, const fs::path& directory, const co
   check(rc, "copy the store");
 }
 
-// The copy inherits its source's opening mark, which is wrong for the copy.
+// The copy inherits the open marker of its source, although no process has the copy open. This resets the marker.
 void mark_as_closed(const fs::path& file, std::uint64_t bytes) {
   const auto env = create_env("open the copy");
   constexpr std::uint64_t room_for_the_mark = 1ULL << 20U;
@@ -201,8 +205,10 @@ std::uint64_t disk_bytes_free(int file) {
 std::string corruption_message(table t, const std::string& what, const std::string& why) {
   const bool is_truth = t == table::journal || t == table::schemas;
   return what + " is damaged (" + why +
-         with_program_name("); unless a cluster rebuilds it, run 'crema verify', then 'crema restore' from ") +
-         (is_truth ? "a backup" : "this directory, which rebuilds it from the journal");
+         with_program_name(
+             "). In a cluster, the node may get a new copy from another replica. Otherwise run 'crema verify', then 'crema restore' "
+             "from ") +
+         (is_truth ? "a backup" : "this directory, which rebuilds the damaged data from the journal");
 }
 
 void append_check(table t, std::string_view key, std::string_view value, std::string& out) {
@@ -211,11 +217,11 @@ void append_check(table t, std::string_view key, std::string_view value, std::st
 }
 
 std::string_view checked_value(table t, std::string_view key, std::string_view stored, entry_namer name_entry) {
-  if (stored.size() < check_bytes) refuse_value(t, name_entry(t, key), "it is too short");
+  if (stored.size() < check_bytes) reject_value(t, name_entry(t, key), "it is too short");
   const auto value = stored.substr(0, stored.size() - check_bytes);
   const auto check = check_of(t, key, value);
   if (stored.substr(value.size()) != std::string_view(check.data(), check.size()))
-    refuse_value(t, name_entry(t, key), "it does not match its checksum");
+    reject_value(t, name_entry(t, key), "it does not match its checksum");
   return value;
 }
 
@@ -242,8 +248,8 @@ std::optional<open_marker> read_mark(MDB_txn* txn) {
     mark.open = in.byte() != 0;
     mark.file.inode = in.fixed64();
     mark.file.birth_time_ns = in.fixed64();
-    const auto told = in.fixed64();
-    return told == XXH3_64bits(all.data(), all.size() - 8) ? std::optional(mark) : std::nullopt;
+    const auto expected = in.fixed64();
+    return expected == XXH3_64bits(all.data(), all.size() - 8) ? std::optional(mark) : std::nullopt;
   } catch (const decode_error&) { return std::nullopt; }
 }
 
@@ -257,7 +263,7 @@ void write_mark(MDB_txn* txn, const open_marker& mark) {
   check(mdb_put(txn, main_table(txn), &key, &value, 0), "write the data file's in-use marker");
 }
 
-// By name and number: a number alone may also be that of a file on another disk.
+// The mapping is matched by both path and inode, because a file on another disk may have the same inode.
 std::span<std::byte> mapping_of(int file) {
   struct stat wanted {};
   std::error_code error;
@@ -270,7 +276,7 @@ std::span<std::byte> mapping_of(int file) {
     unsigned long long inode = 0;
     if (std::sscanf(line.c_str(), "%" SCNxPTR "-%" SCNxPTR " %*s %*s %*s %llu", &begin, &end, &inode) == 3 && inode == wanted.st_ino &&
         line.ends_with(" " + name))
-      return {reinterpret_cast<std::byte*>(begin), end - begin};  // NOLINT(performance-no-int-to-ptr): the kernel tells it as a number
+      return {reinterpret_cast<std::byte*>(begin), end - begin};  // NOLINT(performance-no-int-to-ptr): the kernel reports a number
   }
   return {};
 }
@@ -278,7 +284,7 @@ std::span<std::byte> mapping_of(int file) {
 zero_padding::zero_padding(int file, std::uint64_t needed_bytes) : file_(file), needed_bytes_(needed_bytes) {
   const auto whole = mapping_of(file);
   const auto from = whole_pages(length_of(file)), to = whole_pages(needed_bytes);
-  if (to <= from) return;  // the rest of the last page reads as zeros anyway
+  if (to <= from) return;  // no whole page is missing, and the rest of a partial page reads as zeros
   if (whole.size() < to) check(EFAULT, "find the data file in memory");
   hidden_ = whole.subspan(from, to - from);
   map(-1, MAP_PRIVATE | MAP_ANONYMOUS, 0);
@@ -296,17 +302,17 @@ void zero_padding::map(int file, int flags, std::uint64_t from) const {
 }
 
 preallocation::preallocation(int file, const limits& l) : file_(file), limits_(l), is_enabled_(l.step_bytes > 0 && can_reserve(file)) {
-  constexpr std::uint64_t block_bytes = 512;  // stat's, whatever the file system's
+  constexpr std::uint64_t block_bytes = 512;  // the unit of st_blocks, on any file system
   struct stat found {};
   if (fstat(file_, &found) == 0 && static_cast<std::uint64_t>(found.st_blocks) * block_bytes > static_cast<std::uint64_t>(found.st_size))
-    give_back();
+    release_unused();
 }
 
 preallocation::~preallocation() {
-  if (end_ > 0) give_back();
+  if (end_ > 0) release_unused();
 }
 
-void preallocation::look(std::uint64_t used_bytes) noexcept try {
+void preallocation::reserve_ahead(std::uint64_t used_bytes) noexcept try {
   if (!is_enabled_) return;
   const lock_guard guard(mutex_);
   const auto wanted = std::min(used_bytes + limits_.step_bytes, limits_.file_bytes_max);
@@ -320,13 +326,14 @@ void preallocation::look(std::uint64_t used_bytes) noexcept try {
 } catch (const storage_error&) {  // free space is unknown; the next commit reports the disk error
 }
 
-// fallocate and not posix_fallocate: where a file system cannot do it, the C library would write every block, for as long as that takes.
+// Uses fallocate instead of posix_fallocate. On a file system without preallocation, posix_fallocate would write every block, which is
+// slow.
 bool preallocation::reserve(std::uint64_t from, std::uint64_t bytes) noexcept {
   if (fallocate(file_, FALLOC_FL_KEEP_SIZE, static_cast<off_t>(from), static_cast<off_t>(bytes)) == 0) {
     end_ = from + bytes;
     return true;
   }
-  return errno == EINTR;  // the next look tries again
+  return errno == EINTR;  // after an interruption, the next reserve_ahead() tries again
 }
 
 std::uint64_t preallocation::bytes_ahead(std::uint64_t used_bytes) const noexcept {
@@ -335,7 +342,7 @@ std::uint64_t preallocation::bytes_ahead(std::uint64_t used_bytes) const noexcep
 }
 
 // Truncating a file to its current length releases the blocks after its end. A failure is harmless: they stay reserved.
-void preallocation::give_back() noexcept {
+void preallocation::release_unused() noexcept {
   struct stat found {};
   if (fstat(file_, &found) != 0 || ftruncate(file_, found.st_size) != 0) return;
   end_ = 0;
@@ -352,7 +359,7 @@ void copy_data_file(MDB_env* env, const fs::path& directory, const copy_limits& 
     rename_durably(unfinished, directory / data_file_name);
   } catch (...) {
     std::error_code error;
-    fs::remove(unfinished, error);  // where this fails too, its name says what it is
+    fs::remove(unfinished, error);  // if this also fails, the file's name shows that it is incomplete
     throw;
   }
 }

@@ -24,12 +24,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The first commit writes about 100 KiB. A larger file in a directory marked as unfinished came from elsewhere.
-constexpr std::uint64_t being_made_bytes_max = 4ULL << 20U;
+// The largest data file that an unfinished creation can leave behind. The first commit writes only about 100 KiB, so a larger file holds
+// other data and must not be deleted.
+constexpr std::uint64_t unfinished_file_bytes_max = 4ULL << 20U;
 
 std::string what_to_do() { return recovery_advice() + " If this is the wrong directory, give another one with --data"; }
 
-[[noreturn]] void refuse_nothing(const fs::path& directory) {
+[[noreturn]] void reject_missing_data(const fs::path& directory) {
   throw_format_error("there is no crema data in " + directory.string() + "; give the right directory, or restore a backup");
 }
 
@@ -43,21 +44,21 @@ std::optional<std::uint64_t> size_of(const fs::path& file) {
   return bytes;
 }
 
-void remove_what_was_begun(const fs::path& directory, std::uint64_t bytes) {
+void remove_unfinished_files(const fs::path& directory, std::uint64_t bytes) {
   const auto file = directory / data_file_name;
-  if (bytes > being_made_bytes_max)
+  if (bytes > unfinished_file_bytes_max)
     throw storage_error(storage_errc::corrupt, "The directory " + directory.string() + " is marked as being initialized, but " +
                                                    file.string() + " has " + std::to_string(bytes >> 20U) + " MiB" + what_to_do() + ".");
   remove_file(file);
   remove_file(directory / "lock.mdb");
 }
 
-[[noreturn]] void refuse_missing(const fs::path& directory, bool something_was) {
+[[noreturn]] void reject_missing(const fs::path& directory, bool something_was) {
   const auto name = (directory / data_file_name).string();
   if (fs::exists(directory / unfinished_copy_name))
     throw storage_error(storage_errc::corrupt,
-                        "The backup in " + directory.string() + " was not finished; make another one, or use an older one.");
-  if (!something_was) refuse_nothing(directory);
+                        "The backup in " + directory.string() + " was not finished; make a new backup, or use an older backup.");
+  if (!something_was) reject_missing_data(directory);
   throw storage_error(storage_errc::corrupt, "The file " + name + " is missing from an initialized directory" + what_to_do() + ".");
 }
 
@@ -77,13 +78,13 @@ bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
   if (contents && contents->state != directory_state::whole) {
     if (options.read_only)
       throw_format_error("the data in " + directory.string() + " was not fully initialized and is empty; give the right directory");
-    remove_what_was_begun(directory, bytes.value_or(0));
+    remove_unfinished_files(directory, bytes.value_or(0));
     return true;
   }
   if (!bytes) {
     const bool something_was = contents || fs::exists(directory / "lock.mdb");
     if (options.read_only || options.must_exist || something_was || fs::exists(directory / unfinished_copy_name))
-      refuse_missing(directory, something_was);
+      reject_missing(directory, something_was);
     return true;
   }
   if (*bytes == 0)
@@ -91,22 +92,22 @@ bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
   return false;
 }
 
-// A reader needs an existing directory; a writer creates it.
+// Creates the directory, unless the options require that it exists already.
 const fs::path& prepared(const fs::path& directory, const lmdb_options& options) {
   if (!options.read_only && !options.must_exist)
     make_private_directories(directory);
   else if (!fs::is_directory(directory))
-    refuse_nothing(directory);
+    reject_missing_data(directory);
   return directory;
 }
 
-// How many pages with this number or a higher one are in LMDB's list of pages that nothing uses.
+// Counts the pages with number `first` or higher in LMDB's list of free pages.
 std::uint64_t free_pages_from(MDB_txn* reader, std::uint64_t first) {
-  constexpr MDB_dbi free_table = 0;  // LMDB's own, as its tools open it
+  constexpr MDB_dbi free_table = 0;  // LMDB's internal table of free pages, opened as LMDB's tools do
   MDB_cursor* opened = nullptr;
   check(mdb_cursor_open(reader, free_table, &opened), "read the free pages");
   const std::unique_ptr<MDB_cursor, process::c_deleter<mdb_cursor_close>> at(opened);
-  MDB_val key{}, list{};  // a list is a count and so many page numbers, in the machine's own words
+  MDB_val key{}, list{};  // each list is a count followed by that many page numbers, as native words
   const auto word = [&](std::size_t i) {
     std::size_t w = 0;
     std::memcpy(&w, static_cast<const char*>(list.mv_data) + i * sizeof(w), sizeof(w));
@@ -129,8 +130,8 @@ void allocate_lock_file(const fs::path& path, unsigned readers) {
   if (file.get() < 0 || (fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, bytes) != 0 && errno != EOPNOTSUPP)) check(errno, "open the store");
 }
 
-// LMDB asserts on damaged pages and would abort the process. Thrown through its C frames instead, which the unwind tables of the
-// platforms we build for allow; without them it ends the process.
+// LMDB asserts on damaged pages, which would abort the process. This handler throws an exception through LMDB's C stack frames instead.
+// That works because the supported platforms have unwind tables for C code; without them, the exception would end the process.
 void assertion_failed(MDB_env*, const char* text) {
   throw storage_error(storage_errc::corrupt, std::string("The data file is damaged (") + text + ")" + recovery_advice());
 }
@@ -166,11 +167,11 @@ void environment::open_env() {
   check(mdb_env_set_mapsize(env_.get(), whole_pages(options_.map_bytes_max)), "set the store's maximum size");
   check(mdb_env_set_maxreaders(env_.get(), options_.readers_max), "set the number of readers");
   check(mdb_env_set_maxdbs(env_.get(), table_count), "set the number of tables");
-  // A reader needs no lock file: the directory's lock keeps writers out.
+  // A read-only process needs no LMDB lock file, because the directory's lock keeps writers out.
   if (!options_.read_only) allocate_lock_file(directory_ / "lock.mdb", options_.readers_max);
   const unsigned flags = MDB_NOTLS | (options_.read_only ? MDB_RDONLY | MDB_NOLOCK : 0U);
   {
-    const process::small_pages for_lists;  // LMDB allocates 3 MiB for the pages of its largest transaction
+    const process::small_pages for_lists;  // avoids huge pages for the 3 MiB of page lists that LMDB allocates and rarely fills
     check(mdb_env_open(env_.get(), directory_.c_str(), flags, private_file_mode), "open the store");
   }
   MDB_envinfo info{};
@@ -181,14 +182,14 @@ void environment::open_env() {
   if (!options_.read_only) grow_map();
   check(mdb_env_info(env_.get(), &info), "read the store's size");
   const preallocation::limits to_write{options_.preallocate_bytes, options_.reserve_bytes, info.me_mapsize};
-  ahead_.emplace(file_, options_.read_only ? preallocation::limits{} : to_write);
+  preallocation_.emplace(file_, options_.read_only ? preallocation::limits{} : to_write);
   if (length_of(file_) < used_bytes()) zeros_.emplace(file_, used_bytes());
   int dead = 0;
   check(mdb_reader_check(env_.get(), &dead), "clear stale readers");
 }
 
-// The limit applies to new work. Work in progress has a reserve beyond the used size, even if the limit is reached or was lowered. So a
-// store that stopped at its limit can open and finish that work.
+// Enlarges the memory map beyond the configured size limit if the store is near that limit. The limit applies only to new work, and work in
+// progress may use this extra room. So a store that stopped at its limit, or whose limit was lowered, can open again and finish that work.
 void environment::grow_map() {
   map_reserve_bytes_ = std::min(options_.map_reserve_bytes, options_.map_bytes_max / 4);
   near_limit_ = used_bytes() + map_reserve_bytes_ > options_.map_bytes_max;
@@ -197,13 +198,13 @@ void environment::grow_map() {
 
 shortage environment::current_shortage() const noexcept {
   if (near_limit_.load(std::memory_order_relaxed)) return shortage::limit;
-  return ahead_->has_capacity() ? shortage::none : shortage::disk;
+  return preallocation_->has_capacity() ? shortage::none : shortage::disk;
 }
 
 void environment::reclaim_space() noexcept {
   const auto used = used_bytes();
   near_limit_.store(used + map_reserve_bytes_ > options_.map_bytes_max, std::memory_order_relaxed);
-  ahead_->look(used);
+  preallocation_->reserve_ahead(used);
 }
 
 void environment::make_tables() {
@@ -215,7 +216,7 @@ void environment::make_tables() {
 }
 
 void environment::open_existing() {
-  noted_whole_ = read_contents(directory_).has_value();
+  is_marked_complete_ = read_contents(directory_).has_value();
   auto reader = begin_txn(env_.get(), MDB_RDONLY, "open the tables");
   open_tables(reader.get());
   check_open_marker(reader.get());
@@ -223,14 +224,14 @@ void environment::open_existing() {
   if (zeros_ && !options_.read_only && !in_doubt_) zeros_->materialize();
 }
 
-std::optional<std::string_view> environment::note_of(MDB_txn* reader, std::string_view name) const {
+std::optional<std::string_view> environment::main_database_entry(MDB_txn* reader, std::string_view name) const {
   MDB_val key = to_val(name), value{};
   if (mdb_get(reader, list_of_tables_, &key, &value) != 0) return std::nullopt;
   return to_view(value);
 }
 
-// One commit creates all tables, and a complete store has had a second commit. So a missing table, or all tables empty, means that this is
-// the wrong file.
+// Opens the tables, and rejects an incomplete file. A valid store has all tables, because its first commit creates them together, and it
+// has some entry, from its second commit.
 void environment::open_tables(MDB_txn* reader) {
   std::size_t entries = 0;
   check(mdb_dbi_open(reader, nullptr, 0, &list_of_tables_), "open the tables");
@@ -246,20 +247,21 @@ void environment::open_tables(MDB_txn* reader) {
 }
 
 void environment::check_open_marker(MDB_txn* reader) {
-  if (options_.read_only) return;  // damage shows when it is read
+  if (options_.read_only) return;  // a read-only store skips this check, and detects damage when it reads the damaged data
   const auto mark = read_mark(reader);
   const bool cut = is_truncated(reader);
   if (cut && mark && !mark->open) reject_torn("it is shorter than its contents require");
   in_doubt_ = cut || !mark || (mark->open && !mark->file.may_be(identity_of(file_)));
 }
 
-// A sound file may end before its last page: pages taken and given back by one transaction are never written, but they are noted as free.
+// An intact file may end before its last page: pages that one transaction allocates and frees again are never written, but are listed as
+// free. So the file is truncated only if a missing page is not in the free list.
 bool environment::is_truncated(MDB_txn* reader) const {
   if (length_of(file_) >= used_bytes()) return false;
   const auto first = length_of(file_) / page_bytes_, missing = used_bytes() / page_bytes_ - first;
   try {
     return free_pages_from(reader, first) != missing;
-  } catch (const storage_error&) { return true; }  // the list of free pages is among what is missing
+  } catch (const storage_error&) { return true; }  // the list of free pages is itself in the missing part
 }
 
 void environment::reject_torn(const std::string& why) const {
@@ -300,14 +302,14 @@ MDB_txn* environment::acquire_reader() {
 }
 
 void environment::release_reader(MDB_txn* reader) noexcept {
-  mdb_txn_reset(reader);  // keeps its slot in the reader table, releases the state it saw
+  mdb_txn_reset(reader);  // keeps the slot in the reader table, but releases the snapshot
   const lock_guard guard(mutex_);
-  idle_.push_back(reader);  // cannot allocate: there is room for every reader made
+  idle_.push_back(reader);  // cannot allocate, because acquire_reader() has reserved room for every reader
 }
 
 MDB_txn* environment::begin_write() {
   if (writing_.load() == std::this_thread::get_id()) throw std::logic_error("this thread has a write transaction open already");
-  if (options_.read_only) throw storage_error(storage_errc::unsupported, "The store is open read-only; open it for writing.");
+  if (options_.read_only) throw storage_error(storage_errc::unsupported, "The data were opened read-only, so they cannot be changed.");
   if (in_doubt_)
     throw storage_error(
         storage_errc::corrupt,
@@ -331,28 +333,28 @@ void environment::commit(MDB_txn* writer, bool changed) {
     abort(writer);
     throw;
   }
-  // Cleared first: another thread may begin as soon as the commit has released LMDB's writer mutex.
+  // `writing_` is cleared before the commit, because another thread may begin to write as soon as the commit releases LMDB's writer mutex.
   writing_ = std::thread::id{};
   int rc = 0;
   try {
     const paced_sync evenly(file_, used_bytes());
     rc = mdb_txn_commit(writer);
-    if (rc != 0 && has_ended()) rc = MDB_PANIC;
+    if (rc != 0 && has_panicked()) rc = MDB_PANIC;
   } catch (...) {  // corruption was found; the transaction's state is undefined
     broken_ = true;
     throw;
   }
-  // After a failed sync the kernel may call the lost pages clean: a second try would "succeed" without them.
+  // After a failed sync, the kernel may mark the lost pages as clean. A retry would then appear to succeed without writing them.
   if (rc != 0 && errc_of(rc) == storage_errc::io) broken_ = true;
   check(rc, "commit");
   if (!changed) return;
   marked_open_ = true;
-  if (!noted_whole_) mark_verified();
+  if (!is_marked_complete_) mark_complete();
   reclaim_space();
 }
 
-// After any failure to write its meta page, LMDB refuses all reads and writes.
-bool environment::has_ended() const noexcept {
+// After any failure to write its meta page, LMDB rejects all reads and writes.
+bool environment::has_panicked() const noexcept {
   MDB_txn* reader = nullptr;
   const int rc = mdb_txn_begin(env_.get(), nullptr, MDB_RDONLY, &reader);
   if (rc == 0) mdb_txn_abort(reader);
@@ -360,17 +362,18 @@ bool environment::has_ended() const noexcept {
 }
 
 // After the first commit the store may hold acknowledged data, so it must never be recreated.
-void environment::mark_verified() try {
+void environment::mark_complete() try {
   const lock_guard guard(marker_mutex_);
-  if (noted_whole_) return;
+  if (is_marked_complete_) return;
   write_contents(directory_, {false, directory_state::whole, {}});
-  noted_whole_ = true;
+  is_marked_complete_ = true;
 } catch (const storage_error&) {
   broken_ = true;
   throw;
 }
 
-// A failure leaves the file marked as open. The only effect is that a copy of it is verified before use.
+// Records in the data file that it was closed cleanly. If this fails, the file stays marked as open. That is harmless: it only causes a
+// copy of the file to be verified before use.
 void environment::mark_closed() noexcept {
   if (!marked_open_ || broken_) return;
   MDB_txn* writer = nullptr;
@@ -389,17 +392,17 @@ void environment::abort(MDB_txn* writer) noexcept {
   mdb_txn_abort(writer);
 }
 
-// Where the used part of the file ends. A page that became free inside it counts as used: it has its block.
+// The offset at which the used part of the file ends. Free pages inside that part count as used, because they still occupy disk blocks.
 std::uint64_t environment::used_bytes() const noexcept {
   MDB_envinfo info{};
   mdb_env_info(env_.get(), &info);
   return (info.me_last_pgno + 1) * page_bytes_;
 }
 
-// A commit may use preallocated blocks regardless of free space; any excess comes from the reserve. The free space query takes about half a
-// microsecond, against hundreds for the commit.
+// Throws if no preallocated blocks are left and the disk's free space is below the configured reserve. Querying the free space at each
+// commit is cheap: about half a microsecond, against hundreds for the commit.
 void environment::require_disk_space() const {
-  if (options_.reserve_bytes == 0 || ahead_->bytes_ahead(used_bytes()) > 0) return;
+  if (options_.reserve_bytes == 0 || preallocation_->bytes_ahead(used_bytes()) > 0) return;
   if (const auto available = disk_bytes_free(directory_file_.get()); available < options_.reserve_bytes)
     throw storage_error(storage_errc::full, "Only " + std::to_string(available >> 20U) + " MiB are free on the disk of " +
                                                 directory_.string() + ", less than the reserve of " +
@@ -422,7 +425,8 @@ std::shared_ptr<environment> environment::make_successor(const fs::path& directo
   return std::make_shared<environment>(directory, options);
 }
 
-// LMDB's lock file describes one data file. The readers of the old one keep theirs open.
+// LMDB's lock file describes one data file, so it is removed together with the old data file. Readers of the old data file keep the old
+// lock file open.
 std::shared_ptr<environment> environment::replace_by(const fs::path& directory) {
   abort(begin_write());  // throws unless all commits are known to be on disk
   broken_ = true;
@@ -446,7 +450,7 @@ store_usage environment::usage() {
   check(rc, "read the store's size");
   const auto file_bytes = (info.me_last_pgno + 1) * stat.ms_psize;
   const auto available = disk_bytes_free(directory_file_.get());
-  const auto room = ahead_->bytes_ahead(file_bytes) + (available > options_.reserve_bytes ? available - options_.reserve_bytes : 0);
+  const auto room = preallocation_->bytes_ahead(file_bytes) + (available > options_.reserve_bytes ? available - options_.reserve_bytes : 0);
   const auto growable = file_bytes + room;
   return {pages * stat.ms_psize, std::min(options_.map_bytes_max, growable),
           growable < options_.map_bytes_max ? shortage::disk : shortage::limit, 0};
@@ -454,9 +458,10 @@ store_usage environment::usage() {
 
 void environment::trim() noexcept try {
   const auto map = mapping_of(file_);
-  // The map is file-backed and read-only: a dropped page is read again when it is touched, also by a reader at work now.
+  // Dropping the mapped pages is safe even while readers use them: the map is read-only, and the kernel reloads a page from the file on
+  // access.
   if (!map.empty()) madvise(map.data(), std::min<std::uint64_t>(map.size(), used_bytes()), MADV_DONTNEED);
-} catch (const std::exception&) {  // no memory for a line: then there is nothing to give back either
+} catch (const std::exception&) {  // out of memory while reading /proc/self/maps; trimming is optional
 }
 
 }  // namespace crema::storage

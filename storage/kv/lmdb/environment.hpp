@@ -1,4 +1,5 @@
-// One open LMDB environment: its tables, its pool of read transactions, its guards. Private to storage/kv/lmdb.
+// One open LMDB environment: its tables, its pool of read transactions, and the checks that guard writes (free space, earlier failures,
+// integrity). Private to storage/kv/lmdb.
 //
 // Threads: readers from any thread; one writer at a time, which LMDB's own mutex enforces.
 #pragma once
@@ -27,27 +28,27 @@ namespace crema::storage {
 
 class environment {
  public:
-  /// `lock`: of the directory, if this process holds it already.
+  /// Opens or creates the environment. Pass `lock` if this process already holds the directory's lock.
   environment(const std::filesystem::path& directory, const lmdb_options& options, std::shared_ptr<directory_lock> lock = nullptr);
   ~environment();
 
   MDB_dbi dbi(table t) const noexcept { return tables_[static_cast<std::size_t>(t)]; }
 
-  /// A read transaction at the present committed state: an idle one renewed, or a new one.
+  /// Returns a read transaction that sees the latest commit. An idle transaction from the pool is reused if there is one.
   MDB_txn* acquire_reader();
   void release_reader(MDB_txn* reader) noexcept;
 
   /// The entry for this name in LMDB's main database, as `reader` sees it. For a table, it locates the table's pages.
-  std::optional<std::string_view> note_of(MDB_txn* reader, std::string_view name) const;
+  std::optional<std::string_view> main_database_entry(MDB_txn* reader, std::string_view name) const;
   entry_namer name_entry() const noexcept { return options_.name_entry; }
   void report_damage() const { options_.on_damage(); }
   int file() const noexcept { return file_; }
   std::size_t page_bytes() const noexcept { return page_bytes_; }
 
-  /// Throws std::logic_error if this thread already has a write transaction, since LMDB would deadlock. Throws storage_error if the data
-  /// are in doubt or opened read-only.
+  /// Begins a write transaction. Throws std::logic_error if this thread already has one, since LMDB would deadlock. Throws storage_error if
+  /// the data have an integrity warning, an earlier write has failed, or the environment is read-only.
   MDB_txn* begin_write();
-  /// Ends it either way. Throws storage_error.
+  /// Commits the transaction. The transaction is ended even if this throws storage_error.
   void commit(MDB_txn* writer, bool changed);
   void abort(MDB_txn* writer) noexcept;
 
@@ -60,9 +61,11 @@ class environment {
   std::string integrity_warning() const;
   void accept();
 
-  /// An empty environment in `directory`, with disk space for a copy of this one. Throws storage_error.
+  /// Creates an empty environment in `directory`, as the target of store::rewrite(). Throws storage_error, also if the disk has no space
+  /// for a copy of this environment.
   std::shared_ptr<environment> make_successor(const std::filesystem::path& directory);
-  /// Moves the closed successor's file here, and opens it. This environment can then only be read, even if it throws storage_error.
+  /// Replaces this environment's data file with the file of the closed successor in `directory`, and returns a new environment for it.
+  /// Afterwards this environment can only be read, even if the call throws storage_error.
   std::shared_ptr<environment> replace_by(const std::filesystem::path& directory);
 
  private:
@@ -76,9 +79,9 @@ class environment {
   bool is_truncated(MDB_txn* reader) const;
   std::uint64_t used_bytes() const noexcept;
   void require_disk_space() const;
-  bool has_ended() const noexcept;
+  bool has_panicked() const noexcept;
   void mark_closed() noexcept;
-  void mark_verified();
+  void mark_complete();
 
   std::filesystem::path directory_;
   lmdb_options options_;
@@ -89,7 +92,7 @@ class environment {
   std::optional<zero_padding> zeros_;
   std::uint64_t page_bytes_ = 0;
   std::uint64_t map_reserve_bytes_ = 0;
-  std::optional<preallocation> ahead_;  // after env_, as it needs the open file in its destructor
+  std::optional<preallocation> preallocation_;  // declared after env_, because its destructor needs the open file
   MDB_dbi list_of_tables_ = 0;
   std::array<MDB_dbi, table_count> tables_{};
 
@@ -98,13 +101,14 @@ class environment {
   std::size_t readers_made_ GUARDED_BY(mutex_) = 0;
 
   std::atomic<std::thread::id> writing_{};  // the thread that has a write transaction open
-  std::atomic<bool> broken_ = false;        // a write or a sync failed: what is on disk is not known until it is opened again
+  // A write or sync failed, so the contents of the disk are unknown until the environment is opened again.
+  std::atomic<bool> broken_ = false;
   std::atomic<bool> near_limit_ = false;
-  std::atomic<bool> in_doubt_ = false;  // the data may be inconsistent: no writes before accept()
+  std::atomic<bool> in_doubt_ = false;  // the data may be inconsistent, so writes are rejected until accept() is called
   std::atomic<bool> marked_open_ = false;
 
   mutex marker_mutex_;  // serializes marking the directory as complete
-  std::atomic<bool> noted_whole_ = false;
+  std::atomic<bool> is_marked_complete_ = false;
 };
 
 }  // namespace crema::storage

@@ -1,4 +1,4 @@
-// The storage port on LMDB's transactions and cursors. environment.hpp has the handles and guards.
+// Implements the storage port with LMDB's transactions and cursors. environment.hpp owns the LMDB handles.
 #include "storage/kv/lmdb/lmdb_store.hpp"
 
 #include <algorithm>
@@ -31,7 +31,8 @@ auto reporting_damage(const environment& env, const auto& read) try { return rea
   throw;
 }
 
-// A damaged page makes LMDB return an error, or throw from an assertion.
+// Runs an LMDB lookup, and returns whether it found an entry. A damaged page makes LMDB return an error or throw from an assertion; both
+// are reported as damage.
 bool finds(const environment& env, const char* doing, const auto& lookup) {
   return reporting_damage(env, [&] {
     const int rc = lookup();
@@ -97,11 +98,12 @@ class lmdb_cursor : public cursor {
 };
 
 std::optional<std::string_view> get_from(MDB_txn* txn, const environment& env, table t, std::string_view key) {
-  if (!is_valid_key(key)) return std::nullopt;  // nothing can be stored there
+  if (!is_valid_key(key)) return std::nullopt;  // no entry can be stored under an invalid key
   auto k = to_val(key);
   MDB_val v{};
   if (!finds(env, "read", [&] { return mdb_get(txn, env.dbi(t), &k, &v); })) {
-    // An entry with a corrupt key looks missing, but usually keeps its position. So a miss is trusted only if both neighbours are intact.
+    // The key was not found, but that may be because the entry's key is corrupt. A corrupt entry usually keeps its position, so the
+    // checksums of the two neighbouring entries are verified before the key is reported as absent.
     lmdb_cursor near(txn, env, t);
     if (near.seek(key)) (void)near.value();
     if (near.prev()) (void)near.value();
@@ -112,15 +114,15 @@ std::optional<std::string_view> get_from(MDB_txn* txn, const environment& env, t
 
 class writing_cursor;
 
-// What a transaction shares with its cursors: LMDB frees a write transaction's cursors at its end, and moves or drops the entry
-// under a cursor when the transaction changes something.
+// The state that a write transaction shares with its cursors. A cursor must know when the transaction ends, because LMDB then frees the
+// cursor. It must also know about changes, because they can move or remove the entry that it points to.
 struct open_cursors {
   std::uint64_t changes = 0;
   std::vector<writing_cursor*> all;
 };
 
-// Copies its current entry, so that scans and changes can interleave: after a change it seeks its key again. The value is not verified,
-// since it need not be readable to be erased.
+// The cursor of a write transaction. It copies its current entry and seeks that key again after a change, so that scans and changes can
+// interleave. The checksum is verified only when the value is read, so that a damaged entry can still be erased.
 class writing_cursor final : public lmdb_cursor {
  public:
   writing_cursor(MDB_txn* txn, const environment& env, table t, open_cursors& owner) : lmdb_cursor(txn, env, t), owner_(&owner) {
@@ -129,13 +131,13 @@ class writing_cursor final : public lmdb_cursor {
   ~writing_cursor() override {
     if (owner_ != nullptr) std::erase(owner_->all, this);
   }
-  void let_go() noexcept {
+  void detach() noexcept {
     close();
     owner_ = nullptr;
   }
 
   bool seek(std::string_view key) override {
-    const std::string wanted(key);  // may view this cursor's own key
+    const std::string wanted(key);  // copied, because `key` may point into this cursor's own key
     return keep(lmdb_cursor::seek(wanted));
   }
   bool next() override {
@@ -179,16 +181,17 @@ class lmdb_snapshot final : public snapshot {
   std::optional<std::string_view> get(table t, std::string_view key) const override { return get_from(txn_, *env_, t, key); }
   std::unique_ptr<cursor> open(table t) const override { return std::make_unique<lmdb_cursor>(txn_, *env_, t); }
   std::uint64_t count(table t) const override { return count_in(txn_, env_->dbi(t)); }
-  std::optional<std::string_view> tree_of(table t) const { return env_->note_of(txn_, name_of(t)); }
+  std::optional<std::string_view> tree_of(table t) const { return env_->main_database_entry(txn_, name_of(t)); }
 
  private:
   const std::shared_ptr<environment> env_;
   MDB_txn* txn_;
 };
 
-class lmdb_transaction final : public transaction {
+class lmdb_transaction final : public write_transaction {
  public:
-  /// `committed`: gets the changes of the commit, unless it is null. `turn` is held until the transaction ends.
+  /// If `committed` is not null, the changes are appended to it when the transaction commits. The lock `turn` is held until the transaction
+  /// ends.
   explicit lmdb_transaction(std::shared_ptr<environment> env, std::string* committed = nullptr,
                             std::unique_lock<std::recursive_mutex> turn = {})
       : turn_(std::move(turn)), env_(std::move(env)), txn_(env_->begin_write()), committed_(committed) {}
@@ -204,7 +207,7 @@ class lmdb_transaction final : public transaction {
   std::uint64_t count(table t) const override { return count_in(whole(), env_->dbi(t)); }
 
   void put(table t, std::string_view key, std::string_view value) override { put(t, key, value, t == table::journal); }
-  /// Appending fills pages instead of splitting them.
+  /// With `is_probably_last`, tries to append the entry, which fills pages instead of splitting them in half.
   void put(table t, std::string_view key, std::string_view value, bool is_probably_last) {
     if (!is_valid_key(key)) throw_invalid_key(key);
     if (committed_ != nullptr) append_change(changes_, {t, key, value});
@@ -216,14 +219,14 @@ class lmdb_transaction final : public transaction {
     const int appended = is_probably_last ? mdb_cursor_put(writer, &k, &v, MDB_APPEND) : MDB_KEYEXIST;
     done(appended == MDB_KEYEXIST ? mdb_cursor_put(writer, &k, &v, 0) : appended, "write");
     const auto reads_table = [t](const writing_cursor* c) { return c->is_of(t); };
-    if (!is_probably_last && std::ranges::none_of(cursors_.all, reads_table)) tail_.take_out(*env_, writer);
+    if (!is_probably_last && std::ranges::none_of(cursors_.all, reads_table)) tail_.remove_tail(*env_, writer);
   }
   void erase(table t, std::string_view key) override {
     if (!is_valid_key(key)) return;
     if (committed_ != nullptr) append_change(changes_, {t, key, std::nullopt});
     auto k = to_val(key);
     auto* const at = writer_of(t);
-    tail_.put_back();
+    tail_.restore_tail();
     const int rc = mdb_cursor_get(at, &k, nullptr, MDB_SET);
     if (rc == MDB_NOTFOUND) return;
     check(rc, "erase");
@@ -232,7 +235,7 @@ class lmdb_transaction final : public transaction {
   void commit() override {
     auto* txn = live();
     if (failed_ != 0) check(failed_, "commit after a failed write");
-    tail_.put_back();
+    tail_.restore_tail();
     close_cursors();
     txn_ = nullptr;
     const auto turn = std::move(turn_);
@@ -245,10 +248,11 @@ class lmdb_transaction final : public transaction {
     if (txn_ == nullptr) throw std::logic_error("a transaction is used after its end");
     return txn_;
   }
-  // The transaction with all its entries, for a read.
+  // Returns the transaction for a read. A bulk insert takes some old entries out of their page, so that LMDB fills the pages completely
+  // (see page_tail). This function first puts those entries back, because a read must see them.
   MDB_txn* whole() const {
     auto* const txn = live();
-    tail_.put_back();
+    tail_.restore_tail();
     return txn;
   }
   void done(int rc, const char* doing) {
@@ -265,7 +269,7 @@ class lmdb_transaction final : public transaction {
   void close_cursors() noexcept {
     for (auto*& at : writers_)
       if (at != nullptr) mdb_cursor_close(std::exchange(at, nullptr));
-    for (auto* c : cursors_.all) c->let_go();
+    for (auto* c : cursors_.all) c->detach();
     cursors_.all.clear();
   }
 
@@ -273,15 +277,16 @@ class lmdb_transaction final : public transaction {
   std::shared_ptr<environment> env_;
   MDB_txn* txn_;
   std::string* const committed_;
-  wire::writer changes_;  // for committed_
+  wire::writer changes_;  // the changes so far, to be appended to committed_
   std::array<MDB_cursor*, table_count> writers_{};
-  mutable open_cursors cursors_;  // opening a cursor changes nothing that a caller can see
-  mutable page_tail tail_;        // nor does putting it back
-  std::string written_;           // the value last put, with its check; kept for its memory
-  int failed_ = 0;                // LMDB's first error in this transaction: it cannot be committed any more
+  mutable open_cursors cursors_;  // mutable, because const reads register their cursors here
+  mutable page_tail tail_;        // mutable, because reads restore the tail, which callers cannot observe
+  std::string written_;           // the last value that was put, with its checksum; a member so that its memory is reused
+  int failed_ = 0;                // LMDB's first error in this transaction; after an error it cannot be committed
 };
 
-// Copies a store that is being written, entry by entry. LMDB's own copy takes whole pages, whose gaps and branch keys have deleted data.
+// Copies a store entry by entry, while the store is being written. It is used for a purge, which removes deleted data from the disk. LMDB's
+// own copy would not do that: it copies whole pages, whose gaps and branch keys still contain deleted data.
 class entry_copier {
  public:
   explicit entry_copier(std::shared_ptr<environment> to) : to_(std::move(to)) {}
@@ -311,7 +316,7 @@ class entry_copier {
 
  private:
   const std::shared_ptr<environment> to_;
-  std::size_t table_ = 0;  // with key_, the first entry that is not copied
+  std::size_t table_ = 0;  // table_ and key_ identify the first entry that is not copied yet
   std::string key_;
 };
 
@@ -323,7 +328,7 @@ class lmdb_store final : public store {
   }
 
   std::unique_ptr<snapshot> read() const override { return std::make_unique<lmdb_snapshot>(env()); }
-  std::unique_ptr<transaction> write() override {
+  std::unique_ptr<write_transaction> write() override {
     std::unique_lock turn(writing_);
     return std::make_unique<lmdb_transaction>(env(), uncopied_ ? &*uncopied_ : nullptr, std::move(turn));
   }
@@ -333,9 +338,9 @@ class lmdb_store final : public store {
   void reclaim_space() noexcept override { env()->reclaim_space(); }
   std::string integrity_warning() const override { return env()->integrity_warning(); }
   void accept() override { env()->accept(); }
-  scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override {
+  scrub_result scrub(scrub_position& from, std::uint64_t bytes) const override {
     const auto of = env();
-    const lmdb_snapshot now(of);  // its pages stay as they are
+    const lmdb_snapshot now(of);  // keeps LMDB from reusing the pages while they are checked
     auto found = reporting_damage(*of, [&] {
       return scrub_pages({of->file(), of->page_bytes(), [&](table t) { return now.tree_of(t); }, of->name_entry()}, from, bytes);
     });
@@ -348,7 +353,8 @@ class lmdb_store final : public store {
     const auto old = env();
     switch_to_copy(*old, stop);
     discard_successor();
-    // Closing the old file frees its blocks, which takes too long for a reader's thread.
+    // Waits until all readers have released the old file, so that this thread closes it. Closing frees the file's blocks, which would take
+    // too long on a reader's thread.
     for (; old.use_count() > 1; std::this_thread::sleep_for(std::chrono::milliseconds(10))) throw_if_stopped(stop);
   } catch (...) {
     discard_successor();
@@ -385,7 +391,7 @@ class lmdb_store final : public store {
   }
 
   void discard_successor() {
-    std::error_code ignored;  // make_successor() refuses what remains
+    std::error_code ignored;  // if files remain, make_successor() reports an error later
     if (std::filesystem::exists(successor_, ignored)) std::filesystem::remove_all(successor_, ignored);
     const std::lock_guard turn(writing_);
     uncopied_.reset();
@@ -394,8 +400,10 @@ class lmdb_store final : public store {
   const std::filesystem::path successor_;
   mutable mutex env_mutex_;  // held only to copy the pointer
   std::shared_ptr<environment> env_ GUARDED_BY(env_mutex_);
-  std::recursive_mutex writing_;         // held by a transaction; begin_write() refuses a thread's second one
-  std::optional<std::string> uncopied_;  // during a rewrite: the changes since its last step. Under writing_
+  // Held by the open write transaction; recursive, so that a second transaction on the same thread throws instead of deadlocking.
+  std::recursive_mutex writing_;
+  // During a rewrite, the changes that were committed since the last copy step. Guarded by writing_.
+  std::optional<std::string> uncopied_;
 };
 
 }  // namespace

@@ -22,10 +22,11 @@ namespace crema::storage {
 
 namespace {
 
-// The parts of an LMDB file: see its mdb.c, MDB_page, MDB_node, MDB_db. Nothing here reads beyond what it is given.
+// The structures of an LMDB file: see MDB_page, MDB_node and MDB_db in LMDB's mdb.c. The parsers below never read beyond the bytes that
+// they are given.
 constexpr std::size_t header_bytes = 16, tree_bytes = 48, node_bytes = 8, key_bytes_max = 511;
 constexpr std::uint16_t branch_page = 0x01, leaf_page = 0x02, overflow_page = 0x04, meta_page = 0x08, kinds = 0x6F;
-constexpr std::uint16_t big_data = 0x01, sub_data = 0x02;  // of a leaf page's node
+constexpr std::uint16_t big_data = 0x01, sub_data = 0x02;  // flags of a node in a leaf page
 constexpr std::uint64_t no_page = ~std::uint64_t{0};
 
 template <class Int>
@@ -65,13 +66,13 @@ std::optional<std::size_t> nodes_of(std::string_view page) {
 // A parsed node, checked to lie within its page.
 struct node {
   std::string_view key;
-  std::uint64_t child = 0;  ///< of a branch page
-  std::uint16_t flags = 0;  ///< of a leaf page
+  std::uint64_t child = 0;  ///< in a branch page: the number of the child page
+  std::uint16_t flags = 0;  ///< in a leaf page: big_data or sub_data
   std::uint32_t data_size = 0;
-  std::string_view data;  ///< of a leaf page: in the page; where it is big, the number of its page
+  std::string_view data;  ///< in a leaf page: the value, or the number of the first overflow page of a big value
 };
 
-// Nothing where it reaches beyond the page.
+// Parses node `i` of the page. Returns nullopt if the node extends beyond the page.
 std::optional<node> node_at(std::string_view page, std::size_t i, bool leaf) {
   const std::size_t at = number_at<std::uint16_t>(page, header_bytes + 2 * i);
   if (at < number_at<std::uint16_t>(page, 14) || at + node_bytes > page.size()) return std::nullopt;
@@ -90,18 +91,18 @@ std::optional<node> node_at(std::string_view page, std::size_t i, bool leaf) {
   return n;
 }
 
-// How many pages a value takes that does not lie in its leaf page.
+// The number of overflow pages that a value of this size needs.
 std::uint64_t pages_for(std::uint32_t data_size, std::size_t page_bytes) { return (header_bytes - 1 + data_size) / page_bytes + 1; }
 
-// False: the disk cannot read it, or the file ends before.
+// Reads exactly `bytes` bytes. Returns false on a read error, or if the file ends earlier.
 bool read_file(int file, std::uint64_t at, std::size_t bytes, std::string& into) {
   return read_at(file, at, bytes, into) && into.size() == bytes;
 }
 
-// Of the two meta pages: see LMDB's mdb.c, MDB_meta.
+// The layout of the two meta pages: see MDB_meta in LMDB's mdb.c.
 constexpr std::size_t meta_bytes = 136;
 constexpr std::uint32_t lmdb_magic = 0xBEEFC0DE, lmdb_version = 1;
-constexpr std::size_t depth_max = 32;  // as LMDB's: bounds the recursion, one page in memory each
+constexpr std::size_t depth_max = 32;  // LMDB's own limit; bounds the recursion, which holds one page per level
 constexpr std::size_t list_piece = 8192;
 
 struct meta {
@@ -110,13 +111,13 @@ struct meta {
   std::uint64_t last_page = 0, transaction = 0;
 };
 
-// LMDB's keys: bytes, or in the list of free pages numbers of transactions.
+// Compares keys as LMDB does: as bytes, or, in the list of free pages, as transaction numbers.
 bool is_less(bool numbers, std::string_view a, std::string_view b) {
   if (!numbers) return a < b;
   return number_at<std::uint64_t>(a, 0) < number_at<std::uint64_t>(b, 0);
 }
 
-// Walks every tree of a file that is not written to, and claims each page once.
+// Walks every tree of a file that no process is writing, and checks that no page is used twice.
 class checker {
  public:
   explicit checker(const std::filesystem::path& path) : file_(open_private(path, O_RDONLY)) {
@@ -133,12 +134,12 @@ class checker {
   }
 
  private:
-  // A tree being walked, and what it turned out to have.
+  // The state of the walk through one tree: the counts that its header promises, and the counts that were found.
   struct walk {
     std::string name;
     std::optional<table> of;
-    const tree* told = nullptr;
-    bool numbers = false;  // its keys are numbers
+    const tree* expected = nullptr;
+    bool numbers = false;  // whether the tree's keys are numbers, as in the list of free pages
     tree found;
     bool sound = true;
   };
@@ -171,13 +172,13 @@ class checker {
     const auto second = first && is_size(first->page_bytes) ? meta_at(first->page_bytes) : std::nullopt;
     if (!second || second->page_bytes != first->page_bytes)
       throw storage_error(storage_errc::format,
-                          with_program_name("The data file has no LMDB header: it belongs to another program, or is corrupt; point crema "
-                                            "at a directory that it made, or restore a backup."));
+                          with_program_name("The data file has no LMDB header: it belongs to another program, or is corrupt; use a data "
+                                            "directory that crema has created, or restore a backup."));
     return first->transaction < second->transaction ? *second : *first;
   }
 
   // Reads a page that must not have been visited yet. Returns false after reporting an error.
-  bool take_page(walk& w, std::uint64_t page, std::uint16_t kind, std::string& into) {
+  bool claim_and_read_page(walk& w, std::uint64_t page, std::uint16_t kind, std::string& into) {
     if (!claim(w, page)) return false;
     if (!read_file(file_.get(), page * meta_.page_bytes, meta_.page_bytes, into)) {
       fault(w, page, "cannot be read from the disk");
@@ -192,7 +193,7 @@ class checker {
   }
   bool claim(walk& w, std::uint64_t page) {
     if (page < 2 || page > meta_.last_page) {
-      fault(w, page, "is out of range: the store has " + std::to_string(meta_.last_page + 1));
+      fault(w, page, "is out of range: the store's page count is " + std::to_string(meta_.last_page + 1));
       return false;
     }
     if (page >= used_.size()) {
@@ -206,47 +207,48 @@ class checker {
     return used_[page] = true;
   }
 
-  // on_entry(page, node): of each that is sound, in the order of the keys.
+  // Calls on_entry(page, node) for each intact entry, in key order.
   void walk_tree(walk& w, auto on_entry) {
-    const auto& told = *w.told;
-    if (told.root == no_page) {
-      if (!w.numbers && (std::uint64_t{told.flags} | told.depth | told.branch_pages | told.leaf_pages | told.overflow_pages) != 0)
+    const auto& expected = *w.expected;
+    if (expected.root == no_page) {
+      if (!w.numbers &&
+          (std::uint64_t{expected.flags} | expected.depth | expected.branch_pages | expected.leaf_pages | expected.overflow_pages) != 0)
         report_.is_only_readable = true;
-      if (told.entries != 0) fault(w, 0, "is missing: the tree has no root");
+      if (expected.entries != 0) fault(w, 0, "is missing: the tree has no root");
       return;
     }
-    if (told.depth == 0 || told.depth > depth_max) return fault(w, told.root, "cannot be the root of a tree of such a depth");
-    if (!w.numbers && told.flags != 0) return fault(w, told.root, "is the root of a tree of another kind");
-    walk_page(w, told.root, 1, std::nullopt, std::nullopt, on_entry);
+    if (expected.depth == 0 || expected.depth > depth_max) return fault(w, expected.root, "is the root of a tree with an invalid depth");
+    if (!w.numbers && expected.flags != 0) return fault(w, expected.root, "is the root of a tree with unexpected flags");
+    walk_page(w, expected.root, 1, std::nullopt, std::nullopt, on_entry);
     const auto& found = w.found;
-    if (w.sound && (found.entries != told.entries || found.branch_pages != told.branch_pages || found.leaf_pages != told.leaf_pages ||
-                    found.overflow_pages != told.overflow_pages))
-      fault(w, told.root,
-            "and its descendants have " + std::to_string(found.entries) + " entries where " + std::to_string(told.entries) +
+    if (w.sound && (found.entries != expected.entries || found.branch_pages != expected.branch_pages ||
+                    found.leaf_pages != expected.leaf_pages || found.overflow_pages != expected.overflow_pages))
+      fault(w, expected.root,
+            "and its descendants have " + std::to_string(found.entries) + " entries where " + std::to_string(expected.entries) +
                 " are expected, or an unexpected number of pages");
   }
 
-  // All keys below lie from `from` on and before `to`.
+  // Checks the subtree under `page`. All of its keys must be in the range [from, to).
   void walk_page(walk& w, std::uint64_t page, std::size_t depth, const bound& from, const bound& to, auto& on_entry) {
-    const bool leaf = depth == w.told->depth;
+    const bool leaf = depth == w.expected->depth;
     std::string bytes;
-    if (!take_page(w, page, leaf ? leaf_page : branch_page, bytes)) return;
+    if (!claim_and_read_page(w, page, leaf ? leaf_page : branch_page, bytes)) return;
     ++(leaf ? w.found.leaf_pages : w.found.branch_pages);
     const auto count = nodes_of(bytes);
-    // LMDB asserts that a branch leads to two pages or more, but in its own list of free pages.
+    // LMDB asserts that a branch page has at least two children, except in the list of free pages.
     if (!count || (!leaf && !w.numbers && *count < 2)) return fault(w, page, "has a damaged header");
     bound last = from;
-    std::size_t filled = number_at<std::uint16_t>(bytes, 14);  // nodes fill the page from there to its end
+    std::size_t filled = number_at<std::uint16_t>(bytes, 14);  // the bytes accounted for; starts at the offset where the page's nodes begin
     for (std::size_t i = 0; i < *count; ++i) {
       const auto n = node_at(bytes, i, leaf);
       if (!n) return fault(w, page, "has a damaged entry");
       filled += (node_bytes + n->key.size() + n->data.size() + 1) / 2 * 2;
-      const bool has_key = leaf || i > 0;  // the first child of a branch takes all that is smaller
+      const bool has_key = leaf || i > 0;  // the first child of a branch page has no key: it holds all smaller keys
       if (has_key && !fits(w, *n, last, leaf ? i == 0 : i == 1, to)) return fault(w, page, "has keys that are damaged or out of order");
       if (has_key) (last ? *last : last.emplace()).assign(n->key);
       if (leaf) {
         ++w.found.entries;
-        if ((n->flags & big_data) == 0 || take_big(w, *n)) on_entry(page, *n);
+        if ((n->flags & big_data) == 0 || check_overflow_pages(w, *n)) on_entry(page, *n);
       } else {
         const auto next = i + 1 < *count ? node_at(bytes, i + 1, false) : std::nullopt;
         if (i + 1 < *count && (!next || !is_key(w, next->key))) return fault(w, page, "has a damaged entry");
@@ -258,7 +260,7 @@ class checker {
 
   static bool is_key(const walk& w, std::string_view key) { return w.numbers ? key.size() == sizeof(std::uint64_t) : !key.empty(); }
 
-  // `may_equal`: the key is the first of its page, and may be the bound itself.
+  // Whether the node's key is valid and in order. `may_equal` is true for the first key of a page, which may equal the lower bound.
   static bool fits(const walk& w, const node& n, const bound& last, bool may_equal, const bound& to) {
     if (!is_key(w, n.key)) return false;
     if (last && is_less(w.numbers, n.key, *last)) return false;
@@ -266,11 +268,11 @@ class checker {
     return !to || is_less(w.numbers, n.key, *to);
   }
 
-  bool take_big(walk& w, const node& n) {
+  bool check_overflow_pages(walk& w, const node& n) {
     const auto first = number_at<std::uint64_t>(n.data, 0);
     const auto needed = pages_for(n.data_size, meta_.page_bytes);
     std::string head;
-    if (!take_page(w, first, overflow_page, head)) return false;
+    if (!claim_and_read_page(w, first, overflow_page, head)) return false;
     const std::uint64_t has = number_at<std::uint32_t>(head, 12);
     if (has < needed) {
       fault(w, first, "has fewer overflow pages than its value needs");
@@ -295,14 +297,14 @@ class checker {
       if (n.key == open_marker_key) is_closed = n.flags == 0 && n.data.starts_with('\0');
       std::size_t t = 0;
       while (t < table_count && name_of(static_cast<table>(t)) != n.key) ++t;
-      if (t == table_count) return;  // not a table of ours: a mark, or what another program put there
+      if (t == table_count) return;  // not a Crema table: the open marker, or an entry of another program
       if ((n.flags & sub_data) == 0 || n.data_size != tree_bytes) return fault(all, page, "has an invalid table");
       tables[t] = tree_at(n.data, 0);
       if (n.flags != sub_data) report_.is_only_readable = true;
     });
     if (!is_closed) report_.is_only_readable = true;
     for (std::size_t t = 0; t < table_count; ++t) {
-      if (!tables[t]) continue;  // the store makes it
+      if (!tables[t]) continue;  // a missing table has no pages to check
       const auto of = static_cast<table>(t);
       walk one{"table '" + std::string(name_of(of)) + "'", of, &*tables[t], false, {}, true};
       walk_tree(one, [&](std::uint64_t page, const node& n) {
@@ -313,13 +315,14 @@ class checker {
     }
   }
 
-  // A page that is free and in use would be overwritten by the next commit.
+  // Checks that no page in the free list is also in use, because the next commit would overwrite that page.
   void walk_free_pages() {
     walk w{"the list of free pages", {}, &meta_.free_pages, true, {}, true};
     walk_tree(w, [&](std::uint64_t page, const node& n) { check_free(w, page, n); });
   }
 
-  // A list is a count and so many numbers of pages, and sometimes room behind them. It is read in pieces, as it may be long.
+  // Checks one list of free pages: a count, that many page numbers, and sometimes unused space. The list is read in chunks, because it may
+  // be long.
   void check_free(walk& w, std::uint64_t page, const node& n) {
     constexpr std::uint64_t number = sizeof(std::uint64_t);
     const bool big = (n.flags & big_data) != 0;
@@ -329,26 +332,26 @@ class checker {
       if (!big) return n.data.substr(static_cast<std::size_t>(at));
       return read_file(file_.get(), begin + at, std::min<std::size_t>(list_piece, n.data_size - at), bytes) ? bytes : std::string_view{};
     };
-    std::uint64_t end = number;  // known once the count is
+    std::uint64_t end = number;  // the end of the list; at first it covers only the count, and grows when the count is read
     for (std::uint64_t at = 0; at < end;) {
       const auto piece = piece_from(at);
       if (piece.size() < number) return fault(w, page, "has a truncated list");
       for (std::size_t i = 0; i + number <= piece.size() && at < end; i += number, at += number) {
         const auto value = number_at<std::uint64_t>(piece, i);
-        if (at > 0 && !take_free(w, value)) return;
+        if (at > 0 && !claim_free_page(w, value)) return;
         if (at == 0 && value >= n.data_size / number) return fault(w, page, "has a truncated list");
         if (at == 0) end += value * number;
       }
     }
   }
-  bool take_free(walk& w, std::uint64_t page) {
+  bool claim_free_page(walk& w, std::uint64_t page) {
     if (page < 2 || page > meta_.last_page) {
       fault(w, page, "cannot be free: there is no such page");
       return false;
     }
-    if (page >= used_.size()) return true;  // it was never written
+    if (page >= used_.size()) return true;  // a free page beyond the file's end was never written, which is valid
     if (used_[page]) {
-      fault(w, page, "is in use, or free twice");
+      fault(w, page, "is listed as free, but is also in use or listed twice");
       return false;
     }
     return used_[page] = true;
@@ -362,10 +365,10 @@ class checker {
   page_report report_;
 };
 
-// One step of scrub_pages. It reads from the root down each time, as the file changes between steps.
+// One step of scrub_pages. Each step descends from the root again, because the file changes between steps.
 class table_scrub {
  public:
-  table_scrub(const pages_of_snapshot& pages, table t, scrubbed& found) : pages_(pages), table_(t), found_(found) {}
+  table_scrub(const pages_of_snapshot& pages, table t, scrub_result& found) : pages_(pages), table_(t), found_(found) {}
 
   /// Checks the leaf page with the keys from `from`, and advances `from` to its end. Returns false at the end of the table.
   bool next_leaf(std::string& from) {
@@ -377,7 +380,7 @@ class table_scrub {
     range keys;
     std::optional<std::uint64_t> page = of.root;
     for (std::size_t depth = 1; page && depth < of.depth; ++depth) page = step_down(*page, from, keys);
-    if (page) look_at_leaf(*page, from, keys);
+    if (page) check_leaf(*page, from, keys);
     if (keys.to) from = *keys.to;
     return keys.to.has_value();
   }
@@ -410,8 +413,8 @@ class table_scrub {
     return count;
   }
 
-  // Descends to the child that has `key`. Branch pages have no checksum, so the key order is checked: a misplaced key would silently skip
-  // others.
+  // Returns the child page that covers `key`. Branch pages have no checksum, so their key order is checked instead. A misplaced key would
+  // make the scrub skip other keys without notice.
   std::optional<std::uint64_t> step_down(std::uint64_t page, std::string_view key, range& keys) {
     std::string bytes;
     const auto count = read_page(page, branch_page, bytes);
@@ -419,7 +422,8 @@ class table_scrub {
     std::vector<node> below;
     for (std::size_t i = 0; i < *count; ++i) {
       const auto n = node_at(bytes, i, false);
-      const bool fits = n && (i == 0 || (keys.has(n->key) && (i == 1 || below.back().key < n->key)));  // the first one's key says nothing
+      // The key of the first node is not used.
+      const bool fits = n && (i == 0 || (keys.has(n->key) && (i == 1 || below.back().key < n->key)));
       if (!fits) {
         damaged(number(page), "its keys are damaged or out of order");
         return std::nullopt;
@@ -432,13 +436,13 @@ class table_scrub {
     return (behind - 1)->child;
   }
 
-  void look_at_leaf(std::uint64_t page, std::string_view from, const range& keys) {
+  void check_leaf(std::uint64_t page, std::string_view from, const range& keys) {
     std::string bytes;
     found_.bytes += pages_.page_bytes;
     const auto count = read_page(page, leaf_page, bytes);
     for (std::size_t i = 0; i < count.value_or(0); ++i) {
       const auto n = node_at(bytes, i, true);
-      // Skips entries that the previous step checked in another page.
+      // Skips entries before `from`. The previous step has checked them, and a commit has since moved them into this page.
       if (n && keys.from < from && n->key < from) continue;
       if (!n || (n->flags & ~big_data) != 0)
         damaged("entry " + std::to_string(i) + " of " + number(page), "its header is invalid");
@@ -459,7 +463,7 @@ class table_scrub {
       return false;
     }
   }
-  // With the head of its first page.
+  // Reads a value from its overflow pages. The result begins with the header of the first page.
   bool read_big(const node& n, std::string& into) {
     const auto page = number_at<std::uint64_t>(n.data, 0), at = page * pages_.page_bytes;
     if (!read_file(pages_.file, at, header_bytes, into) || !is_page(into, page, overflow_page) ||
@@ -474,7 +478,7 @@ class table_scrub {
 
   const pages_of_snapshot& pages_;
   const table table_;
-  scrubbed& found_;
+  scrub_result& found_;
 };
 
 }  // namespace
@@ -489,8 +493,8 @@ std::optional<page_report> inspect_pages(const std::filesystem::path& directory)
   return check_pages(file);
 }
 
-scrubbed scrub_pages(const pages_of_snapshot& pages, scrub_position& from, std::uint64_t bytes) {
-  scrubbed found;
+scrub_result scrub_pages(const pages_of_snapshot& pages, scrub_position& from, std::uint64_t bytes) {
+  scrub_result found;
   while (!found.ended && found.bytes < bytes) {
     bool more = false;
     try {

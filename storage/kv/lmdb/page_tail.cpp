@@ -9,7 +9,7 @@
 namespace crema::storage {
 
 void page_tail::before_put(table t, std::string_view key, std::size_t value_bytes) {
-  if (!taken_.empty() && (t != table_ || key >= taken_.front().first)) put_back();
+  if (!tail_entries_.empty() && (t != table_ || key >= tail_entries_.front().first)) restore_tail();
   if (bytes_ == 0 || t != table_ || key <= last_key_) {
     table_ = t;
     first_key_ = key;
@@ -19,9 +19,10 @@ void page_tail::before_put(table t, std::string_view key, std::size_t value_byte
   bytes_ += key.size() + value_bytes;
 }
 
-// It waits for a page of new entries. LMDB would merge a page that has too few entries without its tail.
-void page_tail::take_out(environment& env, MDB_cursor* writer) {
-  if (!taken_.empty() || bytes_ < env.page_bytes()) return;
+// The tail (the old entries after the new keys in their page) is removed only once a whole page of new entries was put. If it were removed
+// sooner, the page might become so empty that LMDB would merge it with a neighbour.
+void page_tail::remove_tail(environment& env, MDB_cursor* writer) {
+  if (!tail_entries_.empty() || bytes_ < env.page_bytes()) return;
   bytes_ = 0;
   writer_ = writer;
   for (auto& key : committed_keys(env)) {
@@ -30,22 +31,23 @@ void page_tail::take_out(environment& env, MDB_cursor* writer) {
     const int rc = mdb_cursor_get(writer, &k, &v, MDB_SET);
     if (rc == MDB_NOTFOUND) continue;  // this transaction has erased it
     check(rc, "write");
-    taken_.emplace_back(std::move(key), to_view(v));
+    tail_entries_.emplace_back(std::move(key), to_view(v));
     check(mdb_cursor_del(writer, 0), "write");
   }
 }
 
-void page_tail::put_back() {
-  for (const auto& [key, value] : taken_) {
+void page_tail::restore_tail() {
+  for (const auto& [key, value] : tail_entries_) {
     auto k = to_val(key);
     auto v = to_val(value);
     check(mdb_cursor_put(writer_, &k, &v, 0), "write");
   }
-  taken_.clear();
+  tail_entries_.clear();
 }
 
-// The keys of the tail; none if the latest puts were not between two adjacent old keys. LMDB does not tell where a page ends. But a reader
-// gets each key from the mapped file, so the key's address tells its page.
+// Returns the old keys that follow the newly put keys in their page. Returns no keys unless all the new keys lie between two adjacent old
+// keys. LMDB has no call that reveals where a page ends. But a read transaction returns pointers into the mapped file, so a key's address
+// identifies its page.
 std::vector<std::string> page_tail::committed_keys(environment& env) const try {
   const auto release = [&env](MDB_txn* txn) { env.release_reader(txn); };
   const std::unique_ptr<MDB_txn, decltype(release)> reader(env.acquire_reader(), release);
@@ -76,7 +78,8 @@ std::vector<std::string> page_tail::committed_keys(environment& env) const try {
   }
   return keys;
 } catch (const storage_error&) {
-  return {};  // A damaged entry must stay where it is. Neither that nor a lack of readers may fail the write.
+  // Skip the optimization: a damaged entry must not be moved, and neither damage nor a lack of reader slots may fail the write.
+  return {};
 }
 
 }  // namespace crema::storage

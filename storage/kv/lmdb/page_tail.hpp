@@ -1,10 +1,10 @@
-// Fills LMDB's pages when a transaction inserts many ascending keys between two old keys, as a collection does that grows in the middle of
-// its table.
+// Keeps LMDB's pages full when a transaction inserts many ascending keys between two existing keys. That happens when a collection grows in
+// the middle of its table.
 //
-// LMDB leaves a page full if the key that splits it is the page's last key. Otherwise it splits the page into halves, and the left half
-// never gets another key. So one old entry that follows the new keys in their page doubles the size of all of them
-// (findings/lmdb-half-fills-pages-behind-a-prefix.sh). This class takes those entries, the tail, out of the table, and puts them back
-// before anything can miss them. It belongs to one write transaction.
+// LMDB leaves a page full if the key that splits the page is its last key. Otherwise it splits the page in half, and with ascending keys
+// the left half never gets another key. So a single old entry that follows the new keys in their page doubles the space that all of them
+// need (findings/lmdb-half-fills-pages-behind-a-prefix.sh). This class temporarily removes such old entries, the "tail" of the page, and
+// restores them before anything can read the table. Each write transaction has its own page_tail.
 #pragma once
 
 #include <lmdb.h>
@@ -25,21 +25,22 @@ class page_tail {
  public:
   /// Call it before each put. Throws storage_error.
   void before_put(table t, std::string_view key, std::size_t value_bytes);
-  /// Call it after a put, unless the table has an open cursor. `writer` is a cursor of that table, and must stay open until put_back().
-  void take_out(environment& env, MDB_cursor* writer);
-  /// Call it before any other access to a table, and before the commit. Throws storage_error.
-  void put_back();
+  /// Temporarily removes the old entries that follow the new keys in their page (the "tail"), if that saves space. Call it after a put,
+  /// unless the table has an open read cursor. `writer` is the cursor that writes the table, and must stay open until restore_tail().
+  void remove_tail(environment& env, MDB_cursor* writer);
+  /// Puts the removed entries back. Call it before any access other than a put, and before the commit. Throws storage_error.
+  void restore_tail();
 
  private:
   std::vector<std::string> committed_keys(environment& env) const;
 
-  // The latest puts, as far as their keys ascend in one table.
+  // The current run of puts with ascending keys in one table.
   table table_ = table::journal;
   std::string first_key_, last_key_;
   std::size_t bytes_ = 0;
 
   MDB_cursor* writer_ = nullptr;
-  std::vector<std::pair<std::string, std::string>> taken_;  // in key order; each value with its check
+  std::vector<std::pair<std::string, std::string>> tail_entries_;  // the removed entries in key order; each value includes its checksum
 };
 
 }  // namespace crema::storage

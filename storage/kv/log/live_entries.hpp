@@ -1,4 +1,5 @@
-// Where the durable entries are that no stream has released or replaced. Private to storage/kv/log. Pure.
+// An in-memory index of the log's live entries: the durable entries that their stream has neither released nor replaced. The log uses it to
+// decide which segments it still needs. Private to storage/kv/log. It does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -16,33 +17,33 @@ class live_entries {
     std::uint16_t stream = 0;
     std::uint64_t index = 0;
     log_position at;
-    std::uint64_t bytes = 0;  ///< in the file
+    std::uint64_t bytes = 0;  ///< the entry's size in the file, including header and padding
   };
 
-  /// Takes each entry of the log in order, of any kind.
+  /// Updates the index for the next entry of the log. Call it for every entry of any kind, in log order.
   void add(const entry_head& head, const log_position& at);
   void release(std::uint16_t stream, std::uint64_t index);
 
-  /// The highest index that was released.
+  /// The highest index that the stream has released, that is, declared as no longer needed.
   std::uint64_t released(std::uint16_t stream) const;
   bool contains(const location& entry) const;
-  /// Nothing: there is no such entry.
+  /// The oldest segment that has a live entry, of any stream or of the given stream. Returns nullopt if there is no live entry.
   std::optional<std::uint64_t> oldest_segment() const;
   std::optional<std::uint64_t> oldest_segment(std::uint16_t stream) const;
   std::uint64_t bytes() const noexcept { return bytes_; }
   std::uint64_t bytes(std::uint16_t stream) const;
   std::vector<std::uint16_t> streams() const;
 
-  /// In the order of their indexes.
+  /// The live entries of the stream, in index order.
   std::vector<location> of(std::uint16_t stream) const;
-  /// Some of those in segments before this one, until they have `bytes_max`.
+  /// Returns live entries in segments older than `segment`. It stops adding entries when their total size reaches `bytes_max`.
   std::vector<location> before(std::uint64_t segment, std::uint64_t bytes_max) const;
 
  private:
   using by_index = std::map<std::uint64_t, location>;
   struct of_stream {
     by_index entries;
-    std::map<std::uint64_t, std::uint64_t> in_segment;  // how many
+    std::map<std::uint64_t, std::uint64_t> in_segment;  // the number of live entries in each segment
     std::uint64_t released = 0, bytes = 0;
   };
   void erase(of_stream& from, by_index::iterator first, by_index::iterator end);

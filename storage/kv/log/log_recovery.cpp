@@ -22,7 +22,7 @@ struct stored_entry {
   log_entry entry() const { return {head.stream, head.term, head.index, payload, head.kind, head.is_copy}; }
 };
 
-// A segment's entries, read some megabytes at a time.
+// Reads the entries of one segment through a buffer of a few megabytes.
 class segment_bytes {
  public:
   explicit segment_bytes(const fs::path& path) : file(path, segment_file::use::read), size(file.size()) {}
@@ -40,7 +40,7 @@ class segment_bytes {
   const std::uint64_t size;
 
  private:
-  // Fewer only where the file ends.
+  // Returns fewer bytes than requested only at the end of the file.
   std::string_view bytes_at(std::uint64_t offset, std::uint64_t bytes) {
     constexpr std::uint64_t window_bytes = 4ULL << 20U;
     if (offset < from_ || offset + bytes > from_ + window_.size()) {
@@ -54,9 +54,10 @@ class segment_bytes {
   std::string window_;
 };
 
-// The notes with which a segment begins, and the entry after them. They were written after all earlier entries were durable.
+// Returns the headers of a segment's first entries: the notes (each replica's local state) with which every segment begins, and one entry
+// after them. These entries were written only after all entries in earlier segments were durable.
 //
-// A file that cannot be read tells nothing: reading all of it says why.
+// If the file cannot be read, the result is empty. The error is reported later, when the whole segment is read.
 std::vector<entry_head> first_entries_of(const found_segment& segment) try {
   const segment_file file(segment.path, segment_file::use::read);
   const auto in = decode_segment_head(file.read(0, segment_head_bytes));
@@ -69,8 +70,8 @@ std::vector<entry_head> first_entries_of(const found_segment& segment) try {
   return found;
 } catch (const storage_error&) { return {}; }
 
-// The first segment that is needed to read all entries after `upto`; 0 if unknown.
-std::size_t first_behind(const std::vector<found_segment>& segments, last_indexes upto) {
+// Returns the position in `segments` of the first segment that is needed to read all entries after `upto`, or 0 if that is unknown.
+std::size_t first_segment_after(const std::vector<found_segment>& segments, last_indexes upto) {
   for (auto n = segments.size(); n-- > 0;) {
     for (const auto& first : first_entries_of(segments[n]))
       if (const auto last = upto.find(first.stream);
@@ -81,9 +82,10 @@ std::size_t first_behind(const std::vector<found_segment>& segments, last_indexe
   return 0;
 }
 
-// The first segment that any stream needed when the newest one began; 0 if unknown. A segment has the notes of all streams if another entry
-// follows them.
-std::size_t first_noted(const std::vector<found_segment>& segments) {
+// Returns the position in `segments` of the oldest segment that any stream still needs, or 0 if that is unknown. Each segment begins with
+// one note per stream, which names the oldest segment that the stream needs. A crash may have cut the notes short, so they are trusted only
+// if another entry follows them.
+std::size_t first_needed_segment(const std::vector<found_segment>& segments) {
   for (auto n = segments.size(); n-- > 0;) {
     auto notes = first_entries_of(segments[n]);
     if (notes.size() < 2 || notes.back().kind == entry_kind::note) continue;
@@ -95,7 +97,7 @@ std::size_t first_noted(const std::vector<found_segment>& segments) {
   return 0;
 }
 
-// Thrown by open_log for corruption before the end of the log. Has its location.
+// Thrown by open_log for corruption before the end of the log. It carries the location of the damage.
 struct log_damaged : storage_error {
   explicit log_damaged(const log_damage& found) : storage_error(storage_errc::corrupt, found.what + recovery_advice()), damage(found) {}
   log_damage damage;
@@ -112,7 +114,8 @@ class recovery {
       : found_(list_segments(directory)), applied_(applied), visit_(visit) {
     if (found_.empty())
       throw storage_error(storage_errc::corrupt, "The log in " + directory.string() + " has no segment" + recovery_advice());
-    const auto kept = found_.begin() + static_cast<std::ptrdiff_t>(applied_.empty() ? first_noted(found_) : first_behind(found_, applied_));
+    const auto kept = found_.begin() +
+                      static_cast<std::ptrdiff_t>(applied_.empty() ? first_needed_segment(found_) : first_segment_after(found_, applied_));
     for (const auto& [stream, index] : applied_) log_.live.release(stream, index);
     kept_.assign(found_.begin(), kept);
     found_.erase(found_.begin(), kept);
@@ -146,9 +149,9 @@ class recovery {
     if (head.log_id != log_.id) damaged(found.path, {found.number, 0}, "which belongs to a different log than the segment before it");
     log_.segments.push_back({found.number, segment_head_bytes, {}});
     std::uint64_t at = segment_head_bytes;
-    while (take_entry(found, bytes, head, at)) {}
+    while (replay_next_entry(found, bytes, head, at)) {}
     for (; at + entry_head_bytes <= bytes.size; at += entry_alignment)
-      if (const auto stray = bytes.whole_entry(head, at)) look_at_stray(stray->head);
+      if (const auto stray = bytes.whole_entry(head, at)) check_stray_entry(stray->head);
   }
 
   static segment_head head_or_damage(const segment_file& file, const found_segment& found) try {
@@ -158,8 +161,9 @@ class recovery {
     damaged(found.path, {found.number, 0}, "whose header is damaged, or it is another file");
   }
 
-  // The next entry of the log, where there is a whole one. The first of a segment was written once all before it were durable.
-  bool take_entry(const found_segment& found, segment_bytes& bytes, const segment_head& in, std::uint64_t& at) {
+  // Visits the next entry of the log, and returns false if no complete entry is at this offset. A segment continues the log only if its
+  // first entry confirms that the previous segment was durable up to the end that was found.
+  bool replay_next_entry(const found_segment& found, segment_bytes& bytes, const segment_head& in, std::uint64_t& at) {
     if (found.number != log_.end.segment && (log_.stale_after_end || at != segment_head_bytes)) return false;
     const auto next = bytes.whole_entry(in, at);
     if (!next) return false;
@@ -185,7 +189,7 @@ class recovery {
     const bool is_first = there == last_index_.end();
     if (const auto has = applied_.find(head.stream); is_first && has != applied_.end() && head.index > has->second + 1)
       damaged(found.path, {found.number, at},
-              "where the log begins with entry " + std::to_string(head.index) + ", but the data has only those up to " +
+              "where the log begins with entry " + std::to_string(head.index) + ", but the data file has only the entries up to " +
                   std::to_string(has->second));
     if (is_first || head.kind == entry_kind::note) return;
     const bool replaces = head.index <= there->second && log_.notes.contains(head.stream);
@@ -194,9 +198,9 @@ class recovery {
               "where entry " + std::to_string(head.index) + " follows entry " + std::to_string(there->second));
   }
 
-  // Checks an entry after the end of the log. It may have been in flight during a power failure. But if it shows that the log was durable
-  // beyond that end, the log is corrupt.
-  void look_at_stray(const entry_head& head) {
+  // Checks a valid entry that lies beyond the first gap in the log. Normally it was being written during a power failure, and is ignored.
+  // But if its header says that the log had been synced beyond the gap, durable data are lost and the log is corrupt.
+  void check_stray_entry(const entry_head& head) {
     if (head.synced > log_.end)
       damaged(path_of(log_.end.segment), log_.end,
               "where an entry is missing that was durable before entry " + std::to_string(head.index) + " was written");
@@ -219,7 +223,7 @@ class recovery {
 // and a segment's first entry records where the previous segment ended. So overwritten data are detected and never returned.
 class entry_reader {
  public:
-  /// From the beginning of the first of these segments up to `end`, where the log was durable.
+  /// Reads from the beginning of the first segment up to `end`, a position up to which the log is durable.
   entry_reader(std::vector<found_segment> segments, const log_position& end) : segments_(std::move(segments)), end_(end) {}
 
   /// The payload is valid until the next call. Returns nullopt at the end. Throws storage_error (corrupt, io).
@@ -229,21 +233,21 @@ class entry_reader {
     at_.offset += entry_bytes(found->head.payload_bytes);
     return found->entry();
   }
-  /// The segment that next() reads, or that was at fault where it has thrown.
+  /// The segment that next() is reading. After next() has thrown, this is the damaged segment.
   std::uint64_t segment() const noexcept { return at_.segment; }
 
  private:
-  // Where a segment has no further entry, the first one of the next segment says whether it ended there.
+  // When a segment has no further entry, the first entry of the next segment shows whether the segment really ended there or is damaged.
   std::optional<stored_entry> find_next() {
     if (!bytes_ && !open_next()) return std::nullopt;
     if (at_ >= end_) return std::nullopt;
     if (const auto found = bytes_->whole_entry(head_, at_.offset)) return found;
     const auto ended = at_;
-    if (ended.segment == end_.segment || !open_next()) refuse();
+    if (ended.segment == end_.segment || !open_next()) reject();
     const auto first = bytes_->whole_entry(head_, at_.offset);
     if (first && first->head.synced == ended) return first;
     at_ = ended;
-    refuse();
+    reject();
   }
 
   bool open_next() {
@@ -255,7 +259,7 @@ class entry_reader {
     return true;
   }
 
-  [[noreturn]] void refuse() const {
+  [[noreturn]] void reject() const {
     throw storage_error(
         storage_errc::corrupt,
         "The log is damaged: segment " + (segments_.front().path.parent_path() / segment_name(at_.segment)).string() + " at offset " +
@@ -266,13 +270,13 @@ class entry_reader {
 
   const std::vector<found_segment> segments_;
   const log_position end_;
-  std::size_t opened_ = 0;  // so many of the segments
+  std::size_t opened_ = 0;  // how many of the segments have been opened
   log_position at_;
   segment_head head_;
   std::optional<segment_bytes> bytes_;
 };
 
-// Entries from a place on that are whole, whatever lies between them.
+// Visits all complete entries from position `from` on, and skips the damaged bytes between them.
 void visit_whole_entries(const fs::path& directory, const log_position& from, const log_visitor& visit) {
   for (const auto& found : list_segments(directory)) {
     if (found.number < from.segment) continue;
@@ -297,7 +301,7 @@ recovered_log recover_log(const fs::path& directory, const last_indexes& applied
 std::optional<std::uint64_t> read_stream(std::vector<found_segment> segments, const log_position& end, std::uint16_t stream,
                                          std::uint64_t from, std::uint64_t segments_max,
                                          const std::function<bool(std::uint64_t segment)>& is_there, const log_visitor& visit) {
-  segments.erase(segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(first_behind(segments, {{stream, from - 1}})));
+  segments.erase(segments.begin(), segments.begin() + static_cast<std::ptrdiff_t>(first_segment_after(segments, {{stream, from - 1}})));
   const auto last_segment = segments.empty() ? 0 : segments.front().number + segments_max;
   entry_reader in(std::move(segments), end);
   for (auto last = from - 1;;) {

@@ -25,7 +25,7 @@ constexpr std::string_view magic = "CREMALOG";
 constexpr std::uint64_t version = 2;
 constexpr std::uint16_t kinds_end = 4, copy_flag = 0x100;
 
-// Little endian, as every machine that we build for is.
+// Numbers are stored in native byte order, which is little endian on all supported machines.
 template <class... Int>
 void put(char* to, Int... n) noexcept {
   ((std::memcpy(to, &n, sizeof n), to += sizeof n), ...);
@@ -59,8 +59,8 @@ std::optional<segment_head> decode_segment_head(std::string_view bytes) {
   take(bytes.data() + magic.size(), written_by, head.log_id, head.number, check);
   if (check != XXH3_64bits(bytes.data(), segment_head_bytes - 8)) return std::nullopt;
   if (written_by != version)
-    throw_format_error("The log is of version " + std::to_string(written_by) + ", this program reads version " + std::to_string(version) +
-                       ": run the crema that wrote it.");
+    throw_format_error("The write-ahead log has format version " + std::to_string(written_by) + ", but this program reads version " +
+                       std::to_string(version) + "; run the version of crema that wrote the log.");
   return head;
 }
 
@@ -100,32 +100,32 @@ void remember(latest_notes& notes, const log_entry& entry) {
 
 segment_file::segment_file(std::filesystem::path path, use how)
     : path_(std::move(path)), file_(open_private(path_, static_cast<int>(how))) {
-  if (file_.get() < 0) refuse("open", errno);
+  if (file_.get() < 0) reject("open", errno);
 }
 
-void segment_file::refuse(const char* doing, int why) const { throw_file_error(std::string(doing) + " the log segment", path_, why); }
+void segment_file::reject(const char* doing, int why) const { throw_file_error(std::string(doing) + " the log segment", path_, why); }
 
 std::uint64_t segment_file::size() const {
   struct stat found {};
-  if (fstat(file_.get(), &found) != 0) refuse("inspect", errno);
+  if (fstat(file_.get(), &found) != 0) reject("inspect", errno);
   return static_cast<std::uint64_t>(found.st_size);
 }
 
 std::string segment_file::read(std::uint64_t from, std::uint64_t bytes_max) const {
   std::string bytes;
-  if (!read_at(file_.get(), from, static_cast<std::size_t>(bytes_max), bytes)) refuse("read", errno);
+  if (!read_at(file_.get(), from, static_cast<std::size_t>(bytes_max), bytes)) reject("read", errno);
   return bytes;
 }
 
 void segment_file::write(std::uint64_t from, std::vector<std::string_view> pieces) {
   std::vector<iovec> parts;
   for (const auto& p : pieces)
-    if (!p.empty()) parts.push_back({const_cast<char*>(p.data()), p.size()});  // the system only reads them
+    if (!p.empty()) parts.push_back({const_cast<char*>(p.data()), p.size()});  // pwritev does not modify the data
   for (auto left = parts.begin(); left != parts.end();) {
     const auto n =
         pwritev(file_.get(), &*left, static_cast<int>(std::min<std::ptrdiff_t>(parts.end() - left, IOV_MAX)), static_cast<off_t>(from));
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) refuse("write", errno);
+    if (n < 0) reject("write", errno);
     auto done = static_cast<std::size_t>(n);
     from += done;
     // After a short write, resume within the first incomplete piece.
@@ -137,11 +137,11 @@ void segment_file::write(std::uint64_t from, std::vector<std::string_view> piece
 void segment_file::write_zeros(std::uint64_t from, std::uint64_t to) {
   const std::string zeros(std::size_t{1} << 20U, '\0');
   for (auto at = from; at < to; at += zeros.size()) write(at, {std::string_view(zeros).substr(0, to - at)});
-  if (from + zeros.size() < to && !write_back_in_chunks(file_.get(), from, to)) refuse("write", errno);
+  if (from + zeros.size() < to && !write_back_in_chunks(file_.get(), from, to)) reject("write", errno);
 }
 
 void segment_file::sync() {
-  if (fdatasync(file_.get()) != 0) refuse("sync", errno);
+  if (fdatasync(file_.get()) != 0) reject("sync", errno);
 }
 
 std::string segment_name(std::uint64_t number) {

@@ -19,7 +19,7 @@
 
 namespace crema::storage {
 
-/// Where a byte of the log is: segments count from 1, an offset is within the file.
+/// A position in the log: a segment number, counted from 1, and a byte offset within that segment's file.
 struct log_position {
   std::uint64_t segment = 0;
   std::uint64_t offset = 0;
@@ -39,17 +39,19 @@ std::optional<segment_head> decode_segment_head(std::string_view bytes);
 struct entry_head {
   std::uint32_t payload_bytes = 0;
   std::uint16_t stream = 0;
-  std::uint64_t term = 0;           ///< in a note: the oldest segment with an unreleased entry of its stream
-  std::uint64_t index = 0;          ///< of its stream, without gaps
-  log_position synced;              ///< the log was durable up to here when this was written
-  std::uint64_t payload_check = 0;  ///< of the stored payload
+  /// The Raft term. An entry of kind `note` has no term, and uses this field for the number of the oldest segment that its stream still
+  /// needs.
+  std::uint64_t term = 0;
+  std::uint64_t index = 0;          ///< the entry's position in its stream; indexes have no gaps
+  log_position synced;              ///< the log was durable up to this position when the entry was written
+  std::uint64_t payload_check = 0;  ///< the checksum of the payload
   entry_kind kind = entry_kind::changes;
   bool is_copy = false;
 };
 inline constexpr std::size_t entry_head_bytes = 56, entry_alignment = 8;
 
 std::array<char, entry_head_bytes> encode_entry_head(const entry_head& head, const segment_head& in, std::uint64_t offset) noexcept;
-/// Nothing where no entry begins at this offset.
+/// Returns nullopt if no valid entry header begins at this offset.
 std::optional<entry_head> decode_entry_head(std::string_view bytes, const segment_head& in, std::uint64_t offset) noexcept;
 
 std::uint64_t payload_check_of(std::string_view stored) noexcept;
@@ -59,7 +61,8 @@ constexpr std::uint64_t entry_bytes(std::uint64_t payload_bytes) noexcept {
   return (entry_head_bytes + payload_bytes + entry_alignment - 1) / entry_alignment * entry_alignment;
 }
 
-/// Each segment repeats the latest note of every stream that has one, with the index of the entry that comes next.
+/// The latest note (entry_kind::note) of a stream, with the index of the stream's next entry. Each new segment begins with these notes, so
+/// that deleting old segments loses none.
 struct latest_note {
   std::string payload;
   std::uint64_t next_index = 0;
@@ -82,24 +85,24 @@ class segment_file {
   /// Writes all pieces consecutively.
   void write(std::uint64_t from, std::vector<std::string_view> pieces);
   void write_zeros(std::uint64_t from, std::uint64_t to);
-  /// fdatasync: the bytes and the length of the file.
+  /// Makes the file's contents and length durable, with fdatasync.
   void sync();
 
  private:
-  [[noreturn]] void refuse(const char* doing, int why) const;
+  [[noreturn]] void reject(const char* doing, int why) const;
 
   std::filesystem::path path_;
   file_descriptor file_;
 };
 
-/// "000000000000002a.log". Numbers count from 1.
+/// Returns the file name of a segment, such as "000000000000002a.log". Segments are numbered from 1.
 std::string segment_name(std::uint64_t number);
 
 struct found_segment {
   std::uint64_t number = 0;
   std::filesystem::path path;
 };
-/// In the order of their numbers.
+/// Lists the segment files in the directory, ordered by number.
 std::vector<found_segment> list_segments(const std::filesystem::path& directory);
 
 /// Reads a segment's header. Throws storage_error: corrupt (invalid, or does not match the file name), format.

@@ -9,7 +9,7 @@
 
 namespace crema::storage {
 
-// `run_sync` may delay for long, so it is called outside the locks.
+// `run_sync` may delay a sync for a long time, so it is taken out of the log's options and called outside the locks.
 shared_log::shared_log(std::filesystem::path directory, log_options options, std::uint64_t new_id, const process::loop_factory& make_loop)
     : directory_(std::move(directory)),
       run_sync_(std::exchange(options.run_sync, log_options().run_sync)),
@@ -29,7 +29,7 @@ std::shared_ptr<write_ahead_log> shared_log::segments() const {
   return log_;
 }
 
-// Returns false if there is no log.
+// Opens the log unless it is open already. Returns false if the directory has no log.
 bool shared_log::open() {
   if (log_) return true;
   const auto found = id_of_log(directory_);
@@ -87,7 +87,8 @@ void shared_log::end_stream(std::uint16_t stream) {
   if (loop_) loop_->wake();
 }
 
-// Its note stays until the end, so that the purge is repeated after a crash.
+// The stream's note (the entry with its replica's local state) stays in the log until the purge is complete. So after a crash the stream is
+// found again, and the purge is repeated.
 void shared_log::purge_stream(std::uint16_t stream) {
   sync();
   segments()->release(stream, ~std::uint64_t{0});
@@ -131,7 +132,8 @@ void shared_log::sync() {
   run_sync_([this] { write_queued(); });
 }
 
-// Returns whether it has compacted the log. Copies go first: a queued entry may replace their originals.
+// Writes and syncs the queued entries, and returns whether it also compacted the log. Compaction runs first, because a queued entry may
+// replace the entries that compaction copies.
 bool shared_log::write_queued() {
   unique_lock writing(writing_);
   unique_lock lock(mutex_);
@@ -154,17 +156,17 @@ bool shared_log::write_queued() {
   failure_ = failure;
   if (!failure) durable_ = upto;
   const auto is_still_waiting = [&](const auto& w) { return !failure && w.first > upto; };
-  const auto first_told = std::stable_partition(waiting_.begin(), waiting_.end(), is_still_waiting);
-  const std::vector told(std::make_move_iterator(first_told), std::make_move_iterator(waiting_.end()));
-  waiting_.erase(first_told, waiting_.end());
+  const auto first_to_wake = std::stable_partition(waiting_.begin(), waiting_.end(), is_still_waiting);
+  const std::vector to_wake(std::make_move_iterator(first_to_wake), std::make_move_iterator(waiting_.end()));
+  waiting_.erase(first_to_wake, waiting_.end());
   lock.unlock();
   writing.unlock();
-  for (const auto& [awaited, wake] : told) wake();
+  for (const auto& [awaited, wake] : to_wake) wake();
   if (failure) std::rethrow_exception(failure);
   return has_compacted;
 }
 
-// Returns whether one has begun or ended. One that fails is tried again with the next entry.
+// Advances the first pending purge, and returns whether that purge has begun or ended. A purge that fails is retried after the next write.
 bool shared_log::finish_purges() try {
   unique_lock lock(mutex_);
   if (purges_.empty()) return false;
@@ -195,7 +197,7 @@ process::instant shared_log::step() try {
   const auto write = [&] { has_more = write_queued(); };
   has_entries ? run_sync_(write) : write();
   return has_more || finish_purges() ? process::event_loop::at_once : process::event_loop::when_woken;
-} catch (const std::exception&) {  // whoever waits for an entry is told
+} catch (const std::exception&) {  // write_queued() has stored the failure and woken the waiting callers
   return process::event_loop::when_woken;
 }
 

@@ -1,14 +1,16 @@
-// The write-ahead log of all shards of a node. Any thread queues entries; one loop writes and syncs all that have gathered
-// (docs/adr/0138).
+// The write-ahead log that all shards of a node share. Any thread may queue entries. One event loop writes all queued entries and syncs
+// them together (group commit, docs/adr/0138).
 //
-// Why no store loses an entry that it was told is durable:
-// - Entries are written in the order of their tickets, and a ticket counts only after its sync. So a crash loses only a suffix.
-// - A failed write or sync fails all later tickets, too. The state of the disk is unknown then, and a second sync could hide that.
-// - Each store has a stream of its own. One that begins anew gets a new stream, so entries of its past never meet its present ones.
-// - A segment goes only when no stream needs it: each entry is released or durably copied, and none is retained for a snapshot. Only
-//   write_ahead_log decides that, so no purge of one store can take the entries of another.
+// These rules guarantee that a store never loses an entry that was reported as durable:
+// - Entries are written in the order of their tickets, and a ticket is durable only after its sync. So a crash loses only the newest
+//   entries, and leaves no gap.
+// - A failed write or sync also fails all later tickets. The state of the disk is unknown then, and a second sync could hide the loss.
+// - Each store has its own stream. A store that starts over gets a new stream, so its old entries cannot mix with its new entries.
+// - A segment is deleted only when no stream needs it: each entry is released or durably copied, and none is retained for a snapshot. Only
+//   write_ahead_log decides that, so the purge of one store cannot remove the entries of another store.
 //
-// The files are opened on first use, when the caller has locked the data directory, and made with the first stream. Thread-safe.
+// The files are opened on first use, after the caller has locked the data directory. They are created when the first stream is added.
+// Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -30,42 +32,46 @@ namespace crema::storage {
 
 struct stream_id {
   std::uint64_t log = 0;
-  std::uint16_t number = 0;  ///< from 1
+  std::uint16_t number = 0;  ///< the stream's number within the log, from 1
 };
 
 class shared_log {
  public:
-  /// Counts the queued entries.
+  /// The position of an entry in the queue: 1 for the first entry that was appended, 2 for the next, and so on.
   using ticket = std::uint64_t;
 
-  /// `new_id`: random; of the log, if it is made. Without `make_loop`, is_durable() does the loop's work.
+  /// `new_id` is a random id, used if a new log has to be created. Without `make_loop` there is no event loop, and is_durable() writes the
+  /// queued entries itself.
   shared_log(std::filesystem::path directory, log_options options, std::uint64_t new_id, const process::loop_factory& make_loop = {});
   ~shared_log();
 
   const std::filesystem::path& directory() const noexcept { return directory_; }
-  /// For releases, reads and purges. Call it once a stream was resumed or added.
+  /// The underlying log, for releases, reads and purges. Call it only after a stream was resumed or added.
   std::shared_ptr<write_ahead_log> segments() const;
 
-  // These wait for the disk, and throw storage_error.
-  /// As write_ahead_log::contents_of(). Nothing: this is another log, or there is none.
+  // The next five functions block on disk I/O, and throw storage_error.
+  /// Claims an existing stream, and returns its contents as write_ahead_log::contents_of() does. Returns nullopt if there is no log, or if
+  /// the log does not have this stream.
   std::optional<stream_contents> resume(stream_id stream, std::uint64_t applied);
-  /// Durable when it returns. Its first entry has the index after `applied`.
+  /// Adds a new stream with the contents `first`, durably. The stream's first entry has the index `applied` + 1.
   stream_id add_stream(std::uint64_t applied, const stream_contents& first);
-  /// Purges the streams that were neither resumed nor added. Call it when all stores are open.
+  /// Removes from the disk the streams that no store has claimed with resume() or add_stream(). Call it when all stores are open.
   void purge_unclaimed();
-  /// Deletes the log in this directory, unless that is this one and it is in use.
+  /// Deletes the log in `log_directory`, unless that is this log and it is open.
   void discard(const std::filesystem::path& log_directory);
   void sync();
 
-  /// Once no state refers to the stream any more, durably.
+  /// Discards a stream. Call it only after the store that used the stream has durably stopped referring to it.
   void end_stream(std::uint16_t stream);
-  /// Likewise, but first removes its bytes from the disk, in the background. Throws storage_error.
+  /// Like end_stream(), but first removes the stream's bytes from the disk, in the background. Throws storage_error.
   void purge_stream(std::uint16_t stream);
 
+  /// Queues a copy of the entry for the next write. Pass the returned ticket to is_durable().
   ticket append(const log_entry& entry);
-  /// Likewise, without copying the payload.
+  /// Like append(), but moves the payload instead of copying it.
   ticket append_owned(owned_entry entry);
-  /// Whether all entries up to this one are durable. If not, it calls `wake` when they are, or have failed. Throws storage_error then.
+  /// Returns whether all entries up to this ticket are durable. If they are not, `wake` is called later, when they have become durable or
+  /// their write has failed. Throws storage_error if the write has failed.
   bool is_durable(ticket upto, const waker& wake);
 
  private:
@@ -83,14 +89,15 @@ class shared_log {
   std::shared_ptr<write_ahead_log> log_ GUARDED_BY(writing_);
   std::set<std::uint16_t> claimed_ GUARDED_BY(writing_);
 
-  mutex mutex_;  // no callbacks under it
+  mutex mutex_;  // never held while a callback runs
   std::vector<owned_entry> queued_ GUARDED_BY(mutex_);
   ticket last_ GUARDED_BY(mutex_) = 0, durable_ GUARDED_BY(mutex_) = 0;
   std::vector<std::pair<ticket, waker>> waiting_ GUARDED_BY(mutex_);
-  std::map<std::uint16_t, std::uint64_t> purges_ GUARDED_BY(mutex_);  // by stream; 0: not begun
+  // The pending purges: maps a stream to the result of begin_purge(), or to 0 before that call.
+  std::map<std::uint16_t, std::uint64_t> purges_ GUARDED_BY(mutex_);
   std::exception_ptr failure_ GUARDED_BY(mutex_);
 
-  std::atomic<bool> has_purge_failed_{false};  // and that was reported
+  std::atomic<bool> has_purge_failed_{false};  // a purge has failed, and the failure has been reported
   const std::shared_ptr<process::event_loop> loop_;
 };
 

@@ -29,15 +29,16 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr auto unfinished_segment = "next";  // the name of one that is being made
+constexpr auto unfinished_segment = "next";  // the file name of a segment while it is being prepared
 
 std::uint64_t bytes_free(const fs::path& directory) noexcept {
   struct statvfs found {};
-  if (statvfs(directory.c_str(), &found) != 0) return ~std::uint64_t{0};  // the write will say what is wrong
+  if (statvfs(directory.c_str(), &found) != 0) return ~std::uint64_t{0};  // the next write reports the error
   return static_cast<std::uint64_t>(found.f_bavail) * found.f_frsize;
 }
 
-// A whole, durable segment of so many bytes, made of `spent` where that is given. Throws storage_error (full, io).
+// Creates a complete, durable segment of `bytes` bytes. If `spent` is not empty, that released segment file is recycled. Throws
+// storage_error (full, io).
 std::unique_ptr<segment_file> make_segment(const fs::path& directory, const segment_head& head, std::uint64_t bytes,
                                            const fs::path& spent) {
   const auto unfinished = directory / unfinished_segment;
@@ -60,7 +61,7 @@ std::unique_ptr<segment_file> make_segment(const fs::path& directory, const segm
 // zeros. Names become durable in the order of use, so a crash leaves no gap.
 class segment_supply {
  public:
-  /// `next`: the number of the first segment that it makes. `ready`: one that is there already, number `next - 1`, or null.
+  /// `next` is the number of the first segment to create. `ready` is an existing empty segment with the number `next - 1`, or null.
   segment_supply(fs::path directory, std::uint64_t log_id, std::uint64_t next, std::unique_ptr<segment_file> ready,
                  const log_options& options)
       : directory_(std::move(directory)), log_id_(log_id), options_(options), ready_(std::move(ready)), next_(next) {
@@ -76,7 +77,7 @@ class segment_supply {
     if (thread_.joinable()) thread_.join();
   }
 
-  /// The next segment; waits where it is being made. Throws storage_error (full, io).
+  /// Returns the next segment, and waits if it is still being prepared. Throws storage_error (full, io).
   std::unique_ptr<segment_file> take() {
     unique_lock lock(mutex_);
     changed_.wait(lock, [this]() REQUIRES(mutex_) { return !working_; });
@@ -88,19 +89,19 @@ class segment_supply {
     return taken;
   }
 
-  /// These are not needed any more, oldest first.
-  void give_back(const std::vector<fs::path>& spent) {
+  /// Takes over segments that the log no longer needs, oldest first, to recycle or delete them.
+  void recycle(const std::vector<fs::path>& spent) {
     {
       unique_lock lock(mutex_);
-      if (keeps_spent_) return;
-      try_again_ = true;  // these need no room
+      if (has_removal_failed_) return;
+      try_again_ = true;  // a recycled segment needs no free disk space
       spent_.insert(spent_.end(), spent.begin(), spent.end());
       while (!options_.ahead && spent_.size() > spent_max()) remove_oldest_spent(lock);
     }
     changed_.notify_all();
   }
 
-  /// Returns the number of the first segment to which this applies.
+  /// Turns recycling on or off. Returns the number of the first segment to which the new setting applies.
   std::uint64_t set_recycling(bool recycles) {
     const lock_guard guard(mutex_);
     recycles_ = recycles;
@@ -108,10 +109,10 @@ class segment_supply {
     changed_.notify_all();
     return next_ + (working_ ? 1 : 0);
   }
-  /// Throws storage_error (io) once it removes no segment any more.
+  /// Throws storage_error (io) if a removal has failed, after which no more segments are removed.
   void require_removals() {
     const lock_guard guard(mutex_);
-    if (!keeps_spent_) return;
+    if (!has_removal_failed_) return;
     throw storage_error(storage_errc::io,
                         with_program_name("An old log segment could not be removed; check the disk, and restart crema. It is in ") +
                             directory_.string() + ".");
@@ -123,7 +124,7 @@ class segment_supply {
   }
 
   bool has_capacity() const noexcept { return has_capacity_.load(std::memory_order_relaxed); }
-  /// Tries again where the disk had no room.
+  /// If the disk had no space for the next segment, checks again and retries.
   void reclaim_space() noexcept {
     if (has_capacity_) return;
     if (bytes_free(directory_) < options_.reserve_bytes + options_.segment_bytes) return;
@@ -136,7 +137,7 @@ class segment_supply {
   }
 
  private:
-  std::size_t spent_max() const noexcept REQUIRES(mutex_) { return recycles_ ? 3 : 0; }  // kept to be used again
+  std::size_t spent_max() const noexcept REQUIRES(mutex_) { return recycles_ ? 3 : 0; }  // how many are kept for recycling
 
   void work() {
     process::name_thread("log segments");
@@ -179,7 +180,7 @@ class segment_supply {
     }
     lock.lock(mutex_);
     working_ = false;
-    if (failure && !spent.empty()) keep_spent();
+    if (failure && !spent.empty()) stop_removals();
     if (made) {
       ready_ = std::move(made);
       ++next_;
@@ -201,7 +202,7 @@ class segment_supply {
     } catch (const storage_error&) { failure = std::current_exception(); }
     lock.lock(mutex_);
     working_ = false;
-    if (failure) keep_spent();
+    if (failure) stop_removals();
     if (!failure && !recycles_) {
       ++replaceable_;
       try_again_ = true;
@@ -210,10 +211,11 @@ class segment_supply {
     if (failure) std::rethrow_exception(failure);
   }
 
-  // A segment may have failed to be removed. Removing a later one would leave a gap in the log.
-  void keep_spent() noexcept REQUIRES(mutex_) {
+  // Called when a segment could not be removed or recycled. Stops all further removals, because removing a later segment would leave a gap
+  // in the log.
+  void stop_removals() noexcept REQUIRES(mutex_) {
     spent_.clear();
-    keeps_spent_ = true;
+    has_removal_failed_ = true;
   }
 
   void require_space() const {
@@ -231,18 +233,20 @@ class segment_supply {
   mutex mutex_;
   std::condition_variable changed_;
   std::unique_ptr<segment_file> ready_ GUARDED_BY(mutex_);
-  std::uint64_t next_ GUARDED_BY(mutex_);          // of the one that is made next
-  std::deque<fs::path> spent_ GUARDED_BY(mutex_);  // oldest first
-  bool keeps_spent_ GUARDED_BY(mutex_) = false;    // a removal failed: all stay until the log is reopened
-  bool working_ GUARDED_BY(mutex_) = false;        // a thread makes or removes a file; the rest of this is not locked meanwhile
-  bool try_again_ GUARDED_BY(mutex_) = true;       // no try has failed since the last look for room
+  std::uint64_t next_ GUARDED_BY(mutex_);               // the number of the segment that is created next
+  std::deque<fs::path> spent_ GUARDED_BY(mutex_);       // released segments that await recycling or removal, oldest first
+  bool has_removal_failed_ GUARDED_BY(mutex_) = false;  // if true, all segments stay until the log is reopened
+  bool working_ GUARDED_BY(mutex_) = false;             // a thread is creating or removing a file, with the mutex released
+  bool try_again_ GUARDED_BY(mutex_) = true;            // false after a failed attempt, until there is a reason to retry
   bool recycles_ GUARDED_BY(mutex_) = true;
-  std::uint64_t replaceable_ GUARDED_BY(mutex_) = 0;  // deleted instead of recycled, so as many new ones may use the disk's reserve
+  // The number of segments that were deleted instead of recycled. That many new segments may be created without a check for free disk
+  // space, because they only replace the deleted files.
+  std::uint64_t replaceable_ GUARDED_BY(mutex_) = 0;
   bool stopping_ GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };
 
-// Refuses operations after a failure, and writes if it is read-only.
+// The implementation of write_ahead_log. It rejects all writes after a failed write, and if it is read-only.
 class segmented_log final : public write_ahead_log {
  public:
   segmented_log(fs::path directory, const log_options& options, recovered_log recovered)
@@ -262,10 +266,12 @@ class segmented_log final : public write_ahead_log {
     for (const auto& e : entries)
       if (e.payload.size() > payload_bytes_max)
         throw storage_error(storage_errc::unsupported,
-                            "A commit of " + std::to_string(e.payload.size()) + " bytes is too large for the log.");
-    or_break([&] {
+                            "A commit of " + std::to_string(e.payload.size()) +
+                                " bytes is too large for the write-ahead log, whose limit is 2 GiB; write less data at once.");
+    mark_broken_on_error([&] {
       while (!entries.empty()) {
-        if (own_end().offset > segment_head_bytes && (count_fitting(entries.first(1)) == 0 || is_left_for_purge())) go_to_next_segment();
+        if (own_end().offset > segment_head_bytes && (count_fitting(entries.first(1)) == 0 || should_rotate_for_purge()))
+          go_to_next_segment();
         const auto some = entries.first(std::max<std::size_t>(count_fitting(entries), 1));
         write(some);
         entries = entries.subspan(some.size());
@@ -275,7 +281,7 @@ class segmented_log final : public write_ahead_log {
 
   void sync() override {
     require_usable();
-    or_break([&] { make_durable(); });
+    mark_broken_on_error([&] { make_durable(); });
   }
 
   bool compact() override {
@@ -285,8 +291,8 @@ class segmented_log final : public write_ahead_log {
     const lock_guard no_purge_begins(compacting_);
     if (own_notes().empty()) return false;
     if (own_end().segment < purged_below_) {
-      if (!is_left_for_purge()) return false;
-      or_break([&] { go_to_next_segment(); });
+      if (!should_rotate_for_purge()) return false;
+      mark_broken_on_error([&] { go_to_next_segment(); });
       return true;
     }
     unique_lock lock(mutex_);
@@ -311,8 +317,9 @@ class segmented_log final : public write_ahead_log {
     const auto last = note->second.next_index - 1;
     if (last != applied + wanted.size() || (!wanted.empty() && wanted.back().index != last))
       throw storage_error(storage_errc::corrupt, "The log in " + directory_.string() + " does not continue from entry " +
-                                                     std::to_string(applied) + " of the data: it ends with entry " + std::to_string(last) +
-                                                     ", and has " + std::to_string(wanted.size()) + " later ones" + recovery_advice());
+                                                     std::to_string(applied) + " of the data file: the log ends with entry " +
+                                                     std::to_string(last) + ", and has " + std::to_string(wanted.size()) +
+                                                     " entries that the data file lacks" + recovery_advice());
     release(stream, applied);
     return stream_contents{note->second.payload, read_entries(wanted)};
   }
@@ -396,27 +403,27 @@ class segmented_log final : public write_ahead_log {
     if (!supply_) return;
     drop_released_segments();
     supply_->reclaim_space();
-  } catch (const std::exception&) {  // the next segment says what is wrong
+  } catch (const std::exception&) {  // the error is reported when the next segment is needed
   }
 
  private:
   static constexpr std::uint64_t payload_bytes_max = 1ULL << 31U;
-  // The unreleased entries may be spread over so many times their size, and so many segments more. So at most a third of what is written
-  // are copies.
+  // Compaction starts when the segments from the oldest unreleased entry onward are larger than `live_times` × the size of all unreleased
+  // entries, plus `spare_segments` segments. So at most a third of all written bytes are copies made by compaction.
   static constexpr std::uint64_t live_times = 3, spare_segments = 4;
   static constexpr std::string_view fill{"\0\0\0\0\0\0\0", entry_alignment - 1};
 
-  // Only the writing thread changes these three, so it reads them without the lock.
+  // Only the writing thread changes these three members, so that thread may read them without the lock.
   const latest_notes& own_notes() const NO_THREAD_SAFETY_ANALYSIS { return notes_; }
   const log_position& own_end() const NO_THREAD_SAFETY_ANALYSIS { return end_; }
   const log_position& own_durable() const NO_THREAD_SAFETY_ANALYSIS { return durable_; }
 
-  // A part of the constructor, so no other thread knows this log yet.
+  // Called only by the constructor, so no other thread can use this log yet and no lock is needed.
   void continue_from_end(const log_position& known_durable, bool stale_after_end) NO_THREAD_SAFETY_ANALYSIS {
     remove_file(directory_ / unfinished_segment);
     const auto current = std::find_if(segments_.begin(), segments_.end(), [&](const auto& s) { return s.number == own_end().segment; });
     file_ = open_segment(current->number);
-    // Stale entries that never were durable must not follow a new entry.
+    // Zeroes the remains of writes that a crash interrupted, so that they cannot be read later as the successors of a new entry.
     if (stale_after_end) file_->write_zeros(end_.offset, file_->size());
     write_again(known_durable.segment == end_.segment ? known_durable.offset : segment_head_bytes);
     std::unique_ptr<segment_file> ready;
@@ -428,7 +435,7 @@ class segmented_log final : public write_ahead_log {
     }
     segments_.erase(std::next(current), segments_.end());
     sync_path(directory_);
-    if (!notes_.empty()) {  // a crash may have cut off those at the segment's beginning
+    if (!notes_.empty()) {  // rewrites the replicas' notes, which a crash may have left incomplete
       write_notes();
       make_durable();
     }
@@ -449,13 +456,14 @@ class segmented_log final : public write_ahead_log {
   }
 
   void require_usable() const {
-    if (options_.read_only) throw storage_error(storage_errc::unsupported, "The log is open read-only; open it for writing.");
+    if (options_.read_only)
+      throw storage_error(storage_errc::unsupported, "The write-ahead log was opened read-only, so it cannot be changed.");
     if (broken_)
       throw storage_error(
           storage_errc::io,
           with_program_name("An earlier write to the log failed, so the state on disk is unknown; restart crema: it recovers from disk."));
   }
-  void or_break(auto work) {
+  void mark_broken_on_error(auto work) {
     try {
       work();
     } catch (...) {
@@ -479,14 +487,14 @@ class segmented_log final : public write_ahead_log {
     unsynced_.clear();
   }
 
-  // Of the first entries, into the present segment.
+  // Counts how many entries at the front of `entries` fit into the current segment.
   std::size_t count_fitting(std::span<const log_entry> entries) const {
     std::size_t count = 0;
     for (auto end = own_end().offset; count < entries.size(); ++count)
       if ((end += entry_bytes(entries[count].payload.size())) > options_.segment_bytes) break;
     return count;
   }
-  bool is_left_for_purge() { return own_end().segment < purged_below_ && supply_->is_ready(); }
+  bool should_rotate_for_purge() { return own_end().segment < purged_below_ && supply_->is_ready(); }
 
   void write(std::span<const log_entry> entries) {
     std::vector<std::array<char, entry_head_bytes>> heads;
@@ -526,7 +534,7 @@ class segmented_log final : public write_ahead_log {
     if (!all.empty()) write(all);
   }
 
-  // Leaves out those that are released meanwhile, since their segment may be gone.
+  // Reads these entries from their segments. An entry that was released meanwhile may be omitted, because its segment may be gone.
   std::vector<owned_entry> read_entries(const std::vector<live_entries::location>& wanted) const {
     std::vector<owned_entry> found;
     std::optional<segment_file> file;
@@ -537,7 +545,8 @@ class segmented_log final : public write_ahead_log {
         auto payload = head ? bytes.substr(entry_head_bytes, head->payload_bytes) : std::string();
         if (!head || payload_check_of(payload) != head->payload_check)
           throw storage_error(storage_errc::corrupt, "The log is damaged: segment " + file->path().string() + " at offset " +
-                                                         std::to_string(w.at.offset) + " has changed; check the disk.");
+                                                         std::to_string(w.at.offset) +
+                                                         " has changed since it was written; check the disk.");
         found.push_back({{w.stream, head->term, w.index, {}, head->kind}, std::move(payload)});
       } catch (const storage_error&) {
         const lock_guard guard(mutex_);
@@ -548,7 +557,7 @@ class segmented_log final : public write_ahead_log {
 
   void go_to_next_segment() {
     make_durable();
-    drop_released_segments();  // on a full disk, a retained segment becomes the next one
+    drop_released_segments();  // on a full disk, this frees an old segment for reuse as the next segment
     file_ = supply_->take();
     {
       const lock_guard guard(mutex_);
@@ -579,11 +588,11 @@ class segmented_log final : public write_ahead_log {
       assert_that(!segments_.empty() && segments_.front().number <= durable_.segment, "the segment with the last durable entry stays");
       assert_that(segments_.front().number <= live_.oldest_segment().value_or(end_.segment), "a segment with an unreleased entry stays");
     }
-    if (!spent.empty()) supply_->give_back(spent);
+    if (!spent.empty()) supply_->recycle(spent);
   }
 
-  // The number of oldest segments that are released. The one with the last durable entry stays, so that its loss cannot look like a new
-  // log.
+  // Counts the oldest segments whose entries are all released. The segment with the last durable entry never counts, because a log without
+  // it would look like a new log.
   std::ptrdiff_t spent_segments() const REQUIRES(mutex_) {
     const auto needed = std::min(durable_.segment, live_.oldest_segment().value_or(durable_.segment));
     const auto stays = [needed](const auto& s) { return s.number >= needed; };
@@ -609,20 +618,20 @@ class segmented_log final : public write_ahead_log {
   const fs::path directory_;
   const log_options options_;
   const std::uint64_t id_;
-  std::optional<segment_supply> supply_;  // of a log that is written to
-  std::unique_ptr<segment_file> file_;    // that of the end
+  std::optional<segment_supply> supply_;  // absent if the log is read-only
+  std::unique_ptr<segment_file> file_;    // the segment to which entries are appended
   bool broken_ = false;
   std::vector<std::pair<entry_head, log_position>> unsynced_;
-  mutex compacting_;                            // a purge begins between two calls of compact()
-  mutex dropping_;                              // the supply gets segments in order
-  std::atomic<std::uint64_t> purged_below_{0};  // a segment number
+  mutex compacting_;                            // ensures that a purge never begins during compact()
+  mutex dropping_;                              // ensures that the supply receives released segments in order
+  std::atomic<std::uint64_t> purged_below_{0};  // segments with a lower number are to be purged
 
   mutable mutex mutex_;
   latest_notes notes_ GUARDED_BY(mutex_);
   std::vector<recovered_segment> segments_ GUARDED_BY(mutex_);
   log_position end_ GUARDED_BY(mutex_), durable_ GUARDED_BY(mutex_);
   live_entries live_ GUARDED_BY(mutex_);
-  std::map<std::uint16_t, wanted_entries> wanted_ GUARDED_BY(mutex_);  // by stream, and not needed here any more
+  std::map<std::uint16_t, wanted_entries> wanted_ GUARDED_BY(mutex_);  // for each stream, the entries that retain_after() retains
 };
 
 }  // namespace
@@ -632,7 +641,8 @@ std::optional<std::uint64_t> id_of_log(const fs::path& directory) {
   if (!fs::is_directory(directory, none)) return std::nullopt;
   const auto segments = list_segments(directory);
   if (segments.empty()) return std::nullopt;
-  // The oldest ones may be kept and not needed.
+  // Reads the id from the newest segment. Older segments may be kept only for lagging followers, and damage in them must not prevent a
+  // start.
   return head_of(segment_file(segments.back().path, segment_file::use::read), segments.back().number).log_id;
 }
 

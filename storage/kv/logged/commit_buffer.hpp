@@ -1,4 +1,5 @@
-// A store's latest commits in memory, for continuous backup. It never delays a commit: when it is full, it drops the oldest. Thread-safe.
+// Keeps a store's latest commits in memory, so that continuous backup can send them. The buffer never delays a commit: when it is full, it
+// drops the oldest commits. Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -17,18 +18,19 @@ namespace crema::storage {
 class commit_buffer {
  public:
   using write_sets = std::vector<std::shared_ptr<const std::string>>;
-  /// Log indexes. The buffer has the commits after `start`, up to `end`.
+  /// A range of log indexes. The buffer holds the commits after `start`, up to and including `end`.
   struct range {
     std::uint64_t start = 0, end = 0;
-    std::uint64_t last_change = 0;  ///< later commits are only a cluster's housekeeping, which a restore does not need
+    /// The last commit that changed data. Later commits changed only the cluster's metadata, which a restore does not need.
+    std::uint64_t last_change = 0;
   };
 
-  /// Counted for each commit: its pointer, control block and string, and the allocator's headers and padding.
+  /// The memory overhead that is counted for each commit: its pointer, control block and string, and the allocator's headers and padding.
   static constexpr std::uint64_t overhead_bytes = 112;
 
   explicit commit_buffer(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
 
-  /// The store was opened with the commits up to this index.
+  /// Empties the buffer. Call it when the store is opened; `index` is the last commit that the store already contains.
   void restart(std::uint64_t index) {
     const lock_guard lock(mutex_);
     while (!commits_.empty()) drop_oldest();
@@ -52,7 +54,7 @@ class commit_buffer {
     const lock_guard lock(mutex_);
     return {start_, start_ + commits_.size(), last_change_};
   }
-  /// The commits after `index`, until they have `bytes`. Nothing: the index is outside held().
+  /// Returns the commits after `index`, until their total size reaches `bytes`. Returns nullopt if the index is outside held().
   std::optional<write_sets> after(std::uint64_t index, std::uint64_t bytes) const {
     const lock_guard lock(mutex_);
     if (index < start_ || index > start_ + commits_.size()) return std::nullopt;

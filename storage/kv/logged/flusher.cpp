@@ -9,13 +9,13 @@
 
 namespace crema::storage {
 
-layers in_memory::as_published() const {
+layers memtable_set::as_published() const {
   layers over{{active.get(), active->published()}};
   if (flushing) over.push_back({flushing.get(), flushing->published()});
   return over;
 }
 
-// The last version of each key, in the order of the keys: a page that has several of them is written once.
+// Writes only the last version of each key, in key order, so that a page with several changed keys is written once.
 void flush_to_store(store& into, const layer& what, const state_position& place) {
   const auto tx = into.write();
   for (std::size_t i = 0; i < table_count; ++i) {
@@ -33,7 +33,7 @@ flusher::flusher(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> 
       log_(std::move(log)),
       stream_(stream),
       options_(options),
-      now_(std::make_shared<const in_memory>(in_memory{std::move(active), nullptr})) {
+      now_(std::make_shared<const memtable_set>(memtable_set{std::move(active), nullptr})) {
   memory_bytes_ = now()->bytes();
   if (options_.log.read_only) return;
   poll_free_space();
@@ -50,7 +50,7 @@ void flusher::stop() {
 
 void flusher::wait_for_memory() {
   if (memory_bytes() <= free_bytes() && !failed_) return;
-  look();  // at a start there may be more than is due
+  maybe_flush();  // after a replay at startup, the memtable may already be full
   if (loop_) process::loop_pool::before_blocking();
   const auto began = std::chrono::steady_clock::now();
   unique_lock lock(mutex_);
@@ -62,12 +62,14 @@ void flusher::wait_for_memory() {
     changed_.wait(lock, [&]() REQUIRES(mutex_) { return no_flush_ends() || memory_bytes() < options_.memory_bytes_max; });
   }
   waited_ns_.fetch_add((std::chrono::steady_clock::now() - began).count(), std::memory_order_relaxed);
-  if (!failure_.empty()) refuse();
+  if (!failure_.empty()) reject();
   if (no_capacity_ && memory_bytes() >= options_.memory_bytes_max)
-    throw storage_error(storage_errc::full, "The disk has no space for a flush, and memory is at its limit; free disk space.");
+    throw storage_error(
+        storage_errc::full,
+        "The disk has no space for the changes that wait in memory, and that memory is full, so no more can be written; free disk space.");
 }
 
-// A flush takes as long as the last one, or longer where it does already.
+// The current flush is estimated to take as long as the last flush, or as long as it has already run if that is longer.
 memory_load flusher::current_load() const {
   const auto present = now();
   memory_load m{free_bytes(), options_.memory_bytes_max, present->active->bytes()};
@@ -78,12 +80,12 @@ memory_load flusher::current_load() const {
   return m;
 }
 
-void flusher::refuse() const {
+void flusher::reject() const {
   throw storage_error(storage_errc::io, "The changes in memory could not be written to the data file (" + failure_ +
                                             with_program_name("); restart crema: every acknowledged change is in the log."));
 }
 
-void flusher::take(std::uint64_t number, std::string_view changes) {
+void flusher::apply_commit(std::uint64_t number, std::string_view changes) {
   const lock_guard guard(changing_);
   const auto present = now();
   assert_that(number > present->active->published(), "commits are applied once, in the order of the log");
@@ -92,19 +94,19 @@ void flusher::take(std::uint64_t number, std::string_view changes) {
   memory_bytes_.store(present->bytes(), std::memory_order_relaxed);
 }
 
-void flusher::look(bool at_once) {
+void flusher::maybe_flush(bool at_once) {
   const bool due = rotate_memtable(at_once);
   if (loop_) {
     if (due) loop_->wake();
     return;
   }
   const lock_guard guard(foreground_flush_);
-  if (now()->flushing && !no_capacity_ && !failed_) flush();  // also one that found no room before
+  if (now()->flushing && !no_capacity_ && !failed_) flush();  // also retries a flush that ran out of space earlier
 }
 
-// This may free the old memtables, which must not happen while others wait for the pointer.
-void flusher::set_now(in_memory next) {
-  auto made = std::make_shared<const in_memory>(std::move(next));
+// The old memtables may be freed here. That happens after the mutex is released, so that readers do not wait for it.
+void flusher::set_now(memtable_set next) {
+  auto made = std::make_shared<const memtable_set>(std::move(next));
   const lock_guard guard(pointer_mutex_);
   now_.swap(made);
 }
@@ -112,24 +114,24 @@ void flusher::set_now(in_memory next) {
 bool flusher::rotate_memtable(bool at_once) {
   const lock_guard no_inserts(changing_), guard(mutex_);
   const auto present = now();
-  if (at_once) std::exchange(pool_, std::make_shared<chunk_pool>())->keep({});  // it goes with the last memtable that uses it
+  if (at_once) std::exchange(pool_, std::make_shared<chunk_pool>())->keep({});  // the old pool is freed with its last memtable
   if (present->flushing || present->active->empty() || stopping_) return false;
-  if (!at_once && present->active->bytes() < due_bytes()) return false;
+  if (!at_once && present->active->bytes() < flush_threshold_bytes()) return false;
   const auto fresh = std::make_shared<memtable>(present->active->published(), pool_);
   set_now({fresh, present->active});
   flush_began_ = std::chrono::steady_clock::now();
   return true;
 }
 
-// Two full memtables use at most half of their memory budget. If the state store is nearly full, less is kept in memory, so that it always
-// fits.
-std::uint64_t flusher::due_bytes() const noexcept {
+// The size at which a memtable is flushed. It is at most a quarter of the memory limit, so two full memtables use at most half. If the
+// state store is nearly full, the threshold shrinks, so that the memtables always fit into the remaining space.
+std::uint64_t flusher::flush_threshold_bytes() const noexcept {
   constexpr std::uint64_t least = 64ULL << 10U;
   const auto wanted = std::min(options_.flush_bytes, options_.memory_bytes_max / 4);
   return std::min(wanted, std::max(state_room_.load(std::memory_order_relaxed) / 8, least));
 }
 
-// Memtable data may need twice their size in the state store's pages.
+// Reports a shortage unless the state store has room for twice the memtables' size, because data can take that much in its pages.
 shortage flusher::current_shortage() const noexcept {
   if (const auto missing = state_->current_shortage(); missing != shortage::none) return missing;
   if (no_capacity_.load(std::memory_order_relaxed) || 2 * memory_bytes() > state_room_.load(std::memory_order_relaxed))
@@ -141,17 +143,17 @@ void flusher::poll_free_space() noexcept try {
   const auto usage = state_->usage();
   state_room_ = usage.bytes_limit > usage.bytes_used ? usage.bytes_limit - usage.bytes_used : 0;
   limited_by_ = usage.limited_by;
-} catch (const std::exception&) {  // the next flush says what is wrong
+} catch (const std::exception&) {  // the next flush reports the error
 }
 
-void flusher::note_open() {
+void flusher::mark_log_required() {
   const auto tx = state_->write();
   const auto before = read_state_position(*tx);
   put_state_position(*tx, state_position::in(stream_, before ? before->index : 0));
   tx->commit();
 }
 
-void flusher::try_again() noexcept {
+void flusher::retry_flush() noexcept {
   poll_free_space();
   if (!no_capacity_ || !state_->has_capacity()) return;
   {
@@ -165,7 +167,8 @@ void flusher::try_again() noexcept {
 process::instant flusher::step() {
   if (!now()->flushing || no_capacity_ || failed_) return process::event_loop::when_woken;
   flush();
-  return rotate_memtable(false) ? process::event_loop::at_once : process::event_loop::when_woken;  // what has come meanwhile
+  // The active memtable may have filled up during the flush.
+  return rotate_memtable(false) ? process::event_loop::at_once : process::event_loop::when_woken;
 }
 
 void flusher::flush() {
@@ -173,7 +176,7 @@ void flusher::flush() {
   try {
     write_state(*present->flushing, false);
   } catch (const std::exception& e) {
-    note_failure(e);
+    record_failure(e);
     return;
   }
   poll_free_space();
@@ -189,7 +192,7 @@ void flusher::flush() {
   log_->release(stream_.number, present->flushing->published());
 }
 
-void flusher::note_failure(const std::exception& e) {
+void flusher::record_failure(const std::exception& e) {
   const auto* const of_store = dynamic_cast<const storage_error*>(&e);
   const bool no_capacity = of_store != nullptr && of_store->code() == storage_errc::full;
   {
@@ -211,7 +214,7 @@ void flusher::write_state(const memtable& what, bool closed) const {
 
 void flusher::close(bool without_log) {
   stop();
-  if (const lock_guard guard(mutex_); !failure_.empty()) refuse();
+  if (const lock_guard guard(mutex_); !failure_.empty()) reject();
   const auto present = now();
   if (present->flushing) write_state(*present->flushing, false);
   write_state(*present->active, without_log);
@@ -219,9 +222,10 @@ void flusher::close(bool without_log) {
   log_->release(stream_.number, present->active->published());
 }
 
-// If each commit waited as long as flushing it takes, the inflow would equal the flush rate. So the delay is a multiple of that time which
-// grows with memory usage, and usage settles where the rates match. The multiple at the limit matters little: 8 and 24 work equally well;
-// with 6, uneven flushes reach the limit (throttle_test). A commit's own size is ignored, so that large commits do not wait longer.
+// Commits would arrive exactly as fast as they are flushed if each commit waited for the time that flushing one commit takes. So the delay
+// is that time multiplied by a factor. The factor grows with memory usage, from 0 to `times_at_limit`, and usage settles where the two
+// rates match. The exact value of `times_at_limit` matters little: 8 and 24 work equally well, but with 6, uneven flushes fill the memory
+// (throttle_test). The time is computed for a commit of average size, so that large commits do not wait longer.
 std::optional<std::chrono::nanoseconds> commit_delay(const memory_load& m) noexcept {
   constexpr double times_at_limit = 16;
   const auto bytes = m.active_bytes + m.flushing_bytes;

@@ -33,7 +33,8 @@ struct snapshot_age {
   }
   [[noreturn]] static void expire() {
     throw storage_error(storage_errc::expired,
-                        "The snapshot for this read expired because of concurrent writes; try again, or request less data.");
+                        "This read took so long that its snapshot of the data expired, because too much was written meanwhile; try again, "
+                        "or request less data.");
   }
 
   const flusher& memory;
@@ -69,12 +70,13 @@ class ageing_cursor final : public cursor {
   const snapshot_age age_;
 };
 
-// The state store with what is in memory over it, as of one commit.
+// A snapshot of the state store with the memtables merged over it, as of one commit.
 class merged_snapshot final : public snapshot {
  public:
   merged_snapshot(const flusher& memory, const store& state)
       : age_{memory}, memory_(memory.now()), over_(memory_->as_published()), below_(state.read()) {
-    // Where a memtable was put aside meanwhile and is flushed already, the state is ahead of what was in memory.
+    // If a memtable was rotated and flushed between the two reads, the state store is newer than the memtables that were read. So read both
+    // again until the memtables are unchanged.
     for (auto now = memory.now(); now != memory_; now = memory.now()) {
       memory_ = std::move(now);
       over_ = memory_->as_published();
@@ -94,7 +96,7 @@ class merged_snapshot final : public snapshot {
     age_.check();
     return count_merged(*below_, over_, t);
   }
-  // The state store counts faster, up to the first key that a memtable changes.
+  // The state store counts faster than a merged cursor, so it counts the range up to the first key that a memtable changes.
   std::uint64_t count_range(table t, std::string_view first, std::string_view end, std::uint64_t most) const override {
     age_.check();
     auto unchanged_end = end;
@@ -106,7 +108,7 @@ class merged_snapshot final : public snapshot {
 
  private:
   const snapshot_age age_;
-  std::shared_ptr<const in_memory> memory_;
+  std::shared_ptr<const memtable_set> memory_;
   layers over_;
   std::unique_ptr<snapshot> below_;
 };
@@ -127,34 +129,34 @@ class direct_order final : public commit_order {
       options_.node_log->append({stream_, first_term, index_ + 1, changes});
       process::wake_batch::flush();
       options_.node_log->sync();
-      if (!std::exchange(noted_, true)) memory_.note_open();
+      if (!std::exchange(is_marked_open_, true)) memory_.mark_log_required();
     }
-    memory_.take(++index_, changes);
+    memory_.apply_commit(++index_, changes);
     if (options_.recent_commits) options_.recent_commits->add(changes);
     broken_ = false;
-    memory_.look();
+    memory_.maybe_flush();
   }
 
  private:
   const std::uint16_t stream_;
   flusher& memory_;
   const logged_options& options_;
-  std::uint64_t index_;  // of the last commit
-  bool noted_ = false;   // the state store knows that it needs the log
-  bool broken_ = false;  // a commit failed on its way to the log
+  std::uint64_t index_;          // the log index of the last commit
+  bool is_marked_open_ = false;  // the state store has recorded that it needs the log
+  bool broken_ = false;          // a commit failed before it was known to be durable
 };
 
-// What a transaction needs of its store.
-struct committing {
+// The parts of the store that a write transaction uses.
+struct commit_context {
   commit_order& order;
   const flusher& memory;
-  bool open = false;      // there is a transaction
-  std::size_t bytes = 0;  // of the last one's changes: an estimate for the next
+  bool open = false;      // whether a write transaction is open
+  std::size_t bytes = 0;  // the size of the last transaction's changes, as an estimate for the next
 };
 
-class logged_transaction final : public transaction {
+class logged_transaction final : public write_transaction {
  public:
-  logged_transaction(committing& into, const store& state) : into_(into), state_(state) {
+  logged_transaction(commit_context& into, const store& state) : into_(into), state_(state) {
     if (std::exchange(into_.open, true)) throw std::logic_error("a write transaction is open already");
     changes_.reserve(into_.bytes + into_.bytes / 2);
   }
@@ -195,7 +197,7 @@ class logged_transaction final : public transaction {
   bool try_commit(const waker& wake) override {
     require_open();
     into_.bytes = changes_.size();
-    below_.reset();  // a snapshot belongs to one thread
+    below_.reset();  // the retry may run on another thread, and a snapshot belongs to one thread
     if (!changes_.empty() && !into_.order.try_commit(changes_.view(), wake)) return false;
     end();
     return true;
@@ -206,7 +208,8 @@ class logged_transaction final : public transaction {
     if (own_ && indexed_[static_cast<std::size_t>(c.where)]) own_->insert(c.where, c.key, c.value, own_number);
     append_change(changes_, c);
   }
-  // Only a transaction that reads what it wrote needs that in order.
+  // Indexes the transaction's own changes to table `t`. This happens on the first read of the table, because a transaction that only writes
+  // needs no index.
   void index_own(table t) const {
     require_open();
     if (!own_) own_ = std::make_unique<memtable>(0);
@@ -238,23 +241,23 @@ class logged_transaction final : public transaction {
 
   static constexpr std::uint64_t own_number = 1;
 
-  committing& into_;
+  commit_context& into_;
   const store& state_;
   bool open_ = true;
   wire::writer changes_;
   mutable std::unique_ptr<memtable> own_;
   mutable std::array<bool, table_count> indexed_{};
-  mutable std::shared_ptr<const in_memory> memory_;
+  mutable std::shared_ptr<const memtable_set> memory_;
   mutable layers over_;
   mutable std::unique_ptr<snapshot> below_;
 };
 
-// A copy of the state store records its source log and index, and that it needs no log: any log next to it is unrelated. A commit by
-// another writer removes this mark.
+// Returns the log position to store in a copy of the state store. It names the original's log and index, and says that the copy needs no
+// log, so a log in the copy's directory is ignored. Once the copy is written independently, it gets a normal position.
 state_position place_of_copy(std::uint64_t log_id, std::uint64_t index) { return {0, index, true, log_id}; }
 
-// Writes what was in memory to a copy that was begun after `over` was taken.
-// A flush takes a memtable as a whole, so the copy has all of one or nothing.
+// Adds the memtables `over` to a copy of the state store that was started after they were captured. A flush writes a memtable in one
+// transaction, so the copy already contains either all of a memtable or none of it.
 void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
   const auto there = read_state_position(*copy.read());
   auto index = there ? there->index : 0;
@@ -270,7 +273,7 @@ void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
 
 class logged_store final : public replica_store {
  public:
-  /// `order`: of a replica's commits; null: direct_order.
+  /// `order` is the replica that orders the commits. If it is null, the store appends to the log directly (direct_order).
   logged_store(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, stream_id stream, std::shared_ptr<memtable> active,
                const logged_options& options, commit_order* order)
       : state_(std::move(state)),
@@ -280,8 +283,8 @@ class logged_store final : public replica_store {
         memory_(state_, log_, stream, std::move(active), options_),
         direct_order_(stream.number, memory_, options_),
         closes_without_log_(order == nullptr),
-        committing_{order == nullptr ? direct_order_ : *order, memory_},
-        purger_({*this, *state_, *log_, stream.number, [this] { memory_.look(true); }, options_.flush_threads.get()},
+        commit_context_{order == nullptr ? direct_order_ : *order, memory_},
+        purger_({*this, *state_, *log_, stream.number, [this] { memory_.maybe_flush(true); }, options_.flush_threads.get()},
                 options.log.read_only ? purge_options{} : options.purge) {}
 
   // Every acknowledged change is in the log. If this flush fails, the next open replays it.
@@ -291,23 +294,23 @@ class logged_store final : public replica_store {
     if (options_.log.read_only || !state_->integrity_warning().empty()) return;
     try {
       const auto place = read_state_position(*state_->read());
-      const bool was_left_open = closes_without_log_ && place && !place->closed;  // by a crash
+      const bool was_left_open = closes_without_log_ && place && !place->closed;  // left open by a crash
       if (!has_changed && !was_left_open) return;
       memory_.close(closes_without_log_ || has_left_log_);
     } catch (const std::exception&) {}
   }
 
   std::unique_ptr<snapshot> read() const override { return std::make_unique<merged_snapshot>(memory_, *state_); }
-  std::unique_ptr<transaction> write() override {
-    if (options_.log.read_only || !state_->integrity_warning().empty()) (void)state_->write();  // says what to do
-    return std::make_unique<logged_transaction>(committing_, *state_);
+  std::unique_ptr<write_transaction> write() override {
+    if (options_.log.read_only || !state_->integrity_warning().empty()) (void)state_->write();  // throws the error that says what to do
+    return std::make_unique<logged_transaction>(commit_context_, *state_);
   }
 
   void apply(std::uint64_t index, std::string_view changes) override {
     memory_.wait_for_memory();
-    memory_.take(index, changes);
+    memory_.apply_commit(index, changes);
     if (options_.recent_commits) options_.recent_commits->add(changes);
-    memory_.look();
+    memory_.maybe_flush();
   }
 
   void leave_log() noexcept override { has_left_log_ = true; }
@@ -326,8 +329,8 @@ class logged_store final : public replica_store {
       rename_durably(unfinished / data_file_name, directory / data_file_name);
       fs::remove_all(unfinished, error);
       if (error)
-        throw storage_error(storage_errc::io,
-                            "The copy is complete, but " + unfinished.string() + " cannot be removed: " + error.message() + ".");
+        throw storage_error(storage_errc::io, "The copy is complete, but " + unfinished.string() +
+                                                  " cannot be removed: " + error.message() + "; remove it by hand.");
       sync_path(directory);
     } catch (...) {
       fs::remove_all(unfinished, error);
@@ -336,7 +339,7 @@ class logged_store final : public replica_store {
     if (purged > 0) purged_marker.write(directory, purged);
   }
 
-  // Retained log segments are deleted when the state needs their space.
+  // Retained log segments count as available space, because they are deleted when the state store needs the space.
   store_usage usage() const override {
     auto all = state_->usage();
     const auto log = log_->usage(stream_.number);
@@ -352,22 +355,23 @@ class logged_store final : public replica_store {
   void reclaim_space() noexcept override {
     log_->reclaim_space();  // first: retained segments may hold the space that the state needs
     state_->reclaim_space();
-    memory_.try_again();
+    memory_.retry_flush();
     purger_.poll();
   }
   std::string integrity_warning() const override { return state_->integrity_warning(); }
   void accept() override { state_->accept(); }
   // The log is not scrubbed: its entries are also in memory and are flushed soon. Only startup replays them, and verifies them.
-  scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override { return state_->scrub(from, bytes); }
+  scrub_result scrub(scrub_position& from, std::uint64_t bytes) const override { return state_->scrub(from, bytes); }
   // The store is idle, so flush the memtables to free their memory.
   void trim() noexcept override {
-    if (!options_.log.read_only && state_->integrity_warning().empty() && !awaits_backup()) memory_.look(true);
+    if (!options_.log.read_only && state_->integrity_warning().empty() && !awaits_backup()) memory_.maybe_flush(true);
     state_->trim();
   }
 
  private:
-  // Continuous backup sends a replica's own entries, such as that of an election, only with the next change. If they were flushed, they
-  // would not be replayed after a crash, and the gap would cost a new base backup.
+  // Whether a flush must wait for the continuous backup. That is so if the memtable holds only Raft's own entries, such as the entry of an
+  // election, which the backup sends only with the next change of data. If they were flushed now and the node crashed, they would not be
+  // replayed. The backup would then have a gap, and would need a new full copy.
   bool awaits_backup() const {
     const auto held = options_.recent_commits ? options_.recent_commits->held() : commit_buffer::range{};
     return held.last_change == held.start && held.end > held.start;
@@ -389,7 +393,7 @@ class logged_store final : public replica_store {
   direct_order direct_order_;
   const bool closes_without_log_;
   bool has_left_log_ = false;
-  committing committing_;
+  commit_context commit_context_;
   purger purger_;
 };
 
@@ -399,9 +403,9 @@ void require_nothing(const snapshot& state) {
       throw_format_error("The data file is not empty but names no write-ahead log. Restore a backup, or use another --data directory.");
 }
 
-// The entries that the state lacks, as a memtable. A change of members has no changes of data.
+// Returns a memtable with the log entries that the state store lacks. A membership entry changes no data.
 std::shared_ptr<memtable> replay(std::uint64_t applied, const std::vector<log_entry>& behind, commit_buffer* recent) {
-  const auto missing = std::make_shared<memtable>(applied);
+  auto missing = std::make_shared<memtable>(applied);
   if (recent != nullptr) recent->restart(applied);
   for (const auto& entry : behind) {
     const auto changes = entry.kind == entry_kind::changes ? entry.payload : std::string_view();
@@ -417,22 +421,24 @@ std::shared_ptr<memtable> replay(std::uint64_t applied, const std::vector<log_en
   return missing;
 }
 
-[[noreturn]] void refuse_log(const fs::path& directory) {
+[[noreturn]] void reject_log(const fs::path& directory) {
   if (!id_of_log(directory))
     throw storage_error(storage_errc::corrupt,
                         "This data is incomplete: its log is missing, because " + directory.string() +
                             " has no segment. The log holds the latest acknowledged changes, so put it back if you can" +
                             recovery_advice());
-  throw storage_error(storage_errc::corrupt, "The log in " + directory.string() +
-                                                 " belongs to other data. Put the original log back if you can, or copy the `log` of the "
-                                                 "node that a shard came from into that shard's directory" +
-                                                 recovery_advice());
+  throw storage_error(storage_errc::corrupt,
+                      "The log in " + directory.string() +
+                          " belongs to other data, not to this data file. Put the original log back if you can. If the shard was moved "
+                          "from another node, copy that node's `log` directory into the shard's directory" +
+                          recovery_advice());
 }
 
-// A closed state needs no log, so its stream may be missing or damaged.
+// Finds the state store's stream in the log. A state store that was closed cleanly needs no log, so for that store a missing or damaged
+// stream is not an error.
 std::optional<stream_contents> find_stream(store& state, state_position& place, const fs::path& data, const logged_options& options) try {
   auto found = place.stream != no_stream ? resume_stream(state, place, data, options) : std::nullopt;
-  if (!found && !place.closed) refuse_log(options.node_log->directory());
+  if (!found && !place.closed) reject_log(options.node_log->directory());
   return found;
 } catch (const storage_error& e) {
   if (e.code() != storage_errc::corrupt || !place.closed) throw;
@@ -492,8 +498,10 @@ std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const fs:
   use_log_in(appends && place.closed ? directory : find_log_directory(data));
   const auto found = find_stream(*state, place, data, options);
   if (appends && found && !found->note.empty())
-    throw storage_error(storage_errc::unsupported, "The data in " + data.string() + " is a replica; only its node appends to its log.");
-  // The state records a new stream only when a commit depends on it, so that an unfinished directory stays unfinished until then.
+    throw storage_error(storage_errc::unsupported,
+                        "The data in " + data.string() + " belongs to a replica, so only the node that serves it may append to its log.");
+  // The state store records the new stream only at the first commit, so that a directory whose creation is unfinished stays marked as
+  // unfinished until then.
   if (appends && !found) {
     use_log_in(directory);  // closes the old log, which is not needed
     options.node_log->discard(directory);
@@ -549,7 +557,7 @@ std::optional<state_position> read_state_position(const snapshot& state) try {
                       std::string("The log position in the data file cannot be read (") + e.what() + ")" + recovery_advice());
 }
 
-void put_state_position(transaction& state, const state_position& place) {
+void put_state_position(write_transaction& state, const state_position& place) {
   std::string bytes;
   wire::put_fixed64(bytes, place.log_id);
   wire::put_fixed64(bytes, place.index);

@@ -92,7 +92,8 @@ process::instant purger::step() {
   return process::event_loop::when_woken;
 }
 
-// The log's purge begins only when the state store has all removals, and the log has released them. Otherwise it might copy them.
+// The log's purge begins only after all removals are flushed to the state store and the log has released their entries. Otherwise
+// compaction might copy the old values into a new segment.
 purger::progress purger::advance(const std::stop_token& stop) try {
   if (begun_ == 0) begun_ = requested_purge(*of_.whole.read());
   if (log_purge_ == 0) {
@@ -107,7 +108,8 @@ purger::progress purger::advance(const std::stop_token& stop) try {
     of_.flush();
     return progress::waiting;
   }
-  static mutex one_rewrite;  // each needs disk space for a second file, and all shards get their requests at once
+  // One rewrite at a time: each needs disk space for a second data file, and all shards get their requests at once.
+  static mutex one_rewrite;
   if (!one_rewrite.try_lock()) return progress::waiting;
   const lock_guard turn(one_rewrite, std::adopt_lock);
   if (loop_) process::loop_pool::before_blocking();

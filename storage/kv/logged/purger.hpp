@@ -1,5 +1,6 @@
-// Removes deleted and overwritten values from the files of one store: from its log, from the unused parts of its data file, and from copies
-// beside them. A request is part of the data, so every replica sees it, also after a crash. Formats: docs/formats/README.md.
+// A purge physically removes deleted and overwritten values from the files of one store, so that erased personal data leave the disk. It
+// covers the log, the unused parts of the data file, and old copies in the same directory. A purge request is stored in the data, so every
+// replica sees it, even after a crash. Formats: docs/formats/README.md.
 #pragma once
 
 #include <atomic>
@@ -21,20 +22,22 @@ namespace crema::storage {
 
 inline constexpr const char* erasure_list_file_name = "erasures";
 
-/// Requests a purge of all that earlier commits have removed. store_usage::purged reaches `number` once it is complete, which takes further
-/// commits, because only a commit begins a log segment. The lines of `erasure_list` go into a file beside the data and each known backup.
+/// Returns a write set that requests a purge of everything that earlier commits have removed. When the purge is complete,
+/// store_usage::purged reaches `number`. Completion needs further commits, because only a commit starts a new log segment. The lines of
+/// `erasure_list` are added to the file `erasures` in the store's directory and in each known backup.
 std::string purge_request(std::uint64_t number, std::string_view erasure_list);
-/// A write set that changes nothing, for those further commits.
+/// Returns a write set that repeats the current purge request and so changes nothing. Committing it lets the log start a new segment, which
+/// a purge needs in order to finish.
 std::string repeated_purge_request(const snapshot& now);
-/// The number of the last request; 0: there was none.
+/// The number of the last purge request, or 0 if there was none.
 std::uint64_t requested_purge(const snapshot& now);
-/// The list of the last request.
+/// The erasure list of the last purge request.
 std::string stored_erasure_list(const snapshot& now);
 
-/// Makes a backup known to the data in `directory`. Throws storage_error.
+/// Records the path of a backup in `directory`, so that later purges update the backup's erasure list. Throws storage_error.
 void register_backup(const std::filesystem::path& directory, const std::filesystem::path& backup);
 
-/// Thread-safe.
+/// Executes the purge requests of one store. Thread-safe.
 class purger {
  public:
   struct parts {
@@ -43,14 +46,14 @@ class purger {
     write_ahead_log& log;
     std::uint16_t stream;
     std::function<void()> flush;
-    process::loop_pool* threads = nullptr;  ///< null: poll() does the work
+    process::loop_pool* threads = nullptr;  ///< if null, poll() purges on the caller's thread
   };
   purger(parts of, purge_options options);
 
   /// Starts or continues a requested purge. Call it periodically.
   void poll() noexcept;
   std::uint64_t purged() const noexcept { return purged_; }
-  /// No call of poll() may follow.
+  /// Stops the purge in progress. poll() must not be called afterwards.
   void stop();
 
  private:
@@ -62,7 +65,8 @@ class purger {
   const parts of_;
   const purge_options options_;
   std::atomic<std::uint64_t> purged_{0};
-  std::uint64_t begun_ = 0, log_purge_ = 0;  // the request in progress, and its number in the log; 0: none
+  // The number of the purge request in progress, and the result of the log's begin_purge(); each is 0 until that stage begins.
+  std::uint64_t begun_ = 0, log_purge_ = 0;
   bool is_log_purged_ = false;
   mutex mutex_;  // serializes poll()
   std::atomic<bool> is_working_{false};

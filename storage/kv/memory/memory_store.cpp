@@ -13,7 +13,7 @@ namespace crema::storage {
 namespace {
 
 using rows = std::map<std::string, std::string, std::less<>>;
-using changed_rows = std::map<std::string, std::optional<std::string>, std::less<>>;  // nullopt: erased
+using changed_rows = std::map<std::string, std::optional<std::string>, std::less<>>;  // nullopt: the key is erased
 using tables = std::array<std::shared_ptr<rows>, table_count>;
 
 std::size_t at(table t) { return static_cast<std::size_t>(t); }
@@ -24,7 +24,7 @@ struct entry {
 
 const changed_rows no_changes;
 
-// A committed table with the changes of a transaction over it (none for a snapshot).
+// A committed table, overlaid with the changes of a transaction. A snapshot has no changes.
 class layered_rows {
  public:
   layered_rows(const rows& base, const changed_rows& changes) : base_(&base), changes_(&changes) {}
@@ -42,7 +42,7 @@ class layered_rows {
   std::optional<entry> last() const { return behind(base_->end(), changes_->end()); }
 
  private:
-  // Merges the two going up. A change hides the committed row of its key; an erased one is passed over.
+  // Returns the next entry in ascending order. A change hides the committed row with the same key, and erased keys are skipped.
   std::optional<entry> ahead(rows::const_iterator b, changed_rows::const_iterator c) const {
     while (b != base_->end() || c != changes_->end()) {
       const bool committed = b != base_->end();
@@ -53,7 +53,7 @@ class layered_rows {
     }
     return std::nullopt;
   }
-  // The same going down, from before the two places.
+  // Like ahead(), but in descending order: returns the last entry before the two iterators.
   std::optional<entry> behind(rows::const_iterator b, changed_rows::const_iterator c) const {
     while (b != base_->begin() || c != changes_->begin()) {
       const bool committed = b != base_->begin();
@@ -70,7 +70,7 @@ class layered_rows {
   const changed_rows* changes_;
 };
 
-// Finds its place by key at each step, so that changes in between do not disturb it.
+// The cursor looks up its key again at each step, so changes between two steps do not invalidate it.
 class memory_cursor final : public cursor {
  public:
   explicit memory_cursor(layered_rows all) : all_(all) {}
@@ -138,7 +138,7 @@ class memory_snapshot final : public snapshot {
   tables seen_;
 };
 
-class memory_transaction final : public transaction {
+class memory_transaction final : public write_transaction {
  public:
   explicit memory_transaction(std::shared_ptr<committed> into) : into_(std::move(into)) {
     if (into_->writing.exchange(true)) throw std::logic_error("a write transaction is open already");
@@ -178,7 +178,7 @@ class memory_transaction final : public transaction {
   }
 
  private:
-  // This and bytes_after() read the committed state without the mutex: only this transaction can change it.
+  // base() and bytes_after() may read the committed state without the mutex, because only this transaction can change it.
   const rows& base(table t) const NO_THREAD_SAFETY_ANALYSIS {
     if (!open_) throw std::logic_error("a transaction is used after its end");
     return *into_->now[at(t)];
@@ -223,7 +223,7 @@ class memory_store final : public store {
   }
 
   std::unique_ptr<snapshot> read() const override { return std::make_unique<memory_snapshot>(committed_); }
-  std::unique_ptr<transaction> write() override { return std::make_unique<memory_transaction>(committed_); }
+  std::unique_ptr<write_transaction> write() override { return std::make_unique<memory_transaction>(committed_); }
   void copy_to(const std::filesystem::path&, const std::stop_token&) const override {
     throw storage_error(storage_errc::unsupported, "The memory store cannot be copied; use the store on a disk.");
   }

@@ -10,7 +10,7 @@ namespace crema::storage {
 
 namespace {
 
-// The state store's cursor, with the steps of a memtable_walk.
+// Adapts the state store's cursor to the interface of memtable_walk.
 struct state_walk {
   void seek(std::string_view key) { found = at->seek(key); }
   void seek_before(std::string_view key) { found = at->seek_before(key); }
@@ -35,7 +35,7 @@ class merged_cursor final : public cursor {
   }
 
   bool seek(std::string_view key) override {
-    const std::string wanted(key);  // may view this cursor's own key
+    const std::string wanted(key);  // copied, because `key` may point into this cursor's own key
     move_all([&](auto& walk) { walk.seek(wanted); });
     return finish(way::up);
   }
@@ -100,7 +100,7 @@ class merged_cursor final : public cursor {
       if (is_below) here_ = nullptr;
       key_ = is_below ? below_.key() : here_->key();
       if (end_ && key_ >= *end_) break;
-      if (is_below || here_->value()) {  // the state's value is not read: a step over a damaged one goes on
+      if (is_below || here_->value()) {  // the state store's value is not read here, so a cursor can step over a damaged value
         place_ = place::on_entry;
         return true;
       }
@@ -111,9 +111,9 @@ class merged_cursor final : public cursor {
   }
 
   const bool changing_;
-  std::vector<memtable_walk> over_;  // the topmost first
+  std::vector<memtable_walk> over_;  // the newest layer first
   state_walk below_;
-  const memtable_walk* here_ = nullptr;  // the one that has the entry; null: below_
+  const memtable_walk* here_ = nullptr;  // the layer that has the current entry; null if below_ has it
   std::string key_;
   std::optional<std::string> end_;
   place place_ = place::before_first;
@@ -131,7 +131,7 @@ skip_list::skip_list(arena& memory, bool has_filter)
   before_.fill(head_);
 }
 
-// The key is in the list already.
+// Call it after the key was inserted: when the filter is created, it is filled from the list.
 void skip_list::add_to_filter(std::string_view key) {
   const auto add = [](filter_word* words, std::string_view added) {
     const auto hash = std::hash<std::string_view>()(added);
@@ -188,7 +188,7 @@ const skip_list::version* skip_list::make_version(std::optional<std::string_view
   for (std::size_t level = 0; level < height; ++level) {
     auto& before = before_[level]->link(level);
     made->link(level).store(before.load(std::memory_order_relaxed), std::memory_order_relaxed);
-    made->prefix_behind(level) = std::exchange(before_[level]->prefix_behind(level), own);
+    made->next_prefix(level) = std::exchange(before_[level]->next_prefix(level), own);
     before.store(made, std::memory_order_release);
     before_[level] = made;
   }
@@ -197,11 +197,11 @@ const skip_list::version* skip_list::make_version(std::optional<std::string_view
 
 // Finger search: starts at the last key and climbs only as far as needed, so nearby keys need no search from the top.
 skip_list::node* skip_list::find(std::string_view key, key_prefix wanted) {
-  // The next node on this level, where its key is smaller.
+  // Returns the next node on this level if its key is less than the wanted key, and otherwise null.
   const auto next_before = [&](node* at, std::size_t level) -> node* {
     auto* const next = at->link(level).load(std::memory_order_relaxed);
     if (next == nullptr) return nullptr;
-    const auto& its = at->prefix_behind(level);
+    const auto& its = at->next_prefix(level);
     return its < wanted || (its == wanted && next->key() < key) ? next : nullptr;
   };
   std::size_t level = 0;
@@ -211,7 +211,7 @@ skip_list::node* skip_list::find(std::string_view key, key_prefix wanted) {
   } else {
     while (level + 1 < height_max && next_before(before_[level], level) != nullptr) ++level;
   }
-  // Once one was passed, it lies behind whatever the levels below know.
+  // Once the search has advanced on one level, it is past the remembered positions of all lower levels, so those are no longer used.
   auto* at = before_[level];
   bool passed = false;
   for (;; --level) {
@@ -224,10 +224,10 @@ skip_list::node* skip_list::find(std::string_view key, key_prefix wanted) {
     if (level == 0) break;
   }
   auto* const found = before_[0]->link(0).load(std::memory_order_relaxed);
-  return found != nullptr && before_[0]->prefix_behind(0) == wanted && found->key() == key ? found : nullptr;
+  return found != nullptr && before_[0]->next_prefix(0) == wanted && found->key() == key ? found : nullptr;
 }
 
-// One in four is a level higher than the others.
+// Returns the height of a new node: at least 1, and each further level is added with a probability of one in four.
 std::size_t skip_list::random_height() noexcept {
   random_ ^= random_ << 13U;
   random_ ^= random_ >> 7U;
@@ -257,7 +257,7 @@ const skip_list::node* skip_list::last() const noexcept {
 const skip_list::node* skip_list::first_from(std::string_view key) const noexcept {
   const auto* const before = last_before(key);
   const auto* at = before == nullptr ? first() : before->next();
-  while (at != nullptr && at->key() < key) at = at->next();  // they came meanwhile
+  while (at != nullptr && at->key() < key) at = at->next();  // skips nodes that the writer has inserted meanwhile
   return at;
 }
 
@@ -289,7 +289,7 @@ std::uint64_t count_merged(const snapshot& below, const layers& over, table t) {
     const layers above(over.begin(), over.begin() + static_cast<std::ptrdiff_t>(i));
     memtable_walk at(over[i].changes->of(t), over[i].number);
     for (at.seek({}); at.there(); at.next()) {
-      if (find_in(above, t, at.key()) != nullptr) continue;  // counted where it was changed last
+      if (find_in(above, t, at.key()) != nullptr) continue;  // a key is counted only in the newest layer that changes it
       const bool there = below.get(t, at.key()).has_value();
       if (at.value() && !there) ++n;
       if (!at.value() && there) --n;

@@ -23,8 +23,8 @@
 
 namespace crema::storage {
 
-/// Keeps the chunks of destroyed arenas for reuse. The allocator would return them to the OS, and each fresh page costs as much as an
-/// order's changes. Thread-safe.
+/// Keeps the memory chunks of destroyed arenas for reuse. Otherwise the allocator would return them to the operating system, and the next
+/// arena would pay a page fault for each page. One page fault takes as long as inserting all changes of a typical transaction. Thread-safe.
 class chunk_pool {
  public:
   static constexpr std::size_t chunk_bytes = std::size_t{256} << 10U;
@@ -56,7 +56,7 @@ class arena {
   arena(const arena&) = delete;
   arena& operator=(const arena&) = delete;
 
-  /// Aligned for any pointer or number.
+  /// Returns `bytes` bytes of memory, aligned for any pointer or number.
   void* allocate(std::size_t bytes) {
     const auto rounded = (bytes + alignment - 1) / alignment * alignment;
     if (rounded > left_) return allocate_chunk(rounded);
@@ -67,7 +67,7 @@ class arena {
     return at;
   }
 
-  /// Of the chunks taken. Any thread.
+  /// The total size of the arena's chunks. Thread-safe.
   std::size_t bytes() const noexcept { return bytes_.load(std::memory_order_relaxed); }
 
  private:
@@ -107,10 +107,10 @@ class arena {
 /// Threads: insert() from one thread at a time; the rest is thread-safe.
 class skip_list {
  public:
-  /// A value that a key had from this version on.
+  /// One version of a key: the value that the key had from a certain commit on.
   class version {
    public:
-    /// Nothing: the key was erased.
+    /// Returns nullopt if this version erased the key.
     std::optional<std::string_view> value() const noexcept {
       if (erased_) return std::nullopt;
       return std::string_view(reinterpret_cast<const char*>(this + 1), size_);
@@ -127,7 +127,7 @@ class skip_list {
   class node {
    public:
     std::string_view key() const noexcept { return {reinterpret_cast<const char*>(links() + height_), key_size_}; }
-    /// The newest that is at most `number`, or null.
+    /// Returns the newest version whose commit number is at most `number`, or null.
     const version* at(std::uint64_t number) const noexcept {
       const auto* v = newest_.load(std::memory_order_acquire);
       while (v != nullptr && v->number_ > number) v = v->older_;
@@ -139,58 +139,62 @@ class skip_list {
     friend class skip_list;
     struct level_pointer {
       std::atomic<node*> to{nullptr};
-      key_prefix prefix;  // of the key there; for the writer alone
+      key_prefix prefix;  // the prefix of the key that `to` points to; only the writer uses it
     };
     level_pointer* links() const noexcept { return reinterpret_cast<level_pointer*>(const_cast<node*>(this) + 1); }
     std::atomic<node*>& link(std::size_t level) const noexcept { return links()[level].to; }
-    key_prefix& prefix_behind(std::size_t level) noexcept { return links()[level].prefix; }
+    key_prefix& next_prefix(std::size_t level) noexcept { return links()[level].prefix; }
 
     std::atomic<const version*> newest_{nullptr};
     std::uint32_t key_size_ = 0;
     std::uint32_t height_ = 0;
-    // Behind it: the links, from the lowest level up, and its key.
+    // In memory, the node is followed by its links, from the lowest level up, and then by its key.
   };
 
-  /// The list lives as long as its memory.
+  /// The list allocates its nodes in `memory`, and is valid as long as that arena.
   explicit skip_list(arena& memory, bool has_filter = false);
 
-  /// `value`: nullopt erases the key. `number` must not decrease. For ascending keys, the search resumes at the previous position.
+  /// Adds a version of the key. A `value` of nullopt erases the key. `number` is the commit number, and must not decrease. For ascending
+  /// keys, the search resumes at the previous position.
   void insert(std::string_view key, std::optional<std::string_view> value, std::uint64_t number);
 
-  // What the writer adds meanwhile may be missed: its versions are newer than any that were there when the reader began.
+  // A reader may miss nodes that the writer adds concurrently. That is harmless, because their versions are newer than the reader's commit.
   const node* first() const noexcept { return head_->next(); }
-  const node* first_from(std::string_view key) const noexcept;   ///< the first ≥ key, or null
-  const node* last_before(std::string_view key) const noexcept;  ///< the last < key, or null
+  const node* first_from(std::string_view key) const noexcept;   ///< the first node with a key ≥ `key`, or null
+  const node* last_before(std::string_view key) const noexcept;  ///< the last node with a key < `key`, or null
   const node* last() const noexcept;
-  /// False: no change of this key was published. It saves a point read most of its searches, each of which misses the cache many times.
+  /// If this returns false, no change of this key was published. It lets a point read skip most searches, each of which causes many cache
+  /// misses.
   bool may_contain(std::string_view key) const noexcept;
 
  private:
-  static constexpr std::size_t height_max = 12;  // 4^12 keys
+  static constexpr std::size_t height_max = 12;  // enough for 4^12 keys
   static constexpr std::size_t filter_from_keys = 1024, filter_words = std::size_t{1} << 14U;
   using filter_word = std::atomic<std::uint64_t>;
-  using path = std::array<node*, height_max>;  // of each level, the last node before a key
+  using path = std::array<node*, height_max>;  // for each level, the last node before a key
 
   node* make_node(std::string_view key, std::size_t height);
   const version* make_version(std::optional<std::string_view> value, std::uint64_t number, const version* older);
-  node* find(std::string_view key, key_prefix wanted);  // sets before_; the node of the key, or null
+  node* find(std::string_view key, key_prefix wanted);  // returns the key's node or null, and sets before_
   std::size_t random_height() noexcept;
   void add_to_filter(std::string_view key);
   const node* last_where(auto is_before) const noexcept;
 
   arena& memory_;
   node* const head_;
-  path before_;      // of what would follow the last key inserted, or of that key itself
-  key_prefix last_;  // of that key
+  path before_;      // the path to the most recently inserted key, where the next search starts
+  key_prefix last_;  // the prefix of the most recently inserted key
   std::uint64_t random_ = 0x9E3779B97F4A7C15ULL;
-  // A Bloom filter with two bits of one word for each key. A short list has none.
-  std::size_t keys_until_filter_;  // 0: it has its filter, or gets none
+  // A Bloom filter that sets two bits in one word for each key. It is created only when the list has reached `filter_from_keys` keys.
+  // How many more keys must be added before the Bloom filter is created; 0 if it exists already, or is disabled.
+  std::size_t keys_until_filter_;
   std::atomic<filter_word*> filter_{nullptr};
 };
 
+/// The changes of consecutive commits, in one skip list for each table.
 class memtable {
  public:
-  /// `before`: the number of the last commit that is not in it.
+  /// `before` is the number of the last commit that precedes this memtable.
   explicit memtable(std::uint64_t before, std::shared_ptr<chunk_pool> pool = std::make_shared<chunk_pool>())
       : memtable(before, std::move(pool), std::make_index_sequence<table_count>{}) {}
 
@@ -254,17 +258,18 @@ class memtable_walk {
   const skip_list::version* seen_ = nullptr;
 };
 
-/// A memtable as a commit left it.
+/// A memtable as of one commit.
 struct layer {
   const memtable* changes = nullptr;
-  std::uint64_t number = 0;  ///< commits up to this one are seen
+  std::uint64_t number = 0;  ///< only commits up to this number are visible
 };
-using layers = std::vector<layer>;  ///< the newest first
+using layers = std::vector<layer>;  ///< ordered from newest to oldest
 
 /// The key's version in the newest layer that has it, or null.
 const skip_list::version* find_in(const layers& over, table t, std::string_view key) noexcept;
 
-/// `changing`: keys may come into the topmost layer between two steps, as under a transaction.
+/// Returns a cursor that merges the layers over `below`. Pass `changing` if keys may be added to the newest layer between two steps of the
+/// cursor, as in a write transaction.
 std::unique_ptr<cursor> open_merged(std::unique_ptr<cursor> below, const layers& over, table t, bool changing);
 
 std::uint64_t count_merged(const snapshot& below, const layers& over, table t);

@@ -16,12 +16,13 @@ namespace {
 
 constexpr std::size_t number_bytes = 8;
 constexpr std::size_t shared_max = 255;
-// The low bits of the length in a shape of its own, and of a shape's flags.
+// The flags of an entry's shape (the entry without its numbers and value). They are stored in the low bits of the key suffix's length.
 constexpr unsigned ends_in_number = 1, has_value = 2, value_is_number = 4, flag_bits = 3;
-// The head of a run is one byte: a distance that no shape has.
+// The most entries in one run (consecutive entries that are stored only as deltas). The run's length must fit into a one-byte header, whose
+// lowest `shapes_kept` values are taken by references to earlier entries.
 constexpr std::size_t run_length_max = 64 - entry_writer::shapes_kept;
 
-// Eight at a time: neighbours share most of a key.
+// The length of the common prefix. It compares eight bytes at a time, because adjacent keys share most of their bytes.
 std::size_t bytes_shared(std::string_view a, std::string_view b) noexcept {
   const auto limit = std::min({a.size(), b.size(), shared_max});
   std::size_t n = 0;
@@ -47,7 +48,7 @@ void write_number(std::uint64_t n, char* to) noexcept {
   std::memcpy(to, &n, number_bytes);
 }
 
-// Whether eight bytes are a number that is shorter as the difference to another such.
+// Whether a number is small enough that its delta from another such number needs fewer than eight bytes.
 bool is_short(std::uint64_t n) noexcept { return n >> 49U == 0; }
 constexpr auto not_short = std::numeric_limits<std::uint64_t>::max();
 
@@ -63,7 +64,7 @@ bool differ_only_in_number(std::string_view before, std::string_view key) noexce
          before.starts_with(key.substr(0, key.size() - number_bytes));
 }
 
-// Steps through an encoded block; makes each key from the one before it.
+// Iterates over an encoded block, and reconstructs each key from the previous key.
 class entry_walk {
  public:
   explicit entry_walk(std::string_view encoded) : in_(encoded), left_(in_.varint()) {}
@@ -76,7 +77,8 @@ class entry_walk {
     const auto head = in_.varint();
     if ((head & 1U) != 0 && head >> 1U >= entry_writer::shapes_kept) {
       run_left_ = (head >> 1U) - entry_writer::shapes_kept + 1;
-      if (size_ < number_bytes || run_left_ > left_ + 1) throw decode_error("a run of entries follows no number, or is too long");
+      if (size_ < number_bytes || run_left_ > left_ + 1)
+        throw decode_error("a sequence of delta-encoded index entries has no starting number, or is too long");
       number_ = last_number(key());
       value_ = {};
       continues_ = true;
@@ -88,7 +90,7 @@ class entry_walk {
       throw decode_error("a block of entries has an invalid key");
     continues_ = false;
     size_ = how.shared;
-    for (const char c : how.rest) key_[size_++] = c;  // a few
+    for (const char c : how.rest) key_[size_++] = c;  // a loop is enough, because a key suffix has only a few bytes
     if (number) {
       write_number(read_number(), key_ + size_);
       size_ += number_bytes;
@@ -121,7 +123,7 @@ class entry_walk {
     auto& here = shapes_[read_ % entry_writer::shapes_kept];
     if ((head & 1U) != 0) {
       const auto back = head >> 1U;
-      if (back == 0 || back > read_) throw decode_error("an entry refers to a missing entry");
+      if (back == 0 || back > read_) throw decode_error("an index entry refers to an earlier entry that its block does not have");
       here = shapes_[(read_ - back) % entry_writer::shapes_kept];
     } else {
       const auto length = in_.varint();
@@ -140,9 +142,9 @@ class entry_walk {
 
   wire::reader in_;
   std::uint64_t left_, run_left_ = 0;
-  std::array<shape, entry_writer::shapes_kept> shapes_;  // a ring of the last ones
+  std::array<shape, entry_writer::shapes_kept> shapes_;  // a ring buffer of the most recent shapes
   std::size_t read_ = 0;
-  std::uint64_t number_ = 0;  // the last one
+  std::uint64_t number_ = 0;  // the last number that was read, which is the base of the next delta
   char key_[max_key_bytes];
   std::size_t size_ = 0;
   char number_value_[number_bytes];
@@ -153,7 +155,7 @@ class entry_walk {
 constexpr auto packed_table = table::index;
 const std::string least_key(1, '\0');
 
-// To the row whose block a key belongs to. False: there is none.
+// Moves the cursor to the row whose block covers `key`. Returns false if there is no such row.
 bool seek_block(cursor& rows, std::string_view key) { return rows.seek_before(std::string(key) + '\0'); }
 
 // Turns a block's decoding errors into storage errors.
@@ -162,9 +164,10 @@ auto readable(Read read) {
   try {
     return read();
   } catch (const decode_error& e) {
-    throw storage_error(storage_errc::corrupt,
-                        "A block of index entries is damaged (" + std::string(e.what()) +
-                            with_program_name("): take a backup's data with 'crema recover', or rebuild the index with 'crema restore'."));
+    throw storage_error(
+        storage_errc::corrupt,
+        "A block of index entries is damaged (" + std::string(e.what()) +
+            with_program_name("): recover the data from a backup with 'crema recover', or rebuild the index with 'crema restore'."));
   }
 }
 
@@ -187,13 +190,13 @@ class lookups {
   }
 
  private:
-  std::forward_list<std::string> found_;  // takes no memory before it holds something
+  std::forward_list<std::string> found_;  // a list, because an empty one allocates no memory
 };
 
 // Buffers one block of a transaction at a time. Changes are mostly sorted, so consecutive ones hit the same block.
 class block_writer {
  public:
-  block_writer(transaction& below, std::size_t bytes_max) : below_(below), bytes_max_(bytes_max) {}
+  block_writer(write_transaction& below, std::size_t bytes_max) : below_(below), bytes_max_(bytes_max) {}
 
   void put(std::string_view key, std::string_view value) {
     require_open();
@@ -207,7 +210,7 @@ class block_writer {
     go_to(key);
     if (block_.erase(key)) note_change();
   }
-  /// Afterwards the rows below are up to date.
+  /// Writes the buffered block to the wrapped transaction, if the block has changed.
   void write_back() {
     if (!changed_) return;
     if (block_.empty())
@@ -220,7 +223,7 @@ class block_writer {
     rows_.reset();
     ended_ = true;
   }
-  /// Changes so far, for a cursor that must notice them.
+  /// The number of changes so far. A cursor compares it to detect that it must seek again.
   std::uint64_t changes() const {
     require_open();
     return changes_;
@@ -252,7 +255,8 @@ class block_writer {
     loaded_ = true;
     appended_ = false;
   }
-  // Splits an oversized block: into full blocks if it grew at its end, as it will again; otherwise evenly, leaving space in each.
+  // Writes the block, and splits it if it is too large. A block that grew at its end will probably do so again, so it is split into full
+  // blocks. Any other block is split evenly, which leaves space in each part.
   void write_block() {
     raise_bound();
     std::size_t next = 0;
@@ -264,7 +268,8 @@ class block_writer {
       below_.put(packed_table, first == 0 ? from_ : least_between(block_.key(first - 1), block_.key(first)), part);
     }
   }
-  // A row's key is a prefix of its first entry. Otherwise it would keep a part of an erased key, which may be personal data.
+  // Keeps the row's key a prefix of the block's first entry. Otherwise the row's key could retain part of an erased key, which may be
+  // personal data.
   void raise_bound() {
     if (from_ == least_key || block_.key(0).starts_with(from_)) return;
     below_.erase(packed_table, from_);
@@ -276,12 +281,12 @@ class block_writer {
     return std::string(right.begin(), differs + 1);
   }
 
-  transaction& below_;
+  write_transaction& below_;
   const std::size_t bytes_max_;
   std::unique_ptr<cursor> rows_;
   bool loaded_ = false, changed_ = false, appended_ = false, ended_ = false;
-  std::string from_;               // the row of the block in hand
-  std::optional<std::string> to_;  // the row behind it
+  std::string from_;               // the row key of the buffered block
+  std::optional<std::string> to_;  // the key of the next row, if any
   entry_block block_;
   std::uint64_t changes_ = 0;
 };
@@ -291,7 +296,7 @@ class packed_cursor final : public cursor {
   packed_cursor(std::unique_ptr<cursor> rows, block_writer* owner) : rows_(std::move(rows)), owner_(owner) {}
 
   bool seek(std::string_view key) override {
-    if (!is_current() || !holds(key)) return reseek(std::string(key));  // may view released memory
+    if (!is_current() || !holds(key)) return reseek(std::string(key));  // copied, because `key` may point into the old block
     at_ = block_.lower_bound(key);
     return stand();
   }
@@ -315,9 +320,9 @@ class packed_cursor final : public cursor {
     }
     return take(rows_->prev()) ? last() : stand_at(place::begin);
   }
-  // Most callers want only this entry, so its block is not decoded until the cursor moves.
+  // Most callers want only the one entry before `key`, so the whole block is not loaded until the cursor moves on.
   bool seek_before(std::string_view key) override {
-    const std::string wanted(key);  // may view the block
+    const std::string wanted(key);  // copied, because `key` may point into the block
     write_back();
     alone_.reset();
     if (!seek_block(*rows_, wanted)) return stand_at(place::begin);
@@ -372,11 +377,11 @@ class packed_cursor final : public cursor {
   }
 
   const std::unique_ptr<cursor> rows_;
-  block_writer* const owner_;  // none: nothing changes
+  block_writer* const owner_;  // null in a snapshot, where nothing changes
   std::uint64_t seen_ = 0;
   entry_block block_;
   std::size_t at_ = 0;
-  std::optional<found_entry> alone_;  // where the cursor stands on an entry of a block that is not taken apart
+  std::optional<found_entry> alone_;  // the current entry, if seek_before() found it without decoding its block
   place place_ = place::begin;
 };
 
@@ -421,7 +426,7 @@ class packed_snapshot final : public snapshot {
 
 class packed_transaction final : public wrapping_transaction {
  public:
-  packed_transaction(std::unique_ptr<transaction> below, std::size_t bytes_max)
+  packed_transaction(std::unique_ptr<write_transaction> below, std::size_t bytes_max)
       : wrapping_transaction(std::move(below)), writer_(*below_, bytes_max) {}
 
   std::optional<std::string_view> get(table t, std::string_view key) const override {
@@ -461,7 +466,7 @@ class packed_store final : public wrapping_store {
   packed_store(std::shared_ptr<store> below, std::size_t bytes_max) : wrapping_store(std::move(below)), bytes_max_(bytes_max) {}
 
   std::unique_ptr<snapshot> read() const override { return std::make_unique<packed_snapshot>(below_->read()); }
-  std::unique_ptr<transaction> write() override { return std::make_unique<packed_transaction>(below_->write(), bytes_max_); }
+  std::unique_ptr<write_transaction> write() override { return std::make_unique<packed_transaction>(below_->write(), bytes_max_); }
 
  private:
   const std::size_t bytes_max_;
@@ -496,7 +501,7 @@ std::size_t entry_block::lower_bound(std::string_view key, std::size_t first, st
   return static_cast<std::size_t>(std::lower_bound(entries_.data() + first, entries_.data() + end, key, is_before) - entries_.data());
 }
 
-// Keys mostly come in order, so this is an exponential search from the last one.
+// Keys mostly arrive in order, so this does an exponential search from the position of the last put.
 void entry_block::put(std::string_view key, std::string_view value) {
   std::size_t first = 0, step = 1;
   for (auto at = last_put_; at < size() && this->key(at) < key; at += step, step *= 2) first = at + 1;
@@ -575,7 +580,8 @@ void entry_writer::put_number(std::uint64_t n) {
   number_ = n;
 }
 
-// Shapes tend to repeat at a fixed distance, so the previous distance is tried first.
+// Writes an entry's shape (the entry without its numbers and value), or a reference to an equal recent shape. Shapes tend to repeat at a
+// fixed distance, so the distance of the previous match is tried first.
 void entry_writer::put_shape(std::size_t shared, std::string_view rest, unsigned flags) {
   auto& here = shapes_[shape_count_ % shapes_kept];
   const auto kept = std::min(shape_count_, shapes_kept - 1);

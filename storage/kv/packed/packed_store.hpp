@@ -1,7 +1,8 @@
 // Wraps a store and packs adjacent entries of the table `index` into blocks.
 //
-// Index entries are numerous, small and similar. As separate rows, each takes about 40 bytes, and one search per change. In a block, each
-// takes five bytes, and a run of changes updates one row. So the table needs a seventh of the pages, and a commit dirties fewer of them.
+// Index entries are numerous, small and similar. Stored as a separate row, an entry takes about 40 bytes, and each change needs a search.
+// In a block, an entry takes about five bytes, and consecutive changes update one row. So the table needs a seventh of the pages, and a
+// commit dirties fewer pages.
 //
 // A row's key is the lower bound of its block, which extends to the next row's key. No block is empty. A direct reader of the wrapped store
 // sees the blocks. Threads: see storage/store.hpp.
@@ -21,11 +22,11 @@
 
 namespace crema::storage {
 
-/// Adjacent table entries, encoded as one value: docs/formats/tables.md. Pure.
+/// Adjacent table entries, encoded as one value (docs/formats/tables.md).
 ///
-/// Keys are prefix-compressed and numbers are delta-encoded. An entry that differs from an earlier one only in its numbers refers to it
-/// with one byte. This shrinks an index entry from 40 bytes to five. Rows with the same value form a run, which stores only the deltas of
-/// their numbers.
+/// Keys are prefix-compressed and numbers are delta-encoded. An entry that differs from an earlier entry only in its numbers stores a
+/// one-byte reference to that entry, plus its numbers. This shrinks an index entry from 40 bytes to five. Consecutive entries that have no
+/// value and differ only in the key's trailing number form a "run", which stores only the deltas of those numbers.
 ///
 /// This class reads or changes a whole block. Views of keys and values are valid until the next load, put or clear.
 class entry_block {
@@ -38,13 +39,14 @@ class entry_block {
   std::size_t size() const noexcept { return entries_.size(); }
   std::string_view key(std::size_t i) const noexcept { return view(entries_[i].key); }
   std::string_view value(std::size_t i) const noexcept { return view(entries_[i].value); }
-  /// The first entry with a key ≥ `key`.
+  /// The position of the first entry with a key ≥ `key`.
   std::size_t lower_bound(std::string_view key) const noexcept { return lower_bound(key, 0, size()); }
 
   void put(std::string_view key, std::string_view value);
-  bool erase(std::string_view key);  ///< false: it was not there
+  bool erase(std::string_view key);  ///< returns false if the block does not have the key
 
-  /// The entries from `first` on, as many as have room in `bytes_max`, at least one. `next` is set behind the last.
+  /// Encodes the entries from position `first` on: as many as fit into `bytes_max`, but at least one. Sets `next` to the position after the
+  /// last encoded entry.
   std::string encode(std::size_t first, std::size_t bytes_max, std::size_t& next) const;
 
  private:
@@ -53,7 +55,7 @@ class entry_block {
   };
   struct entry {
     piece key, value;
-    bool continues = false;  // it differs from the entry before only in the number at its end, and has no value
+    bool continues = false;  // the entry has no value, and its key differs from the previous key only in the trailing number
   };
   std::string_view view(piece p) const noexcept { return {text_.view().data() + p.at, p.size}; }
   piece keep(std::string_view bytes);
@@ -61,26 +63,26 @@ class entry_block {
 
   wire::writer text_;
   std::vector<entry> entries_;
-  std::size_t last_put_ = 0;  // only a hint
+  std::size_t last_put_ = 0;  // the position of the last put, as a hint for the next search
 };
 
-/// Encodes entries as they come, sorted by key.
+/// Encodes a block entry by entry. The entries must be added in key order.
 class entry_writer {
  public:
-  /// An entry can reuse the shape of an earlier entry at less than this distance.
+  /// How many recent shapes are remembered for reuse by later entries. A shape is an entry without its numbers and its value.
   static constexpr std::size_t shapes_kept = 16;
 
-  /// Returns false, and adds nothing, if the block would exceed `bytes_max`. The key must live until the next call. `continues`: it is
-  /// known to differ from the key before only in a short number at its end, and to have no value.
+  /// Adds an entry. Returns false, and adds nothing, if the block would exceed `bytes_max`. The key must stay valid until the next call.
+  /// Pass `continues` if the entry is known to have no value, and a key that differs from the previous key only in a short trailing number.
   bool add(std::string_view key, std::string_view value, std::size_t bytes_max, bool continues = false);
   std::string finish() const;
 
  private:
-  // An entry without its numbers and its value.
+  // The shape of an entry: the entry without its numbers and its value.
   struct shape {
-    std::uint32_t at;      // of what it does not share with the key before, in the body
-    std::uint16_t length;  // of that
-    std::uint8_t shared;   // bytes, with the key before
+    std::uint32_t at;      // the offset in body_ of the key's suffix, which it does not share with the previous key
+    std::uint16_t length;  // the length of that suffix
+    std::uint8_t shared;   // the length of the prefix that the key shares with the previous key
     std::uint8_t flags;
   };
   void put_entry(std::string_view key, std::string_view value);
@@ -90,20 +92,20 @@ class entry_writer {
   wire::writer body_;
   std::string_view before_;
   std::size_t count_ = 0;
-  std::size_t shape_count_ = 0;  // entries outside of runs
-  std::size_t run_length_ = 0;   // of the run that can take the next entry; 0: there is none
-  std::size_t run_head_ = 0;     // its place in the body
-  std::uint64_t number_ = 0;     // the last one
-  std::size_t distance_ = 0;     // at which a shape was found last
+  std::size_t shape_count_ = 0;  // the number of entries that were written with a shape, that is, not as part of a run of deltas
+  std::size_t run_length_ = 0;   // the length of the run that the next entry may extend; 0 if there is none
+  std::size_t run_head_ = 0;     // the offset of that run's header in body_
+  std::uint64_t number_ = 0;     // the last number that was written, which is the base of the next delta
+  std::size_t distance_ = 0;     // how many shapes back the last matching shape was found
   std::array<shape, shapes_kept> shapes_;
 };
 
-/// Looks one key up in an encoded block, without taking it apart. Throws decode_error.
+/// Looks up one key in an encoded block, without loading the block into an entry_block. Throws decode_error.
 std::optional<std::string> find_in_block(std::string_view encoded, std::string_view key);
 struct found_entry {
   std::string key, value;
 };
-/// Likewise the last entry before `key`. Throws decode_error.
+/// Returns the last entry before `key` in an encoded block, without loading the block into an entry_block. Throws decode_error.
 std::optional<found_entry> last_before_in_block(std::string_view encoded, std::string_view key);
 /// How many entries an encoded block has. Throws decode_error.
 std::uint64_t entries_in_block(std::string_view encoded);
@@ -111,7 +113,7 @@ std::uint64_t entries_in_block(std::string_view encoded);
 /// The maximum encoded block size. Eight blocks fit on a page, including key, checksum and LMDB header.
 inline constexpr std::size_t block_bytes_max = 476;
 
-/// `bytes_max`: beyond it a block is divided, unless it is one entry.
+/// A block that exceeds `bytes_max` is split, unless it has only one entry.
 std::unique_ptr<store> make_packed_store(std::shared_ptr<store> below, std::size_t bytes_max = block_bytes_max);
 
 }  // namespace crema::storage

@@ -14,7 +14,7 @@ namespace crema::sim {
 
 class blocking_task {
  public:
-  /// `work` must not throw. It starts with the first go_on().
+  /// `work` must not throw. The work starts at the first call of resume().
   explicit blocking_task(std::function<void()> work) : work_(std::move(work)) {}
   /// The work must have finished.
   ~blocking_task() { thread_.join(); }
@@ -22,7 +22,7 @@ class blocking_task {
   blocking_task& operator=(const blocking_task&) = delete;
 
   /// Runs the work until it waits or finishes.
-  void go_on() {
+  void resume() {
     give(turn::work);
     if (!thread_.joinable())
       thread_ = std::thread([this] {
@@ -36,7 +36,7 @@ class blocking_task {
     return turn_ == turn::over;
   }
 
-  /// Called by the work. Suspends it until the next go_on().
+  /// Called by the work. Suspends it until the next resume().
   void wait() {
     give(turn::caller);
     await_end_of(turn::caller);
@@ -46,7 +46,8 @@ class blocking_task {
   enum class turn : std::uint8_t { caller, work, over };
 
   void give(turn next) {
-    // A thread that has run an actor holds its system's logger, and the end of that system waits for it (CAF 0.17.6).
+    // A thread that has run an actor keeps a reference to the actor system's logger, and the system's destructor waits until that reference
+    // is released (CAF 0.17.6).
     caf::logger::set_current_actor_system(nullptr);
     unique_lock lock(mutex_);
     turn_ = next;

@@ -18,7 +18,7 @@ class network::port final : public cluster::peer_transport {
         is_paused(std::move(paused)),
         all_(all),
         node_(node),
-        life_(++all.lives_) {}
+        life_(++all.process_starts_) {}
   ~port() override { all_.detach(node_); }
 
   std::string address() const override { return address_of_node(node_); }
@@ -31,9 +31,9 @@ class network::port final : public cluster::peer_transport {
   }
   void remove_peer(const std::string& node) override { peers_.erase(node); }
   void fire_fault(const std::string& /*node*/, const cluster::connection_fault& /*fault*/) override {
-  }  // faults are injected into the network
+  }  // the simulated network injects the faults, so there is nothing to do here
   void reload_certificates() override {}
-  cluster::refusals refused() const override { return {0, {}, guard_.duplicates(time())}; }
+  cluster::rejections rejected() const override { return {0, {}, guard_.duplicates(time())}; }
 
   bool send(const std::string& node, std::uint32_t channel, std::string message) override {
     const auto p = peers_.find(node);
@@ -75,10 +75,10 @@ class network::port final : public cluster::peer_transport {
 
   cluster::name_guard::time time() const { return cluster::name_guard::time(moment * static_cast<std::int64_t>(all_.now_)); }
 
-  std::string_view objection_to(const std::string& name, std::uint64_t life) {
+  std::string_view rejection_reason(const std::string& name, std::uint64_t life) {
     std::optional<std::uint64_t> holder;
     if (const auto p = peers_.find(name); p != peers_.end() && p->second.state.up) holder = p->second.life;
-    return guard_.objection_to(name, life, name == all_.names_[node_] ? life_ : holder, time());
+    return guard_.rejection_reason(name, life, name == all_.names_[node_] ? life_ : holder, time());
   }
 
   void watch(peer& p) {
@@ -97,7 +97,7 @@ class network::port final : public cluster::peer_transport {
     if (now < p.dials_at) return;
     p.dials_at = now + all_.random_.below(std::clamp(now - p.changed_at, redial_min, redial_max));
     if (!answers || (cluster_ != 0 && other->cluster_ != 0 && cluster_ != other->cluster_)) return;
-    p.state.last_error = other->objection_to(all_.names_[node_], life_);
+    p.state.last_error = other->rejection_reason(all_.names_[node_], life_);
     if (!p.state.last_error.empty()) return;
     p.state.up = true;
     p.state.reported_name = all_.names_[p.node];

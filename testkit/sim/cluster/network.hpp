@@ -1,5 +1,6 @@
-// A simulated peer transport, behind the same port as TCP. A connection drops immediately when its peer exits, and after a delay when it is
-// cut or its peer is paused. Time is counted in `moment` ticks; nodes are numbered from 0.
+// A simulated network between the nodes of a cluster. It implements cluster::peer_transport, as the TCP transport does. A connection drops
+// immediately when the peer exits, and after a timeout when the link is cut or the peer is paused. Time is counted in ticks of the length
+// `moment`, and nodes are numbered from 0.
 #pragma once
 
 #include <chrono>
@@ -20,7 +21,7 @@ inline constexpr std::chrono::milliseconds moment{10};
 
 inline std::string name_of_node(std::size_t node) { return "n" + std::to_string(node + 1); }
 inline std::string address_of_node(std::size_t node) { return name_of_node(node) + ":7000"; }
-/// Of a name or an address.
+/// The index of the node with this name or address: both "n1" and "n1:7000" give 0.
 inline std::size_t node_of(const std::string& text) { return std::stoul(text.substr(1)) - 1; }
 
 class network {
@@ -29,11 +30,12 @@ class network {
 
   std::unique_ptr<cluster::peer_transport> attach(std::size_t node, const cluster::local_peer& owner, cluster::transport_events events,
                                                   std::function<bool()> is_paused);
-  /// The node is killed: it sends and receives nothing any more.
+  /// Disconnects a node that was killed. The node no longer sends or receives anything.
   void detach(std::size_t node);
+  /// Advances the network by one tick, and delivers the messages and files that are due.
   void run_briefly();
 
-  /// In one direction.
+  /// Drops all messages from `from` to `to`. The opposite direction is unaffected.
   void cut(std::size_t from, std::size_t to) { wires_.cut(from, to); }
   void isolate(std::size_t node);
   void delay(std::size_t from, std::size_t to, std::chrono::milliseconds by) {
@@ -45,7 +47,8 @@ class network {
   void repair();
   /// Stops random loss, duplication and reordering.
   void make_reliable();
-  /// So far. The messages from one node to another in one moment count once, as the transport would write them together.
+  /// The number of socket writes so far. All messages from one node to another in one tick count as one write, because the real transport
+  /// would write them together.
   std::uint64_t writes() const noexcept { return writes_; }
 
   std::chrono::milliseconds file_time = moment;  ///< the duration of a snapshot transfer
@@ -62,12 +65,12 @@ class network {
 
   testing::rng& random_;
   testing::simulated_network wires_;
-  std::vector<port*> ports_;  // null: the node is down
+  std::vector<port*> ports_;  // by node; null while the node is down
   std::vector<std::string> names_;
   std::map<std::pair<std::size_t, std::size_t>, std::uint64_t> delays_;
   std::list<transfer> transfers_;
-  std::set<std::pair<std::size_t, std::size_t>> writing_;  // in this moment
-  std::uint64_t now_ = 0, lives_ = 0, writes_ = 0;
+  std::set<std::pair<std::size_t, std::size_t>> writing_;  // the senders and receivers of the current tick's writes
+  std::uint64_t now_ = 0, process_starts_ = 0, writes_ = 0;
   bool is_reliable_ = false;
 };
 

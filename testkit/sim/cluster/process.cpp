@@ -26,7 +26,7 @@ class process::loop final : public cluster::event_loop {
       is_woken_ = false;
       if (!owner_.is_killed_) due_ = step_();
     };
-    if (kind_ != cluster::loop_kind::waiting && !owner_.do_all_loops_wait_) return step();
+    if (kind_ != cluster::loop_kind::waiting && !owner_.may_all_loops_block_) return step();
     stepping_ = is_woken_ ? owner_.spawn(step) : owner_.start_task(step);
   }
 
@@ -65,13 +65,13 @@ bool process::run_one() {
   if (chosen != nullptr)
     chosen->run();
   else if (choices > 0)
-    go_on(*ready);
+    resume_task(*ready);
   return choices > 0;
 }
 
-void process::go_on(task& t) {
+void process::resume_task(task& t) {
   running_ = &t;
-  t.work->go_on();
+  t.work->resume();
   running_ = nullptr;
   if (t.work->is_over()) tasks_.remove_if([&t](const task& other) { return &other == &t; });
 }
@@ -96,7 +96,7 @@ void process::kill() {
   is_killed_ = true;
   while (!tasks_.empty()) {
     tasks_.splice(tasks_.end(), tasks_, tasks_.begin());
-    go_on(tasks_.back());
+    resume_task(tasks_.back());
   }
 }
 

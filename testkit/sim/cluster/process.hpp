@@ -1,4 +1,5 @@
-// One process of a simulated node: its clock, loops and tasks. They run one at a time, in an order that the seed determines.
+// One process of a simulated node, with its clock, event loops and background tasks. The loops and tasks run one at a time, in an order
+// that the seed determines.
 #pragma once
 
 #include <list>
@@ -20,15 +21,15 @@ class process final : public cluster::environment {
   void advance(std::chrono::microseconds d) { now_ += d; }
   bool is_paused() const noexcept { return now_ < paused_until_; }
   void resume() noexcept { paused_until_ = {}; }
-  /// From now on any loop may wait, as it does for a slow disk. That costs a thread for each step.
-  void let_all_loops_wait() noexcept { do_all_loops_wait_ = true; }
+  /// From now on, every event loop may block, as it would on a slow disk. This is slower, because each step of a loop then needs a thread.
+  void allow_loops_to_block() noexcept { may_all_loops_block_ = true; }
   /// Steps one loop or resumes one task. Returns false if none can run.
   bool run_one();
-  /// As spawn(), after this delay.
+  /// Like spawn(), but the task starts after `delay`.
   std::shared_future<void> start_task(std::function<void()> work, std::chrono::milliseconds delay = {});
-  /// Within a task: waits for the end of another, also while the process is killed.
+  /// Suspends the calling task until the task `other` has finished, even if the process is being killed.
   void join(const std::shared_future<void>& other);
-  /// No loop takes a step any more, every wait() fails, and all tasks run to their end.
+  /// Kills the process: no event loop runs any more, every wait() fails, and all tasks run to completion.
   void kill();
 
   cluster::instant now() const noexcept override { return now_; }
@@ -40,7 +41,7 @@ class process final : public cluster::environment {
   }
   std::unique_ptr<cluster::event_loop> make_loop(cluster::loop_kind kind, cluster::event_loop::step_function step) override;
   std::shared_future<void> spawn(std::function<void()> work) override { return start_task(std::move(work), lag()); }
-  /// Outside a task, it gives up at once.
+  /// Only a task can block. Called outside a task, this function returns immediately.
   bool wait(const std::shared_future<void>& done, std::chrono::milliseconds limit) override;
   void pause(std::chrono::milliseconds time) override { paused_until_ = now_ + time; }
 
@@ -52,7 +53,7 @@ class process final : public cluster::environment {
     std::shared_future<void> awaited = {};
   };
   std::chrono::milliseconds lag();
-  void go_on(task& t);
+  void resume_task(task& t);
   void yield(const std::shared_future<void>& awaited, std::chrono::milliseconds limit);
 
   network& network_;
@@ -63,10 +64,10 @@ class process final : public cluster::environment {
   std::vector<loop*> loops_;
   std::list<task> tasks_;
   task* running_ = nullptr;
-  bool is_killed_ = false, do_all_loops_wait_ = false;
+  bool is_killed_ = false, may_all_loops_block_ = false;
 };
 
-/// Also true if there is no task.
+/// Whether the task has finished. Also true for an empty future, which stands for no task.
 inline bool has_ended(const std::shared_future<void>& task) {
   return !task.valid() || task.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
 }

@@ -18,20 +18,20 @@ namespace crema::sim {
 
 namespace {
 
-constexpr std::uint64_t compared_commit_bytes = 1U << 20U;  // of each replica
+constexpr std::uint64_t compared_commit_bytes = 1U << 20U;  // the size of each replica's buffer of recent commits
 
 void pass_actors_time(simulated_cluster::machine& m, std::chrono::milliseconds d) {
-  for (auto& s : m.seats) s.runs ? s.actors.pass_time(d) : s.actors.clock().advance(d);
+  for (auto& s : m.shard_slots) s.runs ? s.actors.pass_time(d) : s.actors.clock().advance(d);
 }
 
-// Not a warning, because a simulation ends processes on purpose.
+// Logs at the level info and not as a warning, because a simulation kills processes on purpose.
 void log_process(std::string_view what, const simulated_cluster::machine& m, std::uint64_t now) {
   const auto node = name_of_node(m.index), at = std::to_string(now);
   if (m.failure.empty()) return telemetry::log(telemetry::level::info, what, {{"node", node}, {"moment", at}});
   telemetry::log(telemetry::level::info, what, {{"node", node}, {"moment", at}, {"failure", m.failure}});
 }
 
-// As the journal's loop does. A killed process leaves it unfinished.
+// Commits one batch, as the journal's event loop does on a real node. If the process is killed meanwhile, the commit stays unfinished.
 void commit_batch(actors::journal& journal, process& life) {
   const auto woken = std::make_shared<std::promise<void>>();
   const auto wake = [woken] { std::exchange(*woken, {}).set_value(); };
@@ -39,7 +39,7 @@ void commit_batch(actors::journal& journal, process& life) {
   while (journal.is_committing() && life.wait(woken->get_future(), cluster::environment::no_limit));
 }
 
-bool has_lingered(simulated_cluster::seat& s) {
+bool has_lingered(simulated_cluster::shard_actors& s) {
   const auto linger = s.actors.shared().journal.linger();
   if (!linger) return false;
   const auto now_ms = s.actors.clock().steady_ms();
@@ -54,7 +54,7 @@ auto common_rows(const storage::store& state) {
     const auto t = static_cast<storage::table>(i);
     for (const auto at = now->open(t); at->next();) all.emplace(std::pair(t, std::string(at->key())), at->value());
   }
-  // Only these describe the replica itself: its place in its node's log, and its id.
+  // These two rows differ between replicas by design: the replica's position in its node's log, and the replica's id.
   for (const auto* const own : {"place", "replica.identity"}) all.erase({storage::table::applied, own});
   return all;
 }
@@ -76,14 +76,14 @@ simulated_cluster::machine& simulated_cluster::add_machine(std::string name) {
   m.index = machines_.size() - 1;
   m.name = std::move(name);
   m.commits = std::make_shared<storage::fault_plan>(machines_.size(), [](std::chrono::milliseconds) {});
-  for (shard_id shard = 0; shard < plan_.shards; ++shard) m.seats.emplace_back(plan_.system).actors.sink = sinks_[shard];
+  for (shard_id shard = 0; shard < plan_.shards; ++shard) m.shard_slots.emplace_back(plan_.system).actors.sink = sinks_[shard];
   return m;
 }
 
 simulated_cluster::~simulated_cluster() {
   disk().cut_power();
   for (auto& m : machines_) end(m);
-  disk().go_on();
+  disk().resume_after_kill();
 }
 
 storage::node_store_options simulated_cluster::store_options() {
@@ -106,7 +106,7 @@ cluster::node_dependencies simulated_cluster::parts_of(machine& m) {
   if (!plan_.is_standalone) p.cluster.node = m.name;
   p.cluster.shards = plan_.shards;
   p.cluster.replicas = plan_.replicas;
-  p.cluster.spare_microservices = untaken_microservices(*plan_.system);
+  p.cluster.reserved_shard_ranges = untaken_microservices(*plan_.system);
   if (!plan_.microservices.empty()) p.cluster.microservice = plan_.microservices.at(m.index);
   p.cluster.peer_connections.listen = address_of_node(m.index);
   p.cluster.peer_connections.expiries = std::make_shared<tls::certificate_expiries>(*m.metrics);
@@ -125,7 +125,7 @@ cluster::node_dependencies simulated_cluster::parts_of(machine& m) {
   if (plan_.before_start) plan_.before_start(m, p);
   while (!plan_.is_standalone && p.recent_commits.size() < plan_.shards)
     p.recent_commits.push_back(std::make_shared<storage::commit_buffer>(compared_commit_bytes));
-  for (shard_id shard = 0; shard < p.recent_commits.size(); ++shard) m.seats[shard].applied = {p.recent_commits[shard]};
+  for (shard_id shard = 0; shard < p.recent_commits.size(); ++shard) m.shard_slots[shard].applied = {p.recent_commits[shard]};
   return p;
 }
 
@@ -135,7 +135,7 @@ void simulated_cluster::start(machine& m) {
   log_process("a node starts", m, now_);
   m.life = std::make_shared<process>(network_, m.index, random_.below(never), threads_lag_);
   m.metrics = std::make_unique<telemetry::metrics>();
-  m.traces = std::make_unique<telemetry::trace_ring>(m.seats.front().actors.trace_settings);
+  m.traces = std::make_unique<telemetry::trace_ring>(m.shard_slots.front().actors.trace_settings);
   try {
     m.member = std::make_unique<cluster::node>(parts_of(m));
     m.member->start();
@@ -148,7 +148,7 @@ void simulated_cluster::start(machine& m) {
 
 cluster::started_actors simulated_cluster::start_actors(machine& m, std::shared_ptr<storage::store> state, actors::shard_environment parts,
                                                         const actors::runtime_settings& settings) {
-  auto& s = m.seats[settings.place.shard];
+  auto& s = m.shard_slots[settings.place.shard];
   parts.sink = s.actors.sink;
   try {
     s.actors.start_on(storage::make_faulty_store(std::move(state), m.commits), std::move(parts), settings);
@@ -183,7 +183,7 @@ void simulated_cluster::kill(machine& m) {
   ++counted_.kills;
   disk().cut_power();
   end(m);
-  disk().go_on();
+  disk().resume_after_kill();
 }
 
 void simulated_cluster::stop(machine& m) {
@@ -205,7 +205,7 @@ void simulated_cluster::reap_process() {
   for (auto& m : machines_) {
     if (m.stopping.valid() && has_ended(m.stopping)) end(m);
     if (!m.is_up() || m.failure.empty()) continue;
-    found_.expect(!m.failure.starts_with(invariant_violated), name_of_node(m.index), " stops: ", m.failure);
+    found_.expect(!m.failure.starts_with(assertion_failed_prefix), name_of_node(m.index), " stops: ", m.failure);
     kill(m);
   }
 }
@@ -232,23 +232,24 @@ void simulated_cluster::run_briefly() {
     for (shard_id shard = 0; shard < plan_.shards; ++shard) compare_new_commits(m, shard);
 }
 
-// A difference may be overwritten by a later commit, but the continuous backup would have it for good.
+// Compares each commit, and not only the final rows. A later commit may overwrite a difference between replicas, but the continuous backup
+// would keep that difference permanently.
 void simulated_cluster::compare_new_commits(machine& m, shard_id shard) {
   const auto commit_of = [shard](const machine& of, std::uint64_t index) {
-    const auto& commits = of.seats[shard].applied.commits;
+    const auto& commits = of.shard_slots[shard].applied.commits;
     const auto found = of.runs() && commits ? commits->after(index - 1, 1) : std::nullopt;
     return found && !found->empty() ? found->front() : nullptr;
   };
   const auto cluster_of = [shard](machine& of) {
     return cluster::read_replica_row(*of.member->host(shard).state().read()).value_or(cluster::replica_row{}).cluster;
   };
-  auto& [commits, compared] = m.seats[shard].applied;
+  auto& [commits, compared] = m.shard_slots[shard].applied;
   if (!m.runs() || !commits) return;
   const auto held = commits->held();
   for (auto index = std::max(std::exchange(compared, held.end), held.start) + 1; index <= held.end; ++index)
     for (const auto own = commit_of(m, index); auto& other : machines_)
       if (const auto same = commit_of(other, index); same && *same != *own && cluster_of(m) == cluster_of(other))
-        found_.add(name_of_node(m.index), " has written other bytes than ", name_of_node(other.index), " at index ", index, " of shard ",
+        found_.add(name_of_node(m.index), " wrote different bytes from ", name_of_node(other.index), " at log index ", index, " of shard ",
                    shard);
 }
 
@@ -264,9 +265,9 @@ bool simulated_cluster::take_step(testing::rng& schedule, std::uint64_t commit_o
 }
 
 bool simulated_cluster::take_step(machine& m, testing::rng& schedule, std::uint64_t commit_one_in) {
-  const auto first = schedule.below(m.seats.size());
-  for (std::size_t i = 0; i < m.seats.size(); ++i) {
-    auto& s = m.seats[(first + i) % m.seats.size()];
+  const auto first = schedule.below(m.shard_slots.size());
+  for (std::size_t i = 0; i < m.shard_slots.size(); ++i) {
+    auto& s = m.shard_slots[(first + i) % m.shard_slots.size()];
     if (!s.runs) continue;
     const bool can_commit = has_ended(s.commit) && now_ >= m.commits_from && s.actors.node().runs() &&
                             (plan_.journals_linger ? has_lingered(s) : s.actors.shared().journal.depth() > 0);
@@ -281,7 +282,7 @@ bool simulated_cluster::take_step(machine& m, testing::rng& schedule, std::uint6
 
 simulated_cluster::machine* simulated_cluster::leader(shard_id shard) {
   for (auto& m : machines_) {
-    if (auto& s = m.seats[shard]; !s.runs || !s.actors.node().runs() || !m.member->host(shard).leads()) continue;
+    if (auto& s = m.shard_slots[shard]; !s.runs || !s.actors.node().runs() || !m.member->host(shard).leads()) continue;
     auto& facade = m.member->facade().shard(shard);
     if (plan_.is_standalone ? facade.ready() : facade.others()->leader_is_local()) return &m;
   }
@@ -289,8 +290,8 @@ simulated_cluster::machine* simulated_cluster::leader(shard_id shard) {
 }
 
 bool simulated_cluster::has_work() {
-  const auto works = [](seat& s) { return s.runs && (!has_ended(s.commit) || sim::has_work(s.actors)); };
-  return std::ranges::any_of(machines_, [&](machine& m) { return std::ranges::any_of(m.seats, works); });
+  const auto works = [](shard_actors& s) { return s.runs && (!has_ended(s.commit) || sim::has_work(s.actors)); };
+  return std::ranges::any_of(machines_, [&](machine& m) { return std::ranges::any_of(m.shard_slots, works); });
 }
 
 std::string simulated_cluster::why_not_converged() {
@@ -303,21 +304,24 @@ std::string simulated_cluster::why_not_converged() {
 
 std::string simulated_cluster::why_not_converged(shard_id shard) {
   const auto* const leading = leader(shard);
-  if (leading == nullptr) return "nobody leads";
+  if (leading == nullptr) return "it has no leader";
   const auto view = leading->member->host(shard).view();
   if (view.nodes.size() != machines_.size()) return "its leader does not know all nodes";
   const auto placed = cluster::placement_of(*plan_.system, {shard, plan_.shards}, plan_.replicas, untaken_microservices(*plan_.system))
-                          .among(view.nodes, view.drained, view.who);
+                          .among(view.nodes, view.drained, view.configuration);
   if (plan_.shards > 1 && plan_.balances_leaders && placed.front() != view.node) return view.node + " leads instead of " + placed.front();
   for (auto& m : machines_) {
     auto& host = m.member->host(shard);
     const auto name = plan_.is_standalone ? cluster::standalone_node_name : name_of_node(m.index);
     const bool is_placed = std::ranges::count(placed, name) > 0;
-    if (is_placed && !(view.is_voter(name) && host.has_replica())) return name + " does not vote";
-    if (!is_placed && host.state().read()->get(storage::table::meta, "format")) return name + " keeps a replica without a place";
-    if (host.applied() != view.applied) return name + " is behind";
+    if (is_placed && !(view.is_voter(name) && host.has_replica())) return name + " is not a voting member yet";
+    if (!is_placed && host.state().read()->get(storage::table::meta, "format"))
+      return name + " still has a replica that the placement does not assign to it";
+    if (host.applied() != view.applied) return name + " has not applied all entries of the leader";
   }
-  return view.who.voters.size() == placed.size() && view.who == cluster::members{view.who.voters} ? "" : "it has too many members";
+  return view.configuration.voters.size() == placed.size() && view.configuration == cluster::members{view.configuration.voters}
+             ? ""
+             : "it has too many members";
 }
 
 void simulated_cluster::compare_replicas() {
@@ -327,10 +331,10 @@ void simulated_cluster::compare_replicas() {
       if (!m.is_up()) continue;  // already reported
       const auto directory = directory_of(m) / storage::name_of_shard(shard);
       auto& host = m.member->host(shard);
-      // A divergent replica repairs itself, and leaves this evidence.
+      // A replica that has diverged repairs itself, but leaves an entry named "differing" in its directory.
       const bool differs =
           std::filesystem::exists(directory / "differing") || (host.has_replica() && common_rows(host.state()) != expected);
-      found_.expect(!differs, name_of_node(m.index), " has other data than the leader of shard ", shard);
+      found_.expect(!differs, name_of_node(m.index), " has data that differs from that of the leader of shard ", shard);
     }
   }
 }

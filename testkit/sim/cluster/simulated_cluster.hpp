@@ -23,13 +23,15 @@ namespace crema::sim {
 class simulated_cluster {
  public:
   /// The actors of one shard on one machine.
-  struct seat {
-    explicit seat(std::shared_ptr<const system_declaration> system) : actors(std::move(system), {}, nullptr) {}
+  struct shard_actors {
+    explicit shard_actors(std::shared_ptr<const system_declaration> system) : actors(std::move(system), {}, nullptr) {}
     testing::virtual_node actors;
     bool runs = false;
-    std::shared_future<void> commit;            ///< the task of their journal
-    std::optional<std::int64_t> commits_at_ms;  ///< only with plan::journals_linger; by their steady clock
-    /// The latest commits of the machine's replica, and up to which log index they have been compared with those of the others.
+    std::shared_future<void> commit;  ///< the task that commits the journal's current batch
+    /// When the next commit is due, by the actors' steady clock. Used only with plan::journals_linger.
+    std::optional<std::int64_t> commits_at_ms;
+    /// The latest commits of this machine's replica, and the log index up to which they have been compared with the other replicas'
+    /// commits.
     struct {
       std::shared_ptr<storage::commit_buffer> commits;
       std::uint64_t compared = 0;
@@ -38,15 +40,18 @@ class simulated_cluster {
   struct machine {
     std::size_t index = 0;
     std::string name;
-    std::deque<seat> seats;  ///< by shard. The first has the wall clock of all
+    /// One element for each shard. The clock of the first element is the machine's wall clock.
+    std::deque<shard_actors> shard_slots;
     std::shared_ptr<storage::fault_plan> commits;
-    std::int64_t speed_percent = 100;               ///< of the clock that steers the cluster
-    std::uint64_t drifts_one_in = 0;                ///< the actors' clock counts one in this many ticks twice; 0: no drift
-    std::uint64_t starts_at = 0, commits_from = 0;  ///< moments
-    std::string failure;                            ///< why its last process has ended by itself
-    bool has_started = true;                        ///< whether the last start succeeded
+    std::int64_t speed_percent = 100;  ///< the speed of the clock that the cluster layer uses
+    /// If N, the actors' clock runs fast by counting every N-th tick twice. If 0, that clock does not drift.
+    std::uint64_t drifts_one_in = 0;
+    /// The earliest ticks at which the machine may start, and at which its journals may commit.
+    std::uint64_t starts_at = 0, commits_from = 0;
+    std::string failure;      ///< the error with which the last process exited; empty if there was none
+    bool has_started = true;  ///< whether the last start succeeded
 
-    // While it is up
+    // The following members are set only while the machine is up.
     std::shared_ptr<process> life;
     std::unique_ptr<telemetry::metrics> metrics;
     std::unique_ptr<telemetry::trace_ring> traces;
@@ -56,7 +61,7 @@ class simulated_cluster {
 
     bool is_up() const noexcept { return life != nullptr; }
     bool runs() const noexcept { return is_up() && !life->is_paused(); }
-    testing::virtual_clock& clock() { return seats.front().actors.clock(); }
+    testing::virtual_clock& clock() { return shard_slots.front().actors.clock(); }
   };
   struct plan {
     std::shared_ptr<const system_declaration> system;
@@ -65,55 +70,65 @@ class simulated_cluster {
     std::size_t nodes = 3;
     shard_id shards = 1;
     std::uint32_t replicas = 0;
-    bool balances_leaders = true;  ///< false: any leader will do, since a node with a wrong clock does not get its shards back
-    std::chrono::milliseconds actors_moment = moment;  ///< a smaller value fits more cluster events into one request
+    /// Whether convergence requires each shard to be led by its preferred node. Clear this if clocks may be wrong, because a node with a
+    /// wrong clock does not get its leaderships back.
+    bool balances_leaders = true;
+    /// How far the actors' clock advances in one tick. With a smaller value, more cluster events happen during one request.
+    std::chrono::milliseconds actors_moment = moment;
     http::webhook_dependencies webhooks = {};
     http::server_settings server = {};
     std::function<void(machine&, cluster::node_dependencies&)> before_start = {};
-    std::vector<std::string> microservices = {};  ///< by node, as in node_row; empty: the system is not split
-    bool journals_linger = false;                 ///< deferrable steps wait as long as on a real node; else they commit at any time
-    bool is_standalone = false;                   ///< its only node has no name and no peers
+    /// The microservice of each node, as in node_row. Empty if the system is not split.
+    std::vector<std::string> microservices = {};
+    /// If true, a step that need not commit at once waits for a later commit, as long as on a real node. If false, it may commit at any
+    /// time.
+    bool journals_linger = false;
+    bool is_standalone = false;  ///< whether the cluster is a single node without a name or peers
   };
   static constexpr auto never = ~std::uint64_t{0};
 
-  /// Its nodes start with the first moment. A violated invariant goes to `found`.
+  /// The nodes start at the first tick. Violations are added to `found`.
   simulated_cluster(plan p, violations& found);
   ~simulated_cluster();
   simulated_cluster(const simulated_cluster&) = delete;
   simulated_cluster& operator=(const simulated_cluster&) = delete;
 
-  /// Small enough that each run has flushes, new segments and snapshot transfers. Background threads are disabled.
+  /// Store options with sizes so small that each run has flushes, new segments and snapshot transfers. Background threads are disabled.
   static storage::node_store_options store_options();
   std::filesystem::path directory_of(const machine& m) const { return scratch_.root / name_of_node(m.index); }
   testing::faulty_disk& disk() { return *scratch_.disk; }
   network& peer_connections() noexcept { return network_; }
   std::deque<machine>& machines() noexcept { return machines_; }
-  /// As in plan::microservices.
+  /// The name of the microservice that the machine runs (see plan::microservices).
   const std::string& microservice_of(const machine& m) const { return plan_.microservices.at(m.index); }
-  std::uint64_t now() const noexcept { return now_; }  ///< in moments
+  std::uint64_t now() const noexcept { return now_; }  ///< the current time in ticks
 
+  /// Advances the cluster by one tick: moves the clocks, delivers messages, starts the machines that are due, and runs all processes.
   void run_briefly();
-  /// Time passes for actors and system facades only.
+  /// Advances only the clocks of the actors and the system facades. Raft and the network do not notice the skipped time.
   void skip(std::chrono::milliseconds d);
   /// Steps one actor, journal or loop. Returns false if all are idle.
   bool take_step(testing::rng& schedule, std::uint64_t commit_one_in);
 
-  /// As by kill -9. It starts again a little later.
+  /// Kills the machine's process, as kill -9 does. The machine restarts after a short random delay.
   void kill(machine& m);
-  /// As by SIGTERM.
+  /// Begins a graceful shutdown of the machine's process, as SIGTERM does.
   static void stop(machine& m);
-  /// One more machine, which cluster.join does not list. It starts with the next moment.
+  /// Adds a machine that is not listed in cluster.join. The machine starts at the next tick.
   machine& add_machine(std::string name);
   /// Stops message loss and thread delays.
   void calm();
 
   /// The machine whose actors serve the shard, or null.
   machine* leader(shard_id shard);
-  testing::virtual_node* actors_of(shard_id shard) { return leader(shard) == nullptr ? nullptr : &leader(shard)->seats[shard].actors; }
+  testing::virtual_node* actors_of(shard_id shard) {
+    return leader(shard) == nullptr ? nullptr : &leader(shard)->shard_slots[shard].actors;
+  }
   bool has_work();
   /// Describes why the cluster is not quiescent. Empty if all nodes are up, replicas and leaders match the placement, and no replica lags.
   std::string why_not_converged();
-  /// Compares all rows, which requires a quiescent cluster. Each moment compares what the replicas have written at each log index.
+  /// Checks that all replicas of each shard have the same rows. The cluster must be quiescent. Independently of this function, every tick
+  /// compares what the replicas have written at each log index.
   void compare_replicas();
 
   struct counts {

@@ -15,7 +15,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// One node for each, a gateway, and sometimes two more for one of them.
+// Returns the microservice of each node: one node for each microservice, sometimes two more nodes for one microservice, and a gateway.
 std::vector<std::string> microservices_of_nodes(const system_declaration& system, testing::rng random) {
   std::vector<std::string> all;
   for (const auto& contexts : system.microservices) all.push_back(system.contexts[contexts.front()].stored_name);
@@ -25,7 +25,7 @@ std::vector<std::string> microservices_of_nodes(const system_declaration& system
   return all;
 }
 
-// A tick of the cluster is one millisecond for the actors, so that a run has room for many elections.
+// One tick of the cluster counts as only one millisecond for the actors, so that many elections fit into a run.
 class site_of_cluster final : public site {
  public:
   site_of_cluster(site_plan plan, std::size_t nodes, shard_id shards, testing::rng& schedule, violations& found)
@@ -52,20 +52,22 @@ class site_of_cluster final : public site {
     for (auto& m : machines_) m.drifts_one_in = random_.one_in(2) ? 0 : 5 + random_.below(50);
   }
 
-  // No more than a majority comes back at first, and has to find a leader. Microservices need all of their nodes.
+  // At first only a bare majority of the nodes restarts, and must elect a leader. With microservices, all nodes restart, since all are
+  // needed.
   void restart() override {
     constexpr std::int64_t limit_ms = 20'000;
     for (auto& m : machines_) cluster_.kill(m);
     const auto first_away = random_.below(machines_.size());
     for (std::size_t i = 0; microservices_.empty() && i < (machines_.size() - 1) / 2; ++i)
       machines_[(first_away + i) % machines_.size()].starts_at = simulated_cluster::never;
-    for (const auto end_ms = now_ms_ + limit_ms; acting().empty() && now_ms_ < end_ms;) take_step(milliseconds(1));
-    found_.expect(!acting().empty(), "all nodes were off, a majority of them is back, and nobody leads");
+    for (const auto end_ms = now_ms_ + limit_ms; running_shards().empty() && now_ms_ < end_ms;) take_step(milliseconds(1));
+    found_.expect(!running_shards().empty(), "all nodes were killed and a majority has restarted, but no leader was elected");
     for (auto& m : machines_) m.starts_at = 0;
   }
   std::int64_t now_ms() override { return now_ms_; }
   void pass_time(milliseconds d) override {
-    constexpr milliseconds lived_max{20};  // replicas skip the rest of a longer pause; actors do not
+    // Raft and the network run for at most this part of a pause; only the actors' clocks advance by the rest.
+    constexpr milliseconds lived_max{20};
     now_ms_ += d.count();
     for (auto left = std::min(d, lived_max).count(); left > 0; --left) cluster_.run_briefly();
     if (d > lived_max) cluster_.skip(d - lived_max);
@@ -80,7 +82,7 @@ class site_of_cluster final : public site {
       if (m.runs()) all.emplace_back(m.http.get())->confirms_reads = plan_.broken != canary::read_without_asking;
     return all;
   }
-  std::vector<testing::virtual_node*> acting() override {
+  std::vector<testing::virtual_node*> running_shards() override {
     std::vector<testing::virtual_node*> leaders;
     for (shard_id shard = 0; shard < shards_; ++shard)
       if (leaders.emplace_back(cluster_.actors_of(shard)) == nullptr) return {};
@@ -89,13 +91,13 @@ class site_of_cluster final : public site {
   system_facade& facade() override {
     if (shards_ == 1) return cluster_.actors_of(0)->node();
     std::vector<shard_facade*> leaders;
-    for (auto* const n : acting()) leaders.push_back(&n->node());
+    for (auto* const n : running_shards()) leaders.push_back(&n->node());
     return of_leaders_.emplace(cluster::shard_router::parts{leaders, plan_.actors.sort_rows_max});
   }
 
   bool fire_fault(const fault& f) override {
     using storage::failed_commit, storage::storage_errc, storage::write_operation;
-    constexpr std::uint64_t soon = 100;  // operations
+    constexpr std::uint64_t soon = 100;  // a disk fault fires within this many file operations
     auto& m = machines_[f.pick % machines_.size()];
     if (!m.is_up()) return false;
     auto& disk = cluster_.disk();
@@ -123,7 +125,8 @@ class site_of_cluster final : public site {
     }
   }
   void kill_microservice(shard_id index) override {
-    cluster_.calm();  // a lost query is repeated by the actors' clock, which is too slow here
+    // Stops message loss, because a lost query is retried by the actors' clock, which advances too slowly here.
+    cluster_.calm();
     for (auto& m : machines_) {
       if (microservices_.at(m.index) != system_->contexts[system_->microservices.at(index).front()].stored_name) continue;
       cluster_.kill(m);
@@ -149,29 +152,29 @@ class site_of_cluster final : public site {
   }
   bool works() override { return cluster_.has_work() || !cluster_.why_not_converged().empty(); }
   std::string why_not_converged() override {
-    if (cluster_.has_work()) return "somebody still works";
+    if (cluster_.has_work()) return "an actor or a journal still has work";
     const auto lacks = cluster_.why_not_converged();
-    return lacks.empty() ? sim::why_not_converged(acting()) : lacks;
+    return lacks.empty() ? sim::why_not_converged(running_shards()) : lacks;
   }
   void check(violations& /*found*/) override { cluster_.compare_replicas(); }
-  std::uint64_t lives() const override { return cluster_.counted().starts; }
+  std::uint64_t process_starts() const override { return cluster_.counted().starts; }
   void add_cross_shard_asks(std::map<std::string, std::uint64_t>& to) override {
     for (const auto& m : machines_)
-      for (const auto& s : m.seats) s.actors.add_cross_shard_asks(to);
+      for (const auto& s : m.shard_slots) s.actors.add_cross_shard_asks(to);
   }
 
  private:
   void before_start(simulated_cluster::machine& m, cluster::node_dependencies& p) {
-    p.shard.transport = plan_.transport_of(m.seats.front().actors, 0);
+    p.shard.transport = plan_.transport_of(m.shard_slots.front().actors, 0);
     p.start_actors = [this, &m, start = p.start_actors](auto state, actors::shard_environment parts, const auto& settings) {
-      if (const auto shard = settings.place.shard; shard > 0) parts.transport = plan_.transport_of(m.seats[shard].actors, shard);
+      if (const auto shard = settings.place.shard; shard > 0) parts.transport = plan_.transport_of(m.shard_slots[shard].actors, shard);
       return start(std::move(state), std::move(parts), settings);
     };
     if (plan_.broken == canary::answer_before_sync) cluster_.disk().ignore_syncs();
     const auto first_shard = p.directory / storage::name_of_shard(0);
     if (!std::filesystem::exists(first_shard / storage::data_file_name)) return;
     // LMDB trusts its pages, and reads past the end of the file if ignored syncs have lost some.
-    if (plan_.broken == canary::answer_before_sync) storage::require_intact_pages(first_shard, "The disk lies");
+    if (plan_.broken == canary::answer_before_sync) storage::require_intact_pages(first_shard, "The simulated disk ignores syncs");
     if (plan_.broken == canary::vote_after_amnesia && random_.one_in(3))
       forget_all_but_id(cluster::replica_dependencies_of(first_shard, p.store));
   }

@@ -1,7 +1,7 @@
 // The disk of a simulated node. Committed data survives restarts; uncommitted data is lost.
 //
-// There are two implementations. One replaces the log and LMDB with an in-memory store that fails on demand; it is cheap, and commits are
-// atomic. The other runs the production store on a disk that loses, tears and reorders unsynced writes.
+// There are two implementations. The disk in memory replaces the log and LMDB with a store that fails on demand; it is fast, and its
+// commits are atomic. The disk of files runs the production store on a faulty_disk, which loses, tears and reorders unsynced writes.
 #pragma once
 
 #include <cstdint>
@@ -24,9 +24,9 @@ class simulated_disk {
 
   /// Opens the store as a starting process would. Throws storage_error.
   virtual std::shared_ptr<storage::store> mount() = 0;
-  /// The process starts to crash. Its remaining writes may not reach the disk.
+  /// Called when the process begins to crash. The process's remaining writes may not reach the disk.
   virtual void begin_crash() {}
-  /// The process has released all its resources.
+  /// Called once the crashed process has closed all its files.
   virtual void end_crash() {}
   /// Whether a process can still use the disk.
   virtual bool is_usable() const { return true; }

@@ -10,23 +10,23 @@ namespace {
 class disk_in_memory final : public simulated_disk {
  public:
   disk_in_memory(std::uint64_t seed, std::optional<canary> broken)
-      : simulated_disk(seed), denies_(broken == canary::deny_what_is_there), platter_(storage::make_memory_store()) {
-    if (broken) platter_ = sick_ = make_canary_disk(std::move(platter_), *broken);
+      : simulated_disk(seed), denies_(broken == canary::deny_what_is_there), base_store_(storage::make_memory_store()) {
+    if (broken) base_store_ = canary_disk_ = make_canary_disk(std::move(base_store_), *broken);
   }
 
   std::shared_ptr<storage::store> mount() override {
-    auto composed = storage::make_filtered_store(storage::make_packed_store(storage::make_faulty_store(platter_, plan_)), filter_bytes,
-                                                 storage::learning::at_opening);
+    auto composed = storage::make_filtered_store(storage::make_packed_store(storage::make_faulty_store(base_store_, plan_)), filter_bytes,
+                                                 storage::filter_loading::at_opening);
     return denies_ ? make_denying_store(std::move(composed)) : std::move(composed);
   }
   void end_crash() override {
-    if (sick_) sick_->crash();
+    if (canary_disk_) canary_disk_->crash();
   }
 
  private:
   const bool denies_;
-  std::shared_ptr<canary_disk> sick_;
-  std::shared_ptr<storage::store> platter_;
+  std::shared_ptr<canary_disk> canary_disk_;
+  std::shared_ptr<storage::store> base_store_;
 };
 
 }  // namespace

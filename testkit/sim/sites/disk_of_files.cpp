@@ -25,10 +25,10 @@ using testing::faulty_disk;
 using testing::rng;
 namespace fs = std::filesystem;
 
-// Small enough that each run has flushes, new segments and recycled segments. Background threads are disabled.
+// Store options with sizes so small that each run has flushes, new segments and recycled segments. Background threads are disabled.
 storage::node_store_options options_of(rng random) {
   storage::node_store_options o;
-  o.filter_bytes = 0;  // the simulation has one of its own
+  o.filter_bytes = 0;  // mount() adds a filter of its own
   o.state.map_bytes_max = 64ULL << 20U;
   o.state.map_reserve_bytes = 1ULL << 20U;
   o.state.reserve_bytes = 0;  // a run must not depend on the machine's free space
@@ -70,11 +70,12 @@ class disk_of_files final : public simulated_disk {
 
   std::shared_ptr<storage::store> mount() override {
     const auto damaged = std::exchange(damaged_, std::nullopt);
-    if (damaged) look_at_damaged_state(*damaged);
+    if (damaged) check_corrupt_data_file(*damaged);
     auto opened = damaged ? open_damaged_log(*damaged) : open();
     if (broken_ == canary::answer_before_sync) disk().ignore_syncs();
     if (broken_ == canary::forget_names) disk().ignore_syncs_of_names();
-    return storage::make_filtered_store(storage::make_faulty_store(std::move(opened), plan_), filter_bytes, storage::learning::at_opening);
+    return storage::make_filtered_store(storage::make_faulty_store(std::move(opened), plan_), filter_bytes,
+                                        storage::filter_loading::at_opening);
   }
 
   void begin_crash() override {
@@ -88,7 +89,7 @@ class disk_of_files final : public simulated_disk {
     if (dies_ == by::power_cut || (dies_ == by::itself && !has_power()))
       disk().restart(random_.below(~std::uint64_t{0}));
     else
-      disk().go_on();
+      disk().resume_after_kill();
     failed_ = false;
     if (room_) disk().fill_up(*room_);
     if (const auto n = std::exchange(cut_again_in_, 0); n > 0) cut_in(n);
@@ -97,7 +98,7 @@ class disk_of_files final : public simulated_disk {
 
   void fill_up(std::uint64_t pick) override { disk().fill_up(room_.emplace(8 * pick)); }
   bool fire_fault(const fault& f) override {
-    constexpr std::uint64_t soon = 60;  // operations: a few commits, or an opening
+    constexpr std::uint64_t soon = 60;  // a fault fires within this many file operations: a few commits, or one opening of the store
     const auto n = 1 + f.pick % soon, more = f.pick / soon;
     switch (f.kind) {
       case fault_kind::cut_power:
@@ -118,7 +119,8 @@ class disk_of_files final : public simulated_disk {
   }
 
  private:
-  // A killed process leaves its writes in the page cache. So does one that exits, which may write more first.
+  // How a process ends. Its writes stay in the page cache unless the power is cut. A process that exits by itself may still write before it
+  // exits, and a killed process cannot.
   enum class by : std::uint8_t { itself, kill, power_cut };
 
   faulty_disk& disk() { return *scratch_.disk; }
@@ -135,15 +137,17 @@ class disk_of_files final : public simulated_disk {
   std::unique_ptr<storage::store> open() try {
     // LMDB trusts its pages, and reads past the end of the file if ignored syncs have lost some.
     if (broken_ == canary::answer_before_sync && fs::exists(data_ / storage::data_file_name))
-      storage::require_intact_pages(data_, "The disk lies");
+      storage::require_intact_pages(data_, "The simulated disk ignores syncs");
     return open_store();
   } catch (const storage_error& e) {
     const bool owed_to_faults = !has_power() || e.code() == storage_errc::io || e.code() == storage_errc::full;
-    if (!owed_to_faults && !std::exchange(refused_, true)) found_.add("nothing is damaged, but the node does not start: ", e.what());
+    if (!owed_to_faults && !std::exchange(rejected_, true))
+      found_.add("the node does not start, although no fault has corrupted its data: ", e.what());
     throw;
   }
 
-  // Either the node reports the corruption and gets an intact log, or the rest of the run must show that it is harmless.
+  // Flips a bit in the log, and opens the store. If the store reports the corruption, the bit is flipped back. Otherwise the rest of the
+  // run must show that the corruption is harmless.
   std::unique_ptr<storage::store> open_damaged_log(std::uint64_t pick) {
     const auto directory = storage::log_directory_of(data_);
     const auto place = some_byte_of_log(directory, pick);
@@ -172,16 +176,18 @@ class disk_of_files final : public simulated_disk {
     return open();
   }
 
-  // Reading corrupt data must fail or return the original values. Nothing is written, since data derived from it could not be repaired.
-  void look_at_damaged_state(std::uint64_t pick) {
+  // Flips a bit in the data file, and checks that reading either fails or returns the original values. Nothing is written while the bit is
+  // flipped, because data derived from a corrupt value could not be repaired.
+  void check_corrupt_data_file(std::uint64_t pick) {
     const auto before = readable();
-    if (!before) return;  // nothing was made yet
+    if (!before) return;  // the store has not been created yet
     const auto file = data_ / storage::data_file_name;
     const place_of_byte place{file, rng(pick).below(fs::file_size(file))};
     flip(place);
     const auto after = readable();
     flip(place);
-    found_.expect(!after || *after == *before, "a bit of byte ", place.at, " of the data file is flipped, and other data is read");
+    found_.expect(!after || *after == *before, "a bit of byte ", place.at,
+                  " of the data file was flipped, and the store returned wrong data instead of reporting corruption");
   }
   // A digest of all data, or nullopt if corruption is reported.
   std::optional<std::uint64_t> readable() try {
@@ -206,10 +212,11 @@ class disk_of_files final : public simulated_disk {
   const fs::path data_ = scratch_.root / "data";
   by dies_ = by::itself;
   bool failed_ = false;                   // a flush failed, so the process must exit
-  bool refused_ = false;                  // a node falsely reported corruption
+  bool rejected_ = false;                 // a node falsely reported corruption
   std::optional<std::uint64_t> damaged_;  // selects the corruption to apply at the next start
   std::optional<std::uint64_t> room_;     // the remaining bytes while the disk is full
-  std::uint64_t cut_again_in_ = 0;        // operations after the next restart; 0: not
+  // The power is cut again this many operations after the next restart. 0 means no second power cut.
+  std::uint64_t cut_again_in_ = 0;
 };
 
 }  // namespace

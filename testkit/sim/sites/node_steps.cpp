@@ -21,21 +21,21 @@ bool run_random_actor(testing::virtual_node& n, testing::rng& schedule) {
 bool has_work(testing::virtual_node& n) { return !n.coordinator().jobs.empty() || n.shared().journal.depth() > 0; }
 
 std::string why_not_converged(testing::virtual_node& n) {
-  if (!n.node().ready()) return "it is not ready";
+  if (!n.node().ready()) return "the node is not ready";
   auto& s = n.shared();
   const auto now = n.disk()->read();
   if (const auto left = now->count(storage::table::outbox); left > 0) return std::to_string(left) + " messages in the outbox";
   if (const auto left = now->count(storage::table::timers); left > 0) return std::to_string(left).append(timers_wait);
-  if (const auto left = s.transactions.holds().size(); left > 0) return std::to_string(left) + " pending steps";
+  if (const auto left = s.transactions.held_locks().size(); left > 0) return std::to_string(left) + " locks";
   if (s.requests.in_flight != 0) return std::to_string(s.requests.in_flight) + " requests in flight";
   for (const auto& c : n.system().contexts) {
     const auto& at = s.contexts[c.index];
     const auto in = [&](auto what) { return c.name + ": " + what; };
     if (!at.running) return in("not running");
-    if (at.outbox != 0) return in("outbox figure " + std::to_string(at.outbox));
-    if (at.timers != 0) return in("timers figure " + std::to_string(at.timers));
-    if (at.mailbox != 0) return in("mailbox figure " + std::to_string(at.mailbox));
-    if (at.lanes_closed != 0) return in("lanes closed " + std::to_string(at.lanes_closed));
+    if (at.outbox != 0) return in("messages in the outbox " + std::to_string(at.outbox));
+    if (at.timers != 0) return in("pending timers " + std::to_string(at.timers));
+    if (at.mailbox != 0) return in("messages in mailboxes " + std::to_string(at.mailbox));
+    if (at.partitions_closed != 0) return in("partitions closed " + std::to_string(at.partitions_closed));
     if (at.bulkhead.in_flight != 0) return in("asks in flight " + std::to_string(at.bulkhead.in_flight));
     if (at.bulkhead.queued != 0) return in("asks queued " + std::to_string(at.bulkhead.queued));
   }
@@ -52,8 +52,8 @@ static std::string why_followers_lag(const std::vector<testing::virtual_node*>& 
         return "the view '" + view.name + "' is behind shard " + std::to_string(shard);
   }
   for (auto* const n : shards)
-    for (auto& s = n->shared(); const auto& book : s.books.look(s.time.wall(), {}).books)
-      if (!book.is_up_to_date) return "amounts of the books are under way";
+    for (auto& s = n->shared(); const auto& invariant : s.invariants.snapshot_sums(s.time.wall(), {}).invariants)
+      if (!invariant.is_up_to_date) return "the shards are still exchanging the amounts of their invariants";
   return {};
 }
 

@@ -17,13 +17,13 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// One time in four, any record. Otherwise one that releases a call, so that the restore loses what came of that call. If a costly event
-// came of some calls, it is mostly one of those.
+// Picks the sequence to restore to. One time in four, this is any record. Otherwise it is a record that sends a call, so that the restore
+// loses the call's consequences. Calls that led to a costly event (workload::costly_event) are preferred.
 std::optional<std::uint64_t> restore_point(const testing::virtual_node& n, const record_type* costly_event, std::uint64_t pick) {
   const auto changes_service = [](const auto& m) { return m.call && m.call->request.method == "POST"; };
   const auto is_costly = [&](const value& e) { return &e.type() == costly_event; };
   std::vector<std::uint64_t> any, calls, costly_calls;
-  std::map<std::uint64_t, std::uint64_t> first_call_of;  // by number, which a call shares with the aggregates that it is about
+  std::map<std::uint64_t, std::uint64_t> first_call_of;  // by id: a call has the same id as the aggregates that it concerns
   for (const auto& r : read_journal(*n.disk(), n.system())) {
     any.push_back(r.sequence);
     if (const auto first = first_call_of.find(r.subject.id); first != first_call_of.end() && std::ranges::any_of(r.events, is_costly))
@@ -35,7 +35,7 @@ std::optional<std::uint64_t> restore_point(const testing::virtual_node& n, const
   return points.empty() ? std::nullopt : std::optional(points[pick / 24 % points.size()]);
 }
 
-// Its shards are in one process, so they die together. Each has a disk of its own.
+// A single node. All its shards are in one process, so they crash together. Each shard has its own disk.
 class one_node final : public site {
  public:
   one_node(const site_plan& plan, std::vector<std::unique_ptr<simulated_disk>> disks, testing::rng& schedule)
@@ -57,10 +57,10 @@ class one_node final : public site {
   void take_step(milliseconds pause) override {
     if (!transport_) {
       pass_time(milliseconds(1));
-      if (now_ms() >= born_again_at_ms_) start();
+      if (now_ms() >= restarts_at_ms_) start();
       return;
     }
-    if (shards_.has_messages_under_way() && schedule_.one_in(4)) shards_.carry();
+    if (shards_.has_messages_in_flight() && schedule_.one_in(4)) shards_.deliver_messages();
     const auto first = shards_.count() > 1 ? schedule_.below(shards_.count()) : 0;
     bool has_worked = false;
     for (std::size_t i = 0; i < shards_.count() && !has_worked; ++i) has_worked = work((first + i) % shards_.count());
@@ -71,7 +71,9 @@ class one_node final : public site {
   }
 
   std::vector<transport*> facades() override { return transport_ ? std::vector{transport_.get()} : std::vector<transport*>(); }
-  std::vector<testing::virtual_node*> acting() override { return transport_ ? shards_.all() : std::vector<testing::virtual_node*>(); }
+  std::vector<testing::virtual_node*> running_shards() override {
+    return transport_ ? shards_.all() : std::vector<testing::virtual_node*>();
+  }
   system_facade& facade() override { return shards_.facade(); }
 
   bool fire_fault(const fault& f) override {
@@ -105,24 +107,24 @@ class one_node final : public site {
   }
 
   std::string does_not_start() const override { return does_not_start_; }
-  bool works() override { return !transport_ || shards_.has_messages_under_way() || std::ranges::any_of(shards_, has_work); }
+  bool works() override { return !transport_ || shards_.has_messages_in_flight() || std::ranges::any_of(shards_, has_work); }
   std::string why_not_converged() override {
-    if (!transport_) return "it does not start: " + does_not_start_;
-    return works() ? "somebody still works" : sim::why_not_converged(shards_.all());
+    if (!transport_) return "the node does not start: " + does_not_start_;
+    return works() ? "an actor or a journal still has work" : sim::why_not_converged(shards_.all());
   }
-  std::uint64_t lives() const override { return lives_; }
+  std::uint64_t process_starts() const override { return process_starts_; }
   void add_cross_shard_asks(std::map<std::string, std::uint64_t>& to) override {
     for (const auto& n : shards_) n.add_cross_shard_asks(to);
   }
 
  private:
-  // A process starts, and may find that its disk is still broken, or breaks.
+  // Starts the process. The start fails if a disk is still faulty, or if a disk fault fires during the start.
   void start() {
     try {
       std::vector<std::shared_ptr<storage::store>> stores;
-      ++lives_;
+      ++process_starts_;
       for (const auto& disk : disks_) stores.push_back(disk->mount());
-      shards_.start(stores, plan_.transport_seed + lives_);
+      shards_.start(stores, plan_.transport_seed + process_starts_);
       shards_.load_shard_map();
     } catch (const storage::storage_error& e) {
       does_not_start_ = e.what();
@@ -130,7 +132,8 @@ class one_node final : public site {
       return;
     }
     does_not_start_.clear();
-    transport_ = std::make_unique<transport>(facade(), shards_.clock(), plan_.transport_seed + lives_, plan_.webhooks, plan_.server);
+    transport_ =
+        std::make_unique<transport>(facade(), shards_.clock(), plan_.transport_seed + process_starts_, plan_.webhooks, plan_.server);
   }
   void die() {
     transport_.reset();
@@ -138,22 +141,22 @@ class one_node final : public site {
     shards_.stop();
     for (auto& n : shards_) n.die();
     for (auto& disk : disks_) disk->end_crash();
-    born_again_at_ms_ = now_ms() + 5;
+    restarts_at_ms_ = now_ms() + 5;
   }
-  // The node is down for a moment, for an hour or for two days.
+  // Restores the node to an earlier record. The node then stays down for a moment, for an hour or for two days.
   bool restore(std::uint64_t pick) {
     auto& n = shards_[0];
     const storage::restore_target target{restore_point(n, plan_.costly_event, pick), std::nullopt};
     if (!target.sequence) return false;
-    auto restored = make_disk_in_memory(plan_.disk_seed + lives_, plan_.broken);
+    auto restored = make_disk_in_memory(plan_.disk_seed + process_starts_, plan_.broken);
     const auto quiet = [](const std::string&, std::uint64_t) {};
-    storage::restore(*n.disk(), *restored->mount(), n.system(), plan_.disk_seed + lives_, target, quiet, n.clock().wall());
+    storage::restore(*n.disk(), *restored->mount(), n.system(), plan_.disk_seed + process_starts_, target, quiet, n.clock().wall());
     die();
     disks_.front() = std::move(restored);
     pass_time(std::chrono::hours(std::array{0, 1, 48}[pick % 3]));
     return true;
   }
-  // False: the shard has nothing to do at this time.
+  // Runs one actor or one commit of the shard. Returns false if the shard has nothing to do at this time.
   bool work(std::size_t shard) {
     auto& n = shards_[shard];
     if (!schedule_.one_in(plan_.commit_one_in) && run_random_actor(n, schedule_)) return true;
@@ -166,8 +169,8 @@ class one_node final : public site {
   std::vector<std::int64_t> disk_ready_at_ms_;
   testing::local_shards shards_;
   std::unique_ptr<transport> transport_;  // null: the process is down
-  std::uint64_t lives_ = 0;
-  std::int64_t born_again_at_ms_ = 0;
+  std::uint64_t process_starts_ = 0;
+  std::int64_t restarts_at_ms_ = 0;
   std::string does_not_start_;  // why the last start failed; empty if it succeeded
 };
 

@@ -113,7 +113,7 @@ TEST_CASE("cli: a flag overrides its environment variable in every command") {
       if (words.front() == "forget") words.emplace_back("--list");
       if (words.front() == "import") words.back() = "/proc/self/exe";  // any file that exists
       if (words.back() == "drop" || words.back() == "replay") words.emplace_back("--all");
-      CHECK_THAT(crema(words).err, Contains("No crema answers at http://127.0.0.1:1 "));
+      CHECK_THAT(crema(words).err, Contains("No crema node responds at http://127.0.0.1:1 "));
       canned_node node("400 Bad Request", "{}");
       words.insert(words.end(), {"--url", node.url(), "--token", "of-the-flag"});
       REQUIRE_THAT(crema(words).err, Contains(node.url() + " answered 400"));
@@ -263,8 +263,8 @@ TEST_CASE("cli: verify, recover and restore pass on their options and return the
   CHECK(crema({"recover", "--data", "/tmp/x"}, &s).code == 1);
   REQUIRE(s.recover);
   CHECK((s.recover->shards.empty() && s.recover->from.empty()));
-  CHECK(crema({"recover", "--from", "/backup", "--shard", "payment", "--shard", "0", "--earlier-history", "--yes"}, &s).code == 0);
-  CHECK(s.recover->earlier_history);
+  CHECK(crema({"recover", "--from", "/backup", "--shard", "payment", "--shard", "0", "--earlier-timeline", "--yes"}, &s).code == 0);
+  CHECK(s.recover->earlier_timeline);
   CHECK(s.recover->from == "/backup");
   CHECK(s.recover->shards == std::vector<std::string>{"payment", "0"});
 
@@ -329,8 +329,8 @@ TEST_CASE("cli: supervisors as a tree, in which the healthy ones of a kind are o
     {"name":"helper","state":"ended","lifetime":"temporary","restarts":0}]})";
   canned_node in_trouble("200 OK", troubled);
   CHECK(crema({"supervisors", "--url", in_trouble.url()}).out ==
-        "root  one_for_one, escalates after more than 10 restarts in 10000 ms; lately 1\n"
-        "├─ payment  running, 7 active, 2 restarts, of its children 2 of 10 in 10 s\n"
+        "root  one_for_one, escalates after more than 10 restarts in 10000 ms; restarts in the current period: 1\n"
+        "├─ payment  running, 7 active, 2 restarts, 2 of 10 allowed restarts of its children in 10 s\n"
         "│  ├─ partition-…  2 running, 7 active\n"
         "│  └─ partition-2  restarting in 40 ms, 0 active, 2 restarts, last failure: killed\n"
         "└─ helper  ended, temporary\n");
@@ -366,15 +366,15 @@ TEST_CASE("cli: actors as a table, with what waits for each context, and each st
         "    at decide()\n"
         "    at run()\n"
         "\n"
-        "The mailbox of the first: crema actors drink/17\n");
+        "To see the first actor's mailbox: crema actors drink/17\n");
   canned_node none("200 OK", R"({"actors": [], "more": 0, "contexts": [], "stuck": []})");
   CHECK(crema({"actors", "drink", "--url", none.url()}).out == "No actor is active.\n");
   CHECK_THAT(none.request(), Catch::Matchers::StartsWith("GET /actuator/actors?context=drink "));
 }
 
-TEST_CASE("cli: an actor that waits is shown with the chain that holds it") {
+TEST_CASE("cli: an actor that waits is shown with the transaction that has locked it") {
   canned_node node("200 OK", R"({"more": 0, "contexts": [], "stuck": [], "actors": [
-    {"aggregate": "sale/7", "state": "waiting", "heldBy": "order/12", "mailbox": 0, "oldestAgeMs": 0, "restarts": 0}]})");
+    {"aggregate": "sale/7", "state": "waiting", "lockedBy": "order/12", "mailbox": 0, "oldestAgeMs": 0, "restarts": 0}]})");
   CHECK_THAT(crema({"actors", "--url", node.url()}).out, Contains("sale/7  waiting for order/12"));
 }
 
@@ -396,15 +396,15 @@ TEST_CASE("cli: one actor is shown with its mailbox, and with the way to its sta
 TEST_CASE("cli: without a node, the operator is told how to start one") {
   const auto r = crema({"context", "list", "--url", "http://127.0.0.1:1"});
   CHECK(r.code == 1);
-  CHECK_THAT(r.err, Contains("No crema answers at http://127.0.0.1:1 (") && Contains("Start one with: crema serve"));
+  CHECK_THAT(r.err, Contains("No crema node responds at http://127.0.0.1:1 (") && Contains("Start one with: crema serve"));
   CHECK(crema({"context", "list", "--url", "ftp://x"}).code == 2);
 }
 
-TEST_CASE("cli: given a change whose answer is lost, then the operator is told that it may have been carried out") {
+TEST_CASE("cli: given a change whose answer is lost, then the operator is told that it may have been executed") {
   canned_node changed("200 OK", "", 10), asked("200 OK", "", 10);
-  CHECK_THAT(crema({"context", "stop", "drink", "--url", changed.url()}).err, Contains("may have been carried out"));
-  CHECK_THAT(crema({"context", "list", "--url", asked.url()}).err, !Contains("carried out"));
-  CHECK_THAT(crema({"context", "stop", "drink", "--url", "http://127.0.0.1:1"}).err, !Contains("carried out"));
+  CHECK_THAT(crema({"context", "stop", "drink", "--url", changed.url()}).err, Contains("may have been executed"));
+  CHECK_THAT(crema({"context", "list", "--url", asked.url()}).err, !Contains("executed"));
+  CHECK_THAT(crema({"context", "stop", "drink", "--url", "http://127.0.0.1:1"}).err, !Contains("executed"));
 }
 
 TEST_CASE("cli: contexts as a table, or as JSON") {
@@ -521,12 +521,12 @@ TEST_CASE("cli: events are printed one per line, without terminal control charac
   const auto r = crema({"events", "--url", cut.url()});
   CHECK(r.code == 1);
   CHECK_THAT(r.err, Contains("closed before the response was complete") && Contains("Continue with --from 8"));
-  canned_node known("200 OK\r\ncrema-history: 00000000000feed1", body.substr(0, body.find('\n') + 1), 1000);
+  canned_node known("200 OK\r\ncrema-timeline: 00000000000feed1", body.substr(0, body.find('\n') + 1), 1000);
   CHECK_THAT(crema({"events", "--url", known.url()}).err, Contains("Continue with --from 00000000000feed1-8"));
-  canned_node asked("410 Gone", R"({"detail": "It is of another history."})");
+  canned_node asked("410 Gone", R"({"detail": "It is of another timeline."})");
   const auto gone = crema({"events", "--from", "00000000000feed1-8", "--url", asked.url()});
   CHECK(gone.code == 1);
-  CHECK_THAT(gone.err, Contains("answered 410: It is of another history."));
+  CHECK_THAT(gone.err, Contains("answered 410: It is of another timeline."));
   CHECK_THAT(asked.request(), Contains("GET /events?from=00000000000feed1-8 HTTP/1.1"));
 }
 
@@ -538,7 +538,8 @@ TEST_CASE("cli: events go on without a missing shard and say so, but JSON keeps 
   const auto r = crema({"events", "--url", node.url()});
   CHECK(r.code == 1);
   CHECK(r.out == "8  2021-01-19 13:02:00  drink  Made\n");
-  CHECK_THAT(r.err, Contains("Shard 1 is unavailable.") && Contains("This is incomplete. Continue with --from 9,1:4"));
+  CHECK_THAT(r.err, Contains("Shard 1 is unavailable.") &&
+                        Contains("The result is incomplete, because some shards are unavailable. Continue with --from 9,1:4"));
   CHECK_THAT(node.request(), Contains("Prefer: partial"));
   for (const std::string from : {"9", "9,1:4"}) {
     canned_node asked("200 OK", "");
@@ -571,71 +572,71 @@ TEST_CASE("cli: pending messages are grouped by reason, with advice for the firs
   CHECK(crema({"outbox", "--url", none.url()}).out == "No messages are waiting. Failed messages: crema deadletters list\n");
 }
 
-TEST_CASE("cli: pending steps are grouped by reason, with their chains and waiters") {
-  const std::string body = R"({"more": 0, "holds": [
-    {"aggregate": "payment/11", "root": "order/11", "rootShard": 2, "state": "waiting for another shard", "waiting": 3,
+TEST_CASE("cli: locks are grouped by reason, with their transactions and waiters") {
+  const std::string body = R"({"more": 0, "locks": [
+    {"aggregate": "payment/11", "coordinator": "order/11", "coordinatorShard": 2, "state": "waiting for another shard", "waiting": 3,
      "oldestWaiter": "order/14", "since": "2021-01-19T13:01:59.000Z"},
-    {"aggregate": "sale/7", "root": "order/12", "state": "chain in progress", "waiting": 0, "since": "2021-01-19T13:02:00.000Z"}]})";
+    {"aggregate": "sale/7", "coordinator": "order/12", "state": "transaction in progress", "waiting": 0, "since": "2021-01-19T13:02:00.000Z"}]})";
   canned_node node("200 OK", body);
-  const auto r = crema({"holds", "--url", node.url()});
-  CHECK_THAT(node.request(), Contains("GET /actuator/holds HTTP/1.1"));
+  const auto r = crema({"locks", "--url", node.url()});
+  CHECK_THAT(node.request(), Contains("GET /actuator/locks HTTP/1.1"));
   CHECK(r.out ==
-        "waits for the verdict of its chain's root in shard 2\n"
-        "  2021-01-19 13:01:59  payment/11 held by order/11; 3 messages wait, the oldest chain is that of order/14\n"
-        "held by a chain that is still in progress\n"
-        "  2021-01-19 13:02:00  sale/7 held by order/12\n"
+        "waits for the commit decision of its transaction's coordinator in shard 2\n"
+        "  2021-01-19 13:01:59  payment/11 locked by order/11; 3 messages wait, the oldest from the transaction of order/14\n"
+        "locked by a transaction that is still in progress\n"
+        "  2021-01-19 13:02:00  sale/7 locked by order/12\n"
         "\n"
         "Check again in a minute: entries that remain are stuck. Trace the first entry: crema trace payment/11\n");
   canned_node json("200 OK", body);
-  CHECK(nlohmann::json::parse(crema({"holds", "--json", "--url", json.url()}).out)["holds"].size() == 2);
+  CHECK(nlohmann::json::parse(crema({"locks", "--json", "--url", json.url()}).out)["locks"].size() == 2);
   canned_node other("200 OK", "[]");
-  CHECK(crema({"holds", "--url", other.url()}).out == "No step is pending. Waiting messages: crema outbox\n");
+  CHECK(crema({"locks", "--url", other.url()}).out == "No aggregate is locked. Waiting messages: crema outbox\n");
 }
 
-TEST_CASE("cli: books are listed with both sides and their differences, and a broken book fails the command") {
-  const std::string body = R"({"status": "broken", "behind": 3, "books": [
-    {"name": "payments", "says": "Each order has its payment.", "status": "balanced", "left": {"name": "orders", "sum": 12},
-     "right": {"name": "payments", "sum": 12}, "open": 0, "broken": 0, "differences": []},
-    {"name": "drinks", "says": "Each order has its drink.", "status": "broken", "left": {"name": "orders", "sum": 12},
-     "right": {"name": "drinks", "sum": 10}, "open": 3, "broken": 1, "groups": 2, "differences": [
-       {"of": "order/7", "left": 1, "right": 0, "since": "2021-01-19T13:01:59.000Z", "status": "broken"}]}]})";
+TEST_CASE("cli: invariants are listed with both sides and their differences, and a violated invariant fails the command") {
+  const std::string body = R"({"status": "violated", "behind": 3, "invariants": [
+    {"name": "payments", "says": "Each order has its payment.", "status": "satisfied", "left": {"name": "orders", "sum": 12},
+     "right": {"name": "payments", "sum": 12}, "open": 0, "violated": 0, "differences": []},
+    {"name": "drinks", "says": "Each order has its drink.", "status": "violated", "left": {"name": "orders", "sum": 12},
+     "right": {"name": "drinks", "sum": 10}, "open": 3, "violated": 1, "groups": 2, "differences": [
+       {"of": "order/7", "left": 1, "right": 0, "since": "2021-01-19T13:01:59.000Z", "status": "violated"}]}]})";
   canned_node node("200 OK", body);
-  const auto r = crema({"books", "--url", node.url()});
-  CHECK_THAT(node.request(), Contains("GET /actuator/books HTTP/1.1"));
+  const auto r = crema({"invariants", "--url", node.url()});
+  CHECK_THAT(node.request(), Contains("GET /actuator/invariants HTTP/1.1"));
   CHECK(r.code == 1);
   CHECK(r.out ==
-        "book      status    left       right\n"
-        "payments  balanced  orders 12  payments 12\n"
-        "drinks    broken    orders 12  drinks 10\n"
+        "invariant  status     left       right\n"
+        "payments   satisfied  orders 12  payments 12\n"
+        "drinks     violated   orders 12  drinks 10\n"
         "\n"
         "Each order has its drink.\n"
-        "  2021-01-19 13:01:59  broken  order/7: orders 1 above drinks\n"
+        "  2021-01-19 13:01:59  violated  order/7: orders 1 above drinks\n"
         "  … and 2 more\n"
-        "  … and more in 2 groups of 1,024 numbers\n"
+        "  … and more in 2 groups of 1,024 ids\n"
         "\n"
         "Not counted yet: 3 events\n"
         "\n"
         "Trace the first entry: crema trace order/7. Waiting messages: crema outbox\n");
   canned_node json("200 OK", body);
-  CHECK(crema({"books", "--json", "--url", json.url()}).code == 1);
-  canned_node none("200 OK", R"({"status": "balanced", "books": []})");
-  const auto nothing = crema({"books", "--url", none.url()});
+  CHECK(crema({"invariants", "--json", "--url", json.url()}).code == 1);
+  canned_node none("200 OK", R"({"status": "satisfied", "invariants": []})");
+  const auto nothing = crema({"invariants", "--url", none.url()});
   CHECK(nothing.code == 0);
-  CHECK(nothing.out == "This system has no books.\n");
-  canned_node odd("200 OK", R"([{"books": 7}])");
-  CHECK(crema({"books", "--url", odd.url()}).code == 0);
+  CHECK(nothing.out == "This system has no invariants.\n");
+  canned_node odd("200 OK", R"([{"invariants": 7}])");
+  CHECK(crema({"invariants", "--url", odd.url()}).code == 0);
 }
 
-TEST_CASE("cli: a pending entry of a book shows its difference, and may wait for a person") {
-  canned_node node("200 OK", R"({"status": "pending", "books": [{"left": {"name": "takings"}, "right": {"name": "provider"},
+TEST_CASE("cli: a pending entry of an invariant shows its difference, and may wait for a person") {
+  canned_node node("200 OK", R"({"status": "pending", "invariants": [{"left": {"name": "takings"}, "right": {"name": "provider"},
     "differences": [{"of": "checkout/7", "left": 200, "right": 1200, "status": "pending"}]}]})");
-  CHECK_THAT(crema({"books", "--url", node.url()}).out,
+  CHECK_THAT(crema({"invariants", "--url", node.url()}).out,
              Contains("checkout/7: provider 1000 above takings\n") && Contains("a person must resolve"));
 }
 
 TEST_CASE("cli: a 401 names the credential that the command needs") {
   canned_node actuator("401 Unauthorized", "{}");
-  CHECK_THAT(crema({"books", "--url", actuator.url()}).err, Contains("http.managementToken"));
+  CHECK_THAT(crema({"invariants", "--url", actuator.url()}).err, Contains("http.managementToken"));
 
   canned_node resource("401 Unauthorized", "{}");
   module_command command{};
@@ -686,7 +687,7 @@ TEST_CASE("cli: the dead letter list has the first line of a crash report, and a
   canned_node node("200 OK", body);
   const std::string table = "id  error\n3   The process died.\n4   it threw\n\n";
   CHECK(crema({"deadletters", "list", "--url", node.url()}).out ==
-        table + "Some errors are shortened. To see a whole one: crema deadletters list 3\n");
+        table + "Some errors are shortened. To see a whole error: crema deadletters list 3\n");
   canned_node again("200 OK", body);
   CHECK(crema({"deadletters", "list", "3", "4", "--url", again.url()}).out ==
         table + "Dead letter 3: The process died.\n  at decide()\n  at run()\n");

@@ -66,18 +66,18 @@ TEST_CASE("cli: the result of a step is shown at any depth") {
   CHECK_THAT(drawn_tree({{"steps", json::array({step})}}, {60, false}), Contains("(40) invoice/12  pay") && Contains("NewestResult"));
 }
 
-TEST_CASE("cli: a refused request is drawn with its marks, and with a warning if some may be missing") {
-  const auto refused =
-      json::parse(R"({"steps":[{"aggregate":"a/1","cause":"request","state":"refused","message":"buy","marksComplete":false,
-    "marks":[{"kind":"queue","count":1,"durationMs":40},{"kind":"refusal","count":1,"note":"Too many requests wait for 'b'."}],"steps":[]}]})");
-  CHECK_THAT(drawn_tree(refused, {60, false}),
-             Catch::EndsWith("\na/1  buy [refused]\n"
+TEST_CASE("cli: a rejected request is drawn with its marks, and with a warning if some may be missing") {
+  const auto rejected =
+      json::parse(R"({"steps":[{"aggregate":"a/1","cause":"request","state":"rejected","message":"buy","marksComplete":false,
+    "marks":[{"kind":"queue","count":1,"durationMs":40},{"kind":"rejection","count":1,"note":"Too many requests wait for 'b'."}],"steps":[]}]})");
+  CHECK_THAT(drawn_tree(rejected, {60, false}),
+             Catch::EndsWith("\na/1  buy [rejected]\n"
                              "   ! waited in a queue for 40 ms\n"
-                             "   ! refused: Too many requests wait for 'b'.\n"
-                             "Failures may be missing: a node does not answer, or no longer has its spans.\n"));
+                             "   ! rejected: Too many requests wait for 'b'.\n"
+                             "Failures may be missing from this trace, because a node does not answer or no longer has the spans.\n"));
 }
 
-TEST_CASE("cli: in a causal tree's Mermaid diagram, partners reply before their caller records its event") {
+TEST_CASE("cli: in a causal tree's Mermaid diagram, participants reply before their caller records its event") {
   CHECK(
       mermaid_diagram(order) ==
       "sequenceDiagram\n  participant client\n  participant p0 as order/1\n  participant p1 as payment/1\n"
@@ -104,7 +104,7 @@ result trace(const std::string& aggregate, const std::string& url) {
   return {code, out.str(), err.str()};
 }
 
-TEST_CASE("cli: an aggregate is named by its context and number, with its system before them where there are several") {
+TEST_CASE("cli: an aggregate is named by its context and id, with its system before them where there are several") {
   for (const auto* wrong : {"order", "order/x", "/7", "order/"}) {
     const auto r = trace(wrong, "http://127.0.0.1:1");  // no request is sent
     CHECK(r.code == 2);

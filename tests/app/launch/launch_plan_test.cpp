@@ -12,15 +12,16 @@ using words = std::vector<std::string>;
 constexpr std::uint32_t services = 0;
 
 // As the command line gives them: without the checks of combinations.
-launch_plan plan_of(std::uint32_t nodes, std::vector<config::flag> flags = {}, words typed = {"crema", "launch"}) {
+launch_plan plan_of(std::uint32_t nodes, std::vector<config::flag> flags = {}, words invocation = {"crema", "launch"}) {
   const auto declared = config::runtime_settings();
   config::registry r;
   for (const auto& d : declared.all()) r.add(d.name, d, d.meaning, d.default_value);
   r.add("module.listen", config::text("HOST:PORT"), "A module's listener.", std::string());
   for (auto& flag : flags)
     if (flag.origin.empty()) flag.origin = "--set";
-  return make_plan(cafeteria::cafeteria(),
-                   {.system = "cafeteria", .settings = config::load(r, {{}, {}, flags}), .nodes = nodes, .typed = std::move(typed)});
+  return make_plan(
+      cafeteria::cafeteria(),
+      {.system = "cafeteria", .settings = config::load(r, {{}, {}, flags}), .nodes = nodes, .invocation = std::move(invocation)});
 }
 
 words each(const launch_plan& plan, const std::string& setting) {
@@ -65,7 +66,7 @@ TEST_CASE("launch plan: each listener has consecutive ports from its configured 
   CHECK(plan.nodes[1].url == "http://127.0.0.1:9091");
   CHECK(each(plan, "cluster.join") == words{"[::1]:9100,[::1]:9101", "[::1]:9100,[::1]:9101"});
   CHECK(each(plan_of(1), "cluster.join") == words{"127.0.0.1:7000"});
-  CHECK_THROWS_WITH(plan_of(3, {{"module.listen", "127.0.0.1:8082"}}), Contains("another listener has 127.0.0.1:8082"));
+  CHECK_THROWS_WITH(plan_of(3, {{"module.listen", "127.0.0.1:8082"}}), Contains("another listener already uses 127.0.0.1:8082"));
   for (const auto* const address : {"127.0.0.1:0", "127.0.0.1:65534"})
     CHECK_THROWS_WITH(plan_of(3, {{"http.listen", address}}), Contains("http.listen is") && Contains("choose another port"));
 }
@@ -77,8 +78,8 @@ TEST_CASE("launch plan: development certificates are used only if the user has n
 }
 
 TEST_CASE("launch plan: the start command repeats the command line, unless that may have a secret") {
-  const auto command = [](std::vector<config::flag> flags, words typed) {
-    return each(plan_of(1, std::move(flags), std::move(typed)), "cluster.startCommand").front();
+  const auto command = [](std::vector<config::flag> flags, words invocation) {
+    return each(plan_of(1, std::move(flags), std::move(invocation)), "cluster.startCommand").front();
   };
   CHECK(command({}, {"build/x", "launch", "--only", "n1", "--data", "Ann's $data"}) ==
         "build/x launch --data 'Ann'\\''s $data' --only {node}");
@@ -106,7 +107,7 @@ TEST_CASE(
   CHECK(node.settings == expected);
 }
 
-TEST_CASE("launch plan: a later launch has the added nodes at the same addresses, and refuses a file that it cannot use") {
+TEST_CASE("launch plan: a later launch has the added nodes at the same addresses, and rejects a file that it cannot use") {
   auto plan = plan_of(services), later = plan;
   plan.nodes.push_back(plan_added_node(plan, {"payment", 2, 9}, any_ports));
   plan.nodes.push_back(plan_added_node(plan, {"gateway", 2}, any_ports));
@@ -114,7 +115,7 @@ TEST_CASE("launch plan: a later launch has the added nodes at the same addresses
   plan_added_nodes(later, encode_added_nodes(plan), "f");
   CHECK(each(later, "cluster.listen") == each(plan, "cluster.listen"));
   CHECK_THROWS_WITH(plan_added_nodes(later, "tea 2 7\n", "f"), Contains("f has the line 'tea 2 7', but there is no microservice 'tea'"));
-  CHECK_THROWS_WITH(plan_added_nodes(later, "payment two\n", "f"), Contains("are expected"));
+  CHECK_THROWS_WITH(plan_added_nodes(later, "payment two\n", "f"), Contains("each line must have"));
   CHECK_THROWS_WITH(plan_added_nodes(later, "payment 2 9\n", "f"), Contains("there is a node 'payment-2' already"));
 }
 

@@ -14,22 +14,22 @@ void tolerates(liveness_policy& policy, probe result, int times) {
 }
 
 TEST_CASE("liveness policy: given five failures in a row, then a process that answers is stopped, and a silent process is killed") {
-  const auto result = GENERATE(probe::not_live, probe::silent);
+  const auto result = GENERATE(probe::not_live, probe::timed_out);
   liveness_policy policy(stop_time_max);
   tolerates(policy, result, 4);
   tolerates(policy, probe::live, 1);
   CHECK_FALSE(policy.is_failing());
   tolerates(policy, result, 4);
-  CHECK(policy.after(result) == (result == probe::silent ? action::kill : action::terminate));
+  CHECK(policy.after(result) == (result == probe::timed_out ? action::kill : action::terminate));
 }
 
 TEST_CASE("liveness policy: a start may take any time, and a process that has closed its listener gets the time of a graceful stop") {
   liveness_policy policy(stop_time_max);
-  tolerates(policy, probe::refused, 10'000);
+  tolerates(policy, probe::not_listening, 10'000);
   policy.note_listening();
-  tolerates(policy, probe::refused, 11);  // the first and the last are 30 s apart
+  tolerates(policy, probe::not_listening, 11);  // the first and the last are 30 s apart
   CHECK(policy.is_stopping());
-  CHECK(policy.after(probe::refused) == action::kill);
+  CHECK(policy.after(probe::not_listening) == action::kill);
 }
 
 }  // namespace crema::launch::liveness_policy_test

@@ -155,9 +155,9 @@ TEST_CASE("services: a server whose certificate is not trusted gets nothing") {
   const authority ca("Crema's test CA");
   const scratch_file ca_file(ca.certificate_pem());
   receiver server({ok}, server_tls(ca.issue("IP:127.0.0.1")));
-  const auto refused = setup(server.url("")).send();
-  CHECK_THAT(refused.failure_reason, StartsWith("certificate verify failed"));
-  CHECK((!refused.may_have_been_sent && server.requests().empty()));
+  const auto rejected = setup(server.url("")).send();
+  CHECK_THAT(rejected.failure_reason, StartsWith("certificate verify failed"));
+  CHECK((!rejected.may_have_been_sent && server.requests().empty()));
   setup trusting(server.url(""));
   trusting.endpoint.ca_file = ca_file.path();
   CHECK(trusting.send().response);

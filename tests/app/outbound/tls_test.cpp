@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds patience{10000};
 const std::deque<std::string> no_content{"HTTP/1.1 204 No Content\r\n\r\n"};
 
-outbound::answer post_to(const std::string& url, const std::string& ca_file, milliseconds timeout = patience) {
+outbound::response post_to(const std::string& url, const std::string& ca_file, milliseconds timeout = patience) {
   outbound::request r;
   r.url = url;
   r.body = "{}";

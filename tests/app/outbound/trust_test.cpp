@@ -136,19 +136,19 @@ void write(const scratch_file& file, const std::string& text) { std::ofstream(fi
 struct poster {
   explicit poster(const std::string& ca_pem) : file(ca_pem) {}
 
-  std::future<outbound::answer> begin(const std::string& url) {
+  std::future<outbound::response> begin(const std::string& url) {
     outbound::request r;
     r.url = url;
     r.body = "{}";
     r.headers = headers;
     r.time_limit = r.connect_limit = patience;
-    r.trusted = trust->present();
-    auto done = std::make_shared<std::promise<outbound::answer>>();
-    client.send(std::move(r), [done](const outbound::answer& a) { done->set_value(a); });
+    r.trusted = trust->current();
+    auto done = std::make_shared<std::promise<outbound::response>>();
+    client.send(std::move(r), [done](const outbound::response& a) { done->set_value(a); });
     return done->get_future();
   }
-  outbound::answer post(const std::string& url) { return end(begin(url)); }
-  static outbound::answer end(std::future<outbound::answer> f) {
+  outbound::response post(const std::string& url) { return end(begin(url)); }
+  static outbound::response end(std::future<outbound::response> f) {
     REQUIRE(f.wait_for(2 * patience) == std::future_status::ready);
     return f.get();
   }
@@ -196,8 +196,8 @@ TEST_CASE("client: given a server that takes a request and is gone, then the ans
   const auto lost = p.post(url + "/last");
   CHECK((lost.status == 0 && lost.connected && lost.sent));
   CHECK_THAT(lost.failure_reason, Catch::Matchers::StartsWith("the request got no response"));
-  const auto refused = p.post(url + "/");
-  CHECK_FALSE((refused.connected || refused.sent));
+  const auto rejected = p.post(url + "/");
+  CHECK_FALSE((rejected.connected || rejected.sent));
 }
 
 TEST_CASE("trust: a connection is used again until the trust is read again, and never by a transfer that trusts another") {
@@ -216,9 +216,9 @@ TEST_CASE("trust: a connection is used again until the trust is read again, and 
   outbound::request r;
   r.url = server.url("/");
   r.method = "GET";
-  r.trusted = p.client.trust_of("trace.otlp.caFile", somebody.path())->present();
-  std::promise<outbound::answer> done;
-  p.client.send(r, [&](const outbound::answer& a) { done.set_value(a); });
+  r.trusted = p.client.trust_of("trace.otlp.caFile", somebody.path())->current();
+  std::promise<outbound::response> done;
+  p.client.send(r, [&](const outbound::response& a) { done.set_value(a); });
   CHECK(poster::end(done.get_future()).failure_reason == unknown_issuer);
   CHECK(server.requests() == 4);
 }
@@ -273,7 +273,7 @@ TEST_CASE("trust: the system's CAs are reloaded too, and are kept if their file 
   const auto failure_reason = [&](const keeping_server& at) {
     outbound::request r;
     r.url = at.url("/");
-    r.trusted = trust->present();
+    r.trusted = trust->current();
     return outbound::send_and_wait(r).failure_reason;
   };
   CHECK(failure_reason(one).empty());
@@ -316,7 +316,7 @@ TEST_CASE("trust: after a reload, notifications and spans use the new files, and
   const auto kept = client->reload_trusts();
   REQUIRE(kept.size() == 1);
   CHECK(kept.front().starts_with("trace.otlp.caFile names " + of_spans.path()));
-  CHECK(deliver().is == call_verdict::kind::succeeded);
+  CHECK(deliver().is == call_result::kind::succeeded);
   CHECK(collector.requests() == 0);
   write(of_webhook, "");
   write(of_spans, after.certificate_pem());

@@ -64,7 +64,7 @@ TEST_CASE("transport: a node is rejected if its certificate is from another CA, 
     const certificate_files f1(ours, shown);
     connected_node n1("n1", f1.settings());
     n1.dial("n2", n2.on.address());
-    CHECK(n2.refuses(why));
+    CHECK(n2.rejects(why));
     CHECK(eventually([&] { return !n1.to("n2").last_error.empty(); }));
     CHECK_FALSE(n1.on.send("n2", 0, "let me in"));
   }
@@ -75,7 +75,7 @@ TEST_CASE("transport: given the certificate of another node, then neither side t
   const certificate_files f1(ours, ours.issue("DNS:n1")), f2(ours, ours.issue("DNS:n2"));
   connected_node n2("n2", f2.settings()), false_n3("n3", f1.settings());
   false_n3.dial("n2", n2.on.address());
-  CHECK(n2.refuses("the certificate is not that of node n3"));
+  CHECK(n2.rejects("the certificate is not that of node n3"));
   n2.dial("n3", false_n3.on.address());
   CHECK(n2.fails("n3", "its certificate is not that of node n3"));
 }
@@ -102,11 +102,11 @@ TEST_CASE("transport: a peer without a certificate or without TLS is rejected") 
       {net::ip::address_v4::loopback(), static_cast<std::uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)))});
   boost::system::error_code ignored;
   stream.handshake(net::ssl::stream_base::client, ignored);
-  CHECK(n2.refuses("peer did not return a certificate"));
+  CHECK(n2.rejects("peer did not return a certificate"));
 
   connected_node plain("n1");
   plain.dial("n2", address);
-  CHECK(n2.refuses("wrong version number"));
+  CHECK(n2.rejects("wrong version number"));
   CHECK_FALSE(plain.to("n2").up);
 }
 

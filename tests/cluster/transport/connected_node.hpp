@@ -105,8 +105,8 @@ class connected_node {
   bool fails(const std::string& node, const std::string& why) const {
     return eventually([&] { return to(node).last_error.find(why) != std::string::npos; });
   }
-  bool refuses(const std::string& why) const {
-    return eventually([&] { return on.refused().last.find(why) != std::string::npos; });
+  bool rejects(const std::string& why) const {
+    return eventually([&] { return on.rejected().last.find(why) != std::string::npos; });
   }
   /// Returns the result of send_file().
   std::string send_file(const std::string& node, const std::filesystem::path& file, const std::string& name) {

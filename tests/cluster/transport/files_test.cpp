@@ -141,14 +141,14 @@ TEST_CASE("transport: given a name outside the directory, a full disk or a missi
   two_nodes nodes;
   for (const char* name : {"../state", "", ".hidden", "a/b"}) CHECK_FALSE(nodes.send("text", name).empty());
   CHECK(nodes.n1.send_file("n2", nodes.directory.path / "nothing", "state").find("Cannot open") == 0);
-  CHECK(nodes.n1.send_file("n9", nodes.directory.path / "file", "state") == "there is no node n9");
+  CHECK(nodes.n1.send_file("n9", nodes.directory.path / "file", "state") == "this node has no address for node n9");
 
   raw_connection sender(nodes.n2.on.address());
   REQUIRE(sender.greet("n2", connection_purpose::file));
   REQUIRE(sender.send({frame_kind::file_offer, 0, offer_of(std::uint64_t{1} << 60U, "state")}));
   const auto answer = sender.next();
   REQUIRE(answer);
-  CHECK(answer->kind == frame_kind::refused);
+  CHECK(answer->kind == frame_kind::rejected);
   CHECK(answer->payload.find("There is no space") == 0);
 }
 
@@ -162,7 +162,7 @@ TEST_CASE("transport: given chunks that do not match the offer, then the file is
   REQUIRE(sender.send({frame_kind::file_end, 1, offer_of(12345, "")}));
   const auto answer = sender.next();
   REQUIRE(answer);
-  CHECK(answer->kind == frame_kind::refused);
+  CHECK(answer->kind == frame_kind::rejected);
   CHECK(fs::is_empty(n2.owner.directory));
 }
 

@@ -136,24 +136,24 @@ TEST_CASE("transport: a peer that does not use the protocol is rejected immediat
                                                        {corrupt, "does not match its checksum"},
                                                        {too_early, "a frame of kind 7 is unexpected"}};
   for (const auto& [bytes, why] : cases) {
-    raw_connection stranger(n2.on.address());
-    REQUIRE(stranger.write(bytes));
-    CHECK_FALSE(stranger.next());
-    CHECK(n2.refuses(why));
+    raw_connection unknown_peer(n2.on.address());
+    REQUIRE(unknown_peer.write(bytes));
+    CHECK_FALSE(unknown_peer.next());
+    CHECK(n2.rejects(why));
   }
-  CHECK(n2.on.refused().count == 3);
+  CHECK(n2.on.rejected().count == 3);
 }
 
 TEST_CASE("transport: given a partial frame before or after the handshake, then the connection times out, even if bytes trickle in") {
   connected_node n2("n2", in_plain_text(200ms));
   std::string greeting;
   put_frame(greeting, {frame_kind::hello, 0, std::string(1000, 'x')});
-  raw_connection stranger(n2.on.address());
+  raw_connection unknown_peer(n2.on.address());
   const auto began = std::chrono::steady_clock::now();
-  for (std::size_t i = 0; i < 1000 && stranger.write(greeting.substr(i, 1)); ++i)
+  for (std::size_t i = 0; i < 1000 && unknown_peer.write(greeting.substr(i, 1)); ++i)
     ::poll(nullptr, 0, 20);  // simulates a slow peer; not a wait for a result
   CHECK(std::chrono::steady_clock::now() - began < 10s);
-  CHECK(n2.refuses("no answer for 200 ms"));
+  CHECK(n2.rejects("no answer for 200 ms"));
 
   raw_connection member(n2.on.address());
   REQUIRE(member.greet("n2", connection_purpose::messages, 200));
@@ -163,23 +163,23 @@ TEST_CASE("transport: given a partial frame before or after the handshake, then 
 
 TEST_CASE("transport: given more silent unknown clients than the limit, then a node can still connect") {
   connected_node n1("n1"), n2("n2", in_plain_text(60s));
-  std::vector<std::unique_ptr<raw_connection>> strangers;
-  for (int i = 0; i < 100; ++i) strangers.push_back(std::make_unique<raw_connection>(n2.on.address()));
+  std::vector<std::unique_ptr<raw_connection>> unknown_peers;
+  for (int i = 0; i < 100; ++i) unknown_peers.push_back(std::make_unique<raw_connection>(n2.on.address()));
   n1.dial("n2", n2.on.address());
   CHECK(n1.up("n2"));
-  CHECK(n2.refuses("it has not completed the handshake"));
+  CHECK(n2.rejects("it has not completed the handshake"));
 }
 
 TEST_CASE("transport: a peer of another cluster or system, or that expects another node, is rejected and both sides report it") {
   connected_node n2("n2");
   connected_node foreign("n1", in_plain_text(), "theirs"), hotel("n1", in_plain_text(), "ours", "hotel"), lost("n1");
   foreign.dial("n2", n2.on.address());
-  CHECK(foreign.fails("n2", "it refused: this is cluster ours, not theirs"));
-  CHECK(n2.refuses("127.0.0.1: this is cluster ours, not theirs"));
+  CHECK(foreign.fails("n2", "it rejected: this is cluster ours, not theirs"));
+  CHECK(n2.rejects("127.0.0.1: this is cluster ours, not theirs"));
   hotel.dial("n2", n2.on.address());
-  CHECK(hotel.fails("n2", "it refused: this is system cafeteria, not hotel"));
+  CHECK(hotel.fails("n2", "it rejected: this is system cafeteria, not hotel"));
   lost.dial("n3", n2.on.address());
-  CHECK(lost.fails("n3", "it refused: this is node n2, not n3"));
+  CHECK(lost.fails("n3", "it rejected: this is node n2, not n3"));
   CHECK_FALSE((foreign.to("n2").up || hotel.to("n2").up || lost.to("n3").up));
 }
 
@@ -261,7 +261,7 @@ TEST_CASE("transport: given injected loss or delay, then some messages never arr
   for (int i = 0; i <= 20; ++i) CHECK(came[static_cast<std::size_t>(i)].text == std::to_string(i));
 }
 
-TEST_CASE("transport: given a second process of a running node's name, then it is refused until the first has ended") {
+TEST_CASE("transport: given a second process of a running node's name, then it is rejected until the first has ended") {
   connected_node n2("n2"), second("n1");
   std::optional<connected_node> first("n1");
   n2.dial("n1", first->on.address());
@@ -272,13 +272,13 @@ TEST_CASE("transport: given a second process of a running node's name, then it i
   CHECK(second.up("n2"));
 }
 
-TEST_CASE("transport: a process is a duplicate once it was refused for twice the peer timeout") {
+TEST_CASE("transport: a process is a duplicate once it was rejected for twice the peer timeout") {
   name_guard guard(2s);
   const name_guard::time start;
-  for (const auto after : {0ms, 3999ms}) CHECK(guard.objection_to("n1", 8, 7, start + after) != name_guard::name_is_taken);
+  for (const auto after : {0ms, 3999ms}) CHECK(guard.rejection_reason("n1", 8, 7, start + after) != name_guard::name_is_taken);
   CHECK(guard.duplicates(start + 4s).empty());
-  CHECK(guard.objection_to("n1", 8, 7, start + 4s) == name_guard::name_is_taken);
-  CHECK(guard.objection_to("n1", 9, 7, start + 4s) != name_guard::name_is_taken);
+  CHECK(guard.rejection_reason("n1", 8, 7, start + 4s) == name_guard::name_is_taken);
+  CHECK(guard.rejection_reason("n1", 9, 7, start + 4s) != name_guard::name_is_taken);
   CHECK(guard.duplicates(start + 5min).size() == 1);
   CHECK(guard.duplicates(start + 5min + 4s).empty());
 }

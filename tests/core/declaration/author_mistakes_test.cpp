@@ -1,4 +1,4 @@
-// What an author leaves out of a list, or passes by value, is refused before the first request.
+// What an author leaves out of a list, or passes by value, is rejected before the first request.
 #include <crema/system_builder.hpp>
 
 #include <catch2/catch.hpp>
@@ -38,7 +38,7 @@ struct with_forgotten_base : balance {
 };
 struct with_such_a_part : state<"account", with_forgotten_base> {};
 
-TEST_CASE("mistakes: a member that fields() leaves out is refused at any depth") {
+TEST_CASE("mistakes: a member that fields() leaves out is rejected at any depth") {
   CHECK_THROWS_WITH(type_of<with_such_a_part>(), Contains("with_forgotten_base' lists no member of its base class"));
   const auto names_limits = Contains("fields() of 'crema::author_mistakes::limits' lists 2 of its 3 members; add a field<…>");
   CHECK_THROWS_WITH(type_of<with_part>(), names_limits);
@@ -53,7 +53,7 @@ struct emptied : event<"Emptied"> {};
 void evolve(purse p, const filled& e) { p.balance += e.balance; }
 void evolve(const purse&, const emptied&) {}
 
-TEST_CASE("mistakes: an evolve that cannot change the state is refused") {
+TEST_CASE("mistakes: an evolve that cannot change the state is rejected") {
   system_builder s("purses");
   s.context<purse>("purse", "purse", "purses").records<filled, emptied>();
   CHECK_THROWS_WITH(std::move(s).build(),
@@ -83,7 +83,7 @@ system_declaration declare(bool lists_event, bool lists_ask) {
 }
 }  // namespace bank
 
-TEST_CASE("mistakes: an event or an ask that no context of the program lists is refused") {
+TEST_CASE("mistakes: an event or an ask that no context of the program lists is rejected") {
   using systems = std::vector<system_declaration>;
   CHECK_THROWS_WITH(
       check_used_types(systems{bank::declare(false, true)}),

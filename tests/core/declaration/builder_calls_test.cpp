@@ -41,7 +41,7 @@ auto always(T constant) {
   return [constant](const auto&...) { return constant; };
 }
 const auto no_request = always(http_request{});
-const auto no_verdict = always(call_verdict{});
+const auto no_result = always(call_result{});
 std::string name(int n) { return "n" + std::to_string(n); }
 
 // A valid system. Its builders are kept while more parts are declared.
@@ -52,12 +52,12 @@ struct draft {
   context_builder<wallet> wallets =
       s.context<wallet>("wallet", "wallet", "wallets").handles<open_wallet, credit, debit, expire>().keyed_by<open_wallet>(always("own"));
   service_builder carrier = s.external("carrier");
-  call_builder<ship> shipping = carrier.call<ship>(no_request, no_verdict);
+  call_builder<ship> shipping = carrier.call<ship>(no_request, no_result);
   view_builder<page> pages = s.view<page>("order", "page", "pages").per_aggregate();
   context_builder<diary> diaries = s.context<diary>("diary", "diary", "diaries").handles<remind>();
   schedule_builder nightly = s.schedule<remind>("nightly", "", always(remind{}));
   receiver_builder<placed, placed> told = s.whenever<placed>().tell<amend>();
-  book_builder<detail::unit_amount> book = s.book("book", "").left("left", adds<placed>).right("right", adds<placed>);
+  invariant_builder<detail::unit_amount> invariant = s.invariant("invariant", "").left("left", adds<placed>).right("right", adds<placed>);
 };
 
 struct built {
@@ -102,7 +102,7 @@ const std::vector<method> methods{
     {"", CALL(n == 1 ? d.orders.on_action<place>(name(n)) : d.orders.on_action<amend>(name(n))), EFFECT(b.sends(name(n), n))},
     {"", CALL(d.s.context(name(n))), EFFECT(has(b.s.contexts, name(n)))},
     {"", CALL(d.s.after_restore<remind>(name(n), always(remind{}))), EFFECT(has(b.s.schedules, name(n)))},
-    {"", CALL(n == 1 ? (void)d.carrier.call<track>(no_request, no_verdict) : (void)d.carrier.call<recall>(no_request, no_verdict)),
+    {"", CALL(n == 1 ? (void)d.carrier.call<track>(no_request, no_result) : (void)d.carrier.call<recall>(no_request, no_result)),
      EFFECT(b.carrier.call_of(n == 1 ? type_of<track>() : type_of<recall>()) != nullptr)},
     {"", CALL(d.s.whenever<placed>().tell_each<place>(always(std::vector{place{n}})).at(&place::amount)),
      EFFECT(std::ranges::any_of(b.s.policies, [&](const auto& p) {
@@ -117,7 +117,7 @@ const std::vector<method> methods{
     {"on_replace twice", CALL(n == 1 ? d.orders.on_replace<place>() : d.orders.on_replace<amend>()), EFFECT(b.sends("replace", n))},
     {"on_remove twice", CALL(n == 1 ? d.orders.on_remove<place>() : d.orders.on_remove<amend>()), EFFECT(b.sends("remove", n))},
     {"on_status(\"A\") twice", CALL(n == 1 ? d.orders.on_status<place>("A") : d.orders.on_status<amend>("A")), EFFECT(b.sends("A", n))},
-    {"placed_by or lives_with twice", CALL(n == 1 ? d.orders.lives_with<place>(always(1)) : d.orders.placed_by<amend>(always(2))),
+    {"placed_by or colocated_with twice", CALL(n == 1 ? d.orders.colocated_with<place>(always(1)) : d.orders.placed_by<amend>(always(2))),
      EFFECT(b.orders.placement_hash(value::of(b.state)) == (n == 1 ? 1 : placement_hash(2)))},
     {"pending_while twice", CALL(d.orders.pending_while(always(n == 1))), EFFECT(b.orders.is_pending(&b.state) == (n == 1))},
     {"'order' has used_when twice", CALL(d.orders.used_when(always(n == 1))), EFFECT(b.orders.is_used({}) == (n == 1))},
@@ -128,19 +128,19 @@ const std::vector<method> methods{
     {"version twice", CALL(d.pages.version(std::uint32_t(n))), EFFECT(int(b.s.views[0].version) == n)},
     {"selects_from twice", CALL(d.pages.selects_from(n == 1 ? "order" : "wallet")), EFFECT(b.s.views[0].source == n - 1)},
     {"projects 'Placed' twice", CALL(d.pages.on<placed>(always(n))), EFFECT(b.s.views[0].projections.size() == 1)},
-    {"'Placed' has at twice", CALL(d.told.at(always(n))), EFFECT(b.s.policies[0].commands_for(&b.event, {})[0].to == std::uint64_t(n))},
+    {"'Placed' has .at() twice", CALL(d.told.at(always(n))), EFFECT(b.s.policies[0].commands_for(&b.event, {})[0].to == std::uint64_t(n))},
     {"'nightly' has at twice", CALL(d.nightly.at(std::uint64_t(n))), EFFECT(int(b.s.schedules[0].to) == n)},
     {"skips_missed twice", CALL(n == 1 ? d.nightly.skips_missed() : d.nightly.catches_up(5)),
      EFFECT(b.s.schedules[0].catches_up == (n == 1 ? 0U : 5U))},
     {"repeatable_for twice", CALL(d.shipping.repeatable_for(milliseconds(n))), EFFECT(b.shipping.repeatable_for.count() == n)},
     {"takes_up_to twice", CALL(d.shipping.takes_up_to(milliseconds(n))), EFFECT(b.shipping.takes_up_to.count() == n)},
-    {"looked_up_by twice", CALL(d.shipping.looked_up_by(always(http_request{"GET", name(n)}), no_verdict)),
+    {"looked_up_by twice", CALL(d.shipping.looked_up_by(always(http_request{"GET", name(n)}), no_result)),
      EFFECT(b.shipping.make_lookup(&b.parcel, {}).target == name(n))},
     {"if_unknown twice", CALL(d.shipping.if_unknown<expire>(always(expire{n}))),
      EFFECT(b.shipping.make_unknown(&b.parcel).as<expire>()->amount == n)},
     {"two secrets", CALL(n == 1 ? d.carrier.secret("key", "") : d.carrier.webhook_secret("key", "")),
      EFFECT(b.carrier.secrets[0].is_for_calls == (n == 1))},
-    {"two webhooks", CALL(d.carrier.webhook("/webhooks/a", always(webhook_verdict{}))), EFFECT(b.carrier.webhooks.size() == 1)},
+    {"two webhooks", CALL(d.carrier.webhook("/webhooks/a", always(webhook_result{}))), EFFECT(b.carrier.webhooks.size() == 1)},
     {"authorized_by twice", CALL(d.carrier.authorized_by(always(std::vector<http_header>(std::size_t(n))))),
      EFFECT(std::ssize(b.carrier.authorize({})) == n)},
     {"rate_limit twice", CALL(d.carrier.rate_limit(std::uint32_t(n))), EFFECT(int(b.carrier.rate_per_second) == n)},
@@ -155,7 +155,7 @@ const std::vector<method> methods{
     {"'open_wallet' in keyed_by twice", CALL(d.wallets.keyed_by<open_wallet>(always("other")))},
     {"'place' in keyed_by, but does not handle it", CALL(d.wallets.keyed_by<place>(always("other")))},
     {"'wallet' lets 'place' overlap, but does not handle it", CALL(d.wallets.overlaps<place>())},
-    {"no key for 'expire', told whenever", CALL(d.s.whenever<placed>().tell<expire>())},
+    {"no key for 'expire', which a policy sends on", CALL(d.s.whenever<placed>().tell<expire>())},
     {"no key for 'expire', which 'order' asks for", CALL(d.orders.asks<expire>())},
     {"no key for 'expire', which on_create sends", CALL(d.wallets.on_create<expire>())},
     {"no key for 'expire', which the schedule", CALL(d.s.after_restore<expire>("expiry", always(expire{})))},
@@ -163,25 +163,25 @@ const std::vector<method> methods{
     {"remove .at() from 'open_wallet'", CALL(d.s.whenever<placed>().tell<open_wallet>().at(always(n)))},
     {"restrict 'create' by 'amount' too",
      CALL(d.wallets.on_create<open_wallet>().permits("user", {"create"}).permits_own("user", &wallet::amount, {"read"}))},
-    {"restricts nothing", CALL(d.s.whenever<placed>().when(always(true)))},
+    {"has no effect", CALL(d.s.whenever<placed>().when(always(true)))},
     {"no context called 'nowhere'", CALL(d.s.whenever<placed>().notify("nowhere", always(notification{})))},
     {"needs a finder 'lost'", CALL(d.s.whenever<placed>().tell_all<amend>("lost"))},
     {"'broken' of 'orders' names a member",
      CALL(d.orders.finder_among("broken", &order::unlisted, {"A"}), d.s.whenever<placed>().tell_all<amend>("broken", n))},
     {"an index of 'orders' names a member", CALL(d.orders.index(&order::unlisted))},
     {"'grouped' of 'orders' names a member", CALL(d.orders.sum_all("grouped", &order::unlisted))},
-    {"declare such a finder before it", CALL(d.orders.sum("early", "late"))},
-    {"among no values", CALL(d.orders.finder_among("none", &order::amount, {}))},
-    {"compares nothing", CALL(d.orders.finder("all"))},
+    {"declare a finder with that name", CALL(d.orders.sum("early", "late"))},
+    {"has an empty list of values", CALL(d.orders.finder_among("none", &order::amount, {}))},
+    {"has no field to search by", CALL(d.orders.finder("all"))},
     {"the name of a permission", CALL(d.orders.on_status<amend>("read"))},
     {"without a status", CALL(d.orders.on_status<amend>(""))},
-    {"numbers begin with 1", CALL(d.s.after_restore<amend>("zero", always(amend{})).at(0))},
+    {"ids begin with 1", CALL(d.s.after_restore<amend>("zero", always(amend{})).at(0))},
     {"has no due times", CALL(d.s.after_restore<amend>("timeless", always(amend{})).skips_missed())},
     {"two placements", CALL(d.pages.append_only())},
     {"sets_time_zone twice", CALL(d.diaries.sets_time_zone(&diary::amount).sets_time_zone(&diary::amount))},
-    {"left twice", CALL(d.book.left("again"))},
-    {"right twice", CALL(d.book.right("again"))},
-    {"sums does not apply", CALL(d.book.sums(&amount::amount))},
+    {"left twice", CALL(d.invariant.left("again"))},
+    {"right twice", CALL(d.invariant.right("again"))},
+    {"sums does not apply", CALL(d.invariant.sums(&amount::amount))},
 };
 // clang-format on
 
@@ -251,7 +251,7 @@ TEST_CASE("builder calls: given any chain of when and unless, then each reaction
         const bool passes = (e.amount ^ wanted) % (2 << bit) == 0;
         CAPTURE(wanted, e.amount, bit);
         CHECK(system.policies.at(bit + 1).commands_for(&e, {}).empty() != passes);
-        CHECK(static_cast<bool>(system.sweeps.at(bit).make(&e, {})) == passes);
+        CHECK(static_cast<bool>(system.fan_outs.at(bit).make(&e, {})) == passes);
         CHECK(system.notifications.at(bit).make(&e, {}).has_value() == passes);
       }
   }
@@ -276,12 +276,12 @@ TEST_CASE("builder calls: a condition after a reaction, and at() without its tel
   CHECK(options_after(d.told.notify("order", always(notification{}))).empty());
 }
 
-TEST_CASE("builder calls: a book whose sums is in another expression than its sides is refused") {
+TEST_CASE("builder calls: an invariant whose sums is in another expression than its sides is rejected") {
   draft d;
-  auto book = d.s.book("amounts", "");
-  book.sums(&amount::amount);
-  book.left("left", adds<placed>).right("right", adds<placed>);
-  CHECK_THROWS_WITH(std::move(d.s).build(), Contains("has a mistake:\n  the book 'amounts' has a side to which sums does not apply"));
+  auto invariant = d.s.invariant("amounts", "");
+  invariant.sums(&amount::amount);
+  invariant.left("left", adds<placed>).right("right", adds<placed>);
+  CHECK_THROWS_WITH(std::move(d.s).build(), Contains("has a mistake:\n  the invariant 'amounts' has a side to which sums does not apply"));
 }
 
 enum class tint : std::uint8_t { red, blue };

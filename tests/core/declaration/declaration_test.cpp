@@ -26,9 +26,9 @@ struct sum {
   static field_list fields() { return {field<&sum::sum>("sum")}; }
 };
 
-struct numbered {
+struct with_own_id {
   std::uint64_t number = 0;
-  static field_list fields() { return {field<&numbered::number>("id")}; }
+  static field_list fields() { return {field<&with_own_id::number>("id")}; }
 };
 
 struct poured : event<"poured", size> {};
@@ -41,7 +41,7 @@ struct bill : state<"bill", sum> {};
 struct charge : command<"charge", sum> {};
 struct charged : event<"charged", sum> {};
 struct spilled : event<"spilled"> {};  // no context records it
-struct ticket : state<"ticket", numbered> {};
+struct ticket : state<"ticket", with_own_id> {};
 struct false_bill : state<"bill"> {};  // takes the name of another type
 
 enum class heat : std::uint8_t { cold, hot };
@@ -123,7 +123,7 @@ TEST_CASE("declaration: a policy may send no command, and may name its receiver"
   add_cup(b);
   add_bill(b);
   b.whenever<poured>()
-      .tell<charge>([](const poured& e, const event_meta& m) { return e.size > 0 ? std::optional(charge{m.number()}) : std::nullopt; })
+      .tell<charge>([](const poured& e, const event_meta& m) { return e.size > 0 ? std::optional(charge{m.id}) : std::nullopt; })
       .at([](const poured& e) { return e.size + 100; });
   const auto system = std::move(b).build();
   const auto& p = system.policies.at(0);
@@ -133,11 +133,11 @@ TEST_CASE("declaration: a policy may send no command, and may name its receiver"
   CHECK(p.commands_for(&some, {}).at(0).to == 101);
 }
 
-TEST_CASE("declaration: a policy makes its command of the event and of its sender's number, and may be for some events only") {
+TEST_CASE("declaration: a policy makes its command of the event and of its sender's id, and may be for some events only") {
   system_builder b("teahouse");
   add_cup(b);
   add_bill(b);
-  b.whenever<poured>().when(&poured::size).tell<charge>(number_as<sum>).at(&poured::size);
+  b.whenever<poured>().when(&poured::size).tell<charge>(id_as<sum>).at(&poured::size);
   b.whenever<poured>().unless(&poured::size).notify("bill", [](const poured&) { return notification{"the host", "An empty cup"}; });
   const auto system = std::move(b).build();
   const poured none{0}, some{3};
@@ -215,7 +215,7 @@ TEST_CASE("declaration: a view's collection name must be unique too") {
   CHECK_THROWS_WITH(std::move(b).build(), Contains("two collections are called 'cups'"));
 }
 
-TEST_CASE("declaration: a member with the same name as its row's number") {
+TEST_CASE("declaration: a member with the same name as its row's id") {
   system_builder b("teahouse");
   add_cup(b);
   b.view<ticket>("cup", "ticket", "tickets");
@@ -257,7 +257,7 @@ TEST_CASE("declaration: a policy that sends a command without a handler") {
   system_builder b("teahouse");
   add_cup(b);
   b.whenever<poured>().tell<charge>([](const poured& e) { return charge{e.size}; });
-  CHECK_THROWS_WITH(std::move(b).build(), Contains("no context handles 'charge', told whenever 'poured'"));
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("no context handles 'charge', which a policy sends on 'poured'"));
 }
 
 TEST_CASE("declaration: a finder on a member that is not a field") {
@@ -266,27 +266,27 @@ TEST_CASE("declaration: a finder on a member that is not a field") {
   CHECK_THROWS_WITH(std::move(b).build(), Contains("finder 'findByUnlisted' of 'cups' names a member that is not in the field list"));
 }
 
-TEST_CASE("declaration: a book has the additions and subtractions of both sides, keyed by the numbers of its left side") {
+TEST_CASE("declaration: an invariant has the additions and subtractions of both sides, keyed by the ids of its left side") {
   system_builder b("teahouse");
   add_cup(b);
   b.context<bill>("bill", "bill", "bills").handles<charge>().records<charged>();
-  b.book("bills", "Each cup is charged.")
+  b.invariant("bills", "Each cup is charged.")
       .sums(&size::size)
       .left("cups", adds<poured>)
-      .right("bills", numbered_by(&sum::sum), subtracts<charged>(&sum::sum));
+      .right("bills", matched_by(&sum::sum), subtracts<charged>(&sum::sum));
   const auto system = std::move(b).build();
-  const auto& book = system.books.at(0);
-  CHECK(book.context == 0);
-  REQUIRE(book.entries.size() == 2);
+  const auto& invariant = system.invariants.at(0);
+  CHECK(invariant.context == 0);
+  REQUIRE(invariant.entries.size() == 2);
   const poured cup{3};
   const charged bill{7};
-  CHECK(book.entries[0].amount(&cup) == 3);
-  CHECK_FALSE(book.entries[0].number);
-  CHECK(book.entries[1].amount(&bill) == -7);
-  CHECK(book.entries[1].number(&bill) == 7);
+  CHECK(invariant.entries[0].amount(&cup) == 3);
+  CHECK_FALSE(invariant.entries[0].id);
+  CHECK(invariant.entries[1].amount(&bill) == -7);
+  CHECK(invariant.entries[1].id(&bill) == 7);
 }
 
-TEST_CASE("declaration: a book that cannot balance is rejected") {
+TEST_CASE("declaration: an invariant that cannot hold is rejected") {
   const auto built_with = [](auto write) {
     system_builder b("teahouse");
     add_cup(b);
@@ -294,22 +294,23 @@ TEST_CASE("declaration: a book that cannot balance is rejected") {
     write(b);
     (void)std::move(b).build();
   };
-  CHECK_THROWS_WITH(built_with([](auto& b) { b.book("spills", "").left("cups", adds<poured>).right("spills", adds<spilled>); }),
-                    Contains("no context records 'spilled', which the book 'spills' counts"));
+  CHECK_THROWS_WITH(built_with([](auto& b) { b.invariant("spills", "").left("cups", adds<poured>).right("spills", adds<spilled>); }),
+                    Contains("no context records 'spilled', which the invariant 'spills' counts"));
   CHECK_THROWS_WITH(built_with([](auto& b) {
-                      b.book("cups", "").left("cups", adds<poured>).right("bills", adds<charged>);
-                      b.book("cups", "").left("cups", adds<poured>).right("bills", adds<charged>);
+                      b.invariant("cups", "").left("cups", adds<poured>).right("bills", adds<charged>);
+                      b.invariant("cups", "").left("cups", adds<poured>).right("bills", adds<charged>);
                     }),
-                    Contains("two books are called 'cups'"));
+                    Contains("two invariants are called 'cups'"));
   CHECK_THROWS_WITH(
-      built_with([](auto& b) { b.book("cups", "").left("cups", adds<poured>, subtracts<poured>).right("bills", adds<charged>); }),
-      Contains("the book 'cups' counts 'poured' twice on one side"));
-  CHECK_THROWS_WITH(built_with([](auto& b) { b.book("cups", "").left("cups", adds<poured>); }),
-                    Contains("the book 'cups' needs events on its left and on its right side"));
-  CHECK_THROWS_WITH(built_with([](auto& b) { b.book("cups", "").right("cups", adds<poured>); }),
-                    Contains("the book 'cups' needs events on its left and on its right side"));
-  CHECK_THROWS_WITH(built_with([](auto& b) { b.book("cups", "").left("all", adds<poured, charged>).right("bills", adds<charged>); }),
-                    Contains("the left side of the book 'cups' mixes the numbers of several contexts"));
+      built_with([](auto& b) { b.invariant("cups", "").left("cups", adds<poured>, subtracts<poured>).right("bills", adds<charged>); }),
+      Contains("the invariant 'cups' counts 'poured' twice on one side"));
+  CHECK_THROWS_WITH(built_with([](auto& b) { b.invariant("cups", "").left("cups", adds<poured>); }),
+                    Contains("the invariant 'cups' needs events on its left and on its right side"));
+  CHECK_THROWS_WITH(built_with([](auto& b) { b.invariant("cups", "").right("cups", adds<poured>); }),
+                    Contains("the invariant 'cups' needs events on its left and on its right side"));
+  CHECK_THROWS_WITH(built_with([](auto& b) { b.invariant("cups", "").left("all", adds<poured, charged>).right("bills", adds<charged>); }),
+                    Contains("the left side of the invariant 'cups' has events of several contexts, whose ids cannot be matched; use the "
+                             "events of one context"));
 }
 
 struct quoted {

@@ -8,9 +8,9 @@ namespace crema::microservices_test {
 
 namespace {
 
-system_declaration split(const std::vector<std::string>& groups, shard_id spare = 0, const std::vector<std::string>& added = {}) {
+system_declaration split(const std::vector<std::string>& groups, shard_id reserved = 0, const std::vector<std::string>& added = {}) {
   auto system = cafeteria::cafeteria();
-  split_into_microservices(system, {groups, spare, added});
+  split_into_microservices(system, {groups, reserved, added});
   return system;
 }
 
@@ -37,18 +37,18 @@ TEST_CASE("microservices: each has its own shards after the coordination shard")
   CHECK(describe_single_shard(system, {5, 6}) == "the microservice 'sale'");
 }
 
-TEST_CASE("microservices: an added one takes the first spare shards, whatever its name") {
+TEST_CASE("microservices: an added one takes the first reserved shards, whatever its name") {
   const auto system = split({}, 2, {"drink"});
   CHECK(split_text(system) == "customercenter,order,payment,sale,drink");
   REQUIRE(total_shards(system, 3) == 19);
   CHECK(describe_single_shard(system, {4, 19}) == "shard 4 of the microservice 'order'");
   CHECK(describe_single_shard(system, {13, 19}) == "shard 13 of the microservice 'drink'");
-  CHECK(describe_shard(system, {16, 19}) == "a spare microservice");
+  CHECK(describe_shard(system, {16, 19}) == "a reserved shard range");
   CHECK((!is_shared_shard(system, {15, 19}) && is_shared_shard(system, {16, 19})));
   CHECK_THROWS_WITH(split({"drink+sale"}, 1, {"drink"}), Catch::Contains("'drink' is named twice"));
 
   const auto again = split_with(microservice_groups(system), untaken_microservices(system));
-  CHECK((again.spare == 2 && again.added == std::vector<std::string>{"drink"}));
+  CHECK((again.reserved == 2 && again.added == std::vector<std::string>{"drink"}));
   CHECK(declared_microservices(system, {"drink", "tea", "sale"}) == std::vector<std::string>{"drink"});
 }
 

@@ -35,20 +35,20 @@ system_declaration shop(bool is_placed) {
 
 }  // namespace
 
-TEST_CASE("next_number: one shard allocates 1, 2, 3, and each of several shards allocates its own numbers above 0") {
-  CHECK(next_number(0, {0, 1}) == 1);
-  CHECK(next_number(1, {0, 1}) == 2);
+TEST_CASE("next_id_in_shard: one shard allocates 1, 2, 3, and each of several shards allocates its own ids above 0") {
+  CHECK(next_id_in_shard(0, {0, 1}) == 1);
+  CHECK(next_id_in_shard(1, {0, 1}) == 2);
   std::set<std::uint64_t> all;
   for (shard_id shard = 0; shard < 3; ++shard) {
     std::uint64_t last = 0;
     for (int i = 0; i < 4; ++i) {
-      last = next_number(last, {shard, 3});
+      last = next_id_in_shard(last, {shard, 3});
       CHECK(shard_of(last, 3) == shard);
       all.insert(last);
     }
   }
   CHECK(all == std::set<std::uint64_t>{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12});
-  CHECK(next_number(7, {0, 3}) == 9);  // after numbers that were allocated with a single shard
+  CHECK(next_id_in_shard(7, {0, 3}) == 9);  // after ids that were allocated with a single shard
 }
 
 TEST_CASE("placement_hash: the hash of a value is frozen") {
@@ -66,14 +66,14 @@ TEST_CASE("placement: a keyed aggregate is placed by its context's rule, or else
   CHECK_FALSE(shop(true).contexts[0].shard_for(0, value::of(open_till{1}), 5));
 }
 
-TEST_CASE("placement: one that does not follow from the key is refused") {
+TEST_CASE("placement: one that does not follow from the key is rejected") {
   const auto declare = [](auto key, auto home) {
     system_builder s("shop");
     s.context<day>("day", "day", "days")
         .handles<count_day>()
         .records<counted>()
         .keyed_by<count_day>(key)
-        .template lives_with<count_day>(home);
+        .template colocated_with<count_day>(home);
     return std::move(s).build();
   };
   const auto by_tens = [](const count_day& c) { return std::to_string(c.amount / 10); };

@@ -138,7 +138,7 @@ TEST_CASE("codec: a reader that only looks may skip new fields and types, but no
   CHECK_THROWS_WITH(require_declared(skipped), "unknown type 'item'");
 }
 
-TEST_CASE("codec: an older reader refuses a field that it does not know, a newer one has its defaults") {
+TEST_CASE("codec: an older reader rejects a field that it does not know, a newer one has its defaults") {
   CHECK_THROWS_WITH(read<old_item>(fields_of(full())), "'item' has a field that this version does not declare");
   CHECK(read<old_item>(fields_of(item{.number = -5})).number == -5);
   old_item old;
@@ -194,26 +194,26 @@ TEST_CASE("codec: fields cut off at any byte are an error, or a record without i
 TEST_CASE("codec: damaged bytes are an error or another record, never a crash") {
   std::mt19937 random(20210225);
   const auto bytes = fields_of(full());
-  std::size_t refused = 0;
+  std::size_t rejected = 0;
   for (int round = 0; round < 20000; ++round) {
     auto damaged = bytes;
     for (auto hits = 1 + random() % 3; hits > 0; --hits) damaged[random() % damaged.size()] = static_cast<char>(random());
     const exact copy(damaged);
-    if (!decodes([&] { read<item>(copy.view()); })) ++refused;
+    if (!decodes([&] { read<item>(copy.view()); })) ++rejected;
   }
-  CHECK(refused > 0);
+  CHECK(rejected > 0);
 }
 
 TEST_CASE("codec: a field of another type, an unknown literal and an endless number are errors") {
-  const auto refused = [](const std::string& bytes) { return !decodes([&] { read<item>(bytes); }); };
-  CHECK_FALSE(refused(head("number", 0) + "\x02"));
-  CHECK(refused(head("number", 2) + '\0'));                              // as bytes
-  CHECK(refused(head("number", 3)));                                     // as null
-  CHECK(refused(head("paint", 1) + "\x01\x01"));                         // no colour
-  CHECK(refused(head("paint", 0) + "\x02"));                             // by its position
-  CHECK(refused(head("number", 0) + std::string(10, '\xff') + "\x01"));  // 11 bytes of varint
-  CHECK(refused(head("title", 2) + "\xff\xff\xff\xff\x0f"));             // a text of 4 GiB
-  CHECK(refused(head("title", 3)));                                      // as null
+  const auto rejected = [](const std::string& bytes) { return !decodes([&] { read<item>(bytes); }); };
+  CHECK_FALSE(rejected(head("number", 0) + "\x02"));
+  CHECK(rejected(head("number", 2) + '\0'));                              // as bytes
+  CHECK(rejected(head("number", 3)));                                     // as null
+  CHECK(rejected(head("paint", 1) + "\x01\x01"));                         // no colour
+  CHECK(rejected(head("paint", 0) + "\x02"));                             // by its position
+  CHECK(rejected(head("number", 0) + std::string(10, '\xff') + "\x01"));  // 11 bytes of varint
+  CHECK(rejected(head("title", 2) + "\xff\xff\xff\xff\x0f"));             // a text of 4 GiB
+  CHECK(rejected(head("title", 3)));                                      // as null
 }
 
 TEST_CASE("codec: the parts of an envelope survive a round trip, and reading past the end is an error") {

@@ -299,7 +299,7 @@ TEST_CASE("json: an unknown field is named with the nearest known one") {
 }
 
 TEST_CASE("json: a required field must be present and not null") {
-  CHECK(bad(json::object()).detail == "Field 'phoneNumber' is required; send a text.");
+  CHECK(bad(json::object()).detail == "Field 'phoneNumber' is required; send a string.");
   CHECK(bad(json{{"phoneNumber", nullptr}}).kind == rejection_kind::invalid);
   CHECK(good(with("qty", nullptr)).qty == 1);
   CHECK_FALSE(good(with("note", nullptr)).note.has_value());

@@ -8,7 +8,7 @@ namespace crema::json_text_test {
 
 namespace {
 
-rejection refused(std::string_view text) {
+rejection rejected(std::string_view text) {
   auto read = parse_json(text, 8);
   if (read) FAIL("accepted: " << text);
   return read.why();
@@ -41,11 +41,11 @@ TEST_CASE("json text: a number that a double would round keeps its characters") 
   CHECK(parse_json("-0", 8)->root.text == "0");
 }
 
-TEST_CASE("json text: a member that is named twice is refused by its name, at any depth") {
-  CHECK(refused(R"({"qty":1,"qty":2})").detail == "The body names 'qty' twice; send it once.");
-  CHECK(refused(R"({"qty":1,"qty":1})").kind == rejection_kind::malformed);
-  CHECK(refused(R"({"qty":1,"\u0071ty":1})").field == "qty");
-  CHECK(refused(R"({"a":[{"b":{"c":1,"d":2,"c":3}}]})").field == "c");
+TEST_CASE("json text: a member that is named twice is rejected by its name, at any depth") {
+  CHECK(rejected(R"({"qty":1,"qty":2})").detail == "The body names 'qty' twice; send it once.");
+  CHECK(rejected(R"({"qty":1,"qty":1})").kind == rejection_kind::malformed);
+  CHECK(rejected(R"({"qty":1,"\u0071ty":1})").field == "qty");
+  CHECK(rejected(R"({"a":[{"b":{"c":1,"d":2,"c":3}}]})").field == "c");
   CHECK(parse_json(R"({"a":{"a":1},"b":{"a":2}})", 8).ok());
 }
 
@@ -53,17 +53,17 @@ TEST_CASE("json text: invalid JSON, excessive nesting and out-of-range numbers a
   for (const auto* wrong : {"", "{", "{}}", "{'a':1}", R"({"a":01})", R"({"a":1.})", R"({"a":+1})", R"({"a":.5})", R"({"a":NaN})",
                             "{\"a\":\"\xff\"}", R"({"a":1,})", R"({"a" 1})", "// no\n{}"}) {
     INFO(wrong);
-    CHECK(refused(wrong).detail.find("is not JSON in UTF-8: error at byte") != std::string::npos);
+    CHECK(rejected(wrong).detail.find("is not JSON in UTF-8: error at byte") != std::string::npos);
   }
   CHECK(parse_json(std::string(8, '[') + std::string(8, ']'), 8).ok());
-  CHECK(refused(std::string(9, '[') + std::string(9, ']')).detail == "The body is nested more than 8 deep.");
-  CHECK(refused(std::string(100'000, '[')).detail == "The body is nested more than 8 deep.");
-  CHECK(refused(R"({"a":1e999})").detail == "The body holds a number that is out of range.");
+  CHECK(rejected(std::string(9, '[') + std::string(9, ']')).detail == "The body is nested more than 8 deep.");
+  CHECK(rejected(std::string(100'000, '[')).detail == "The body is nested more than 8 deep.");
+  CHECK(rejected(R"({"a":1e999})").detail == "The body holds a number that is out of range.");
 }
 
 TEST_CASE("json text: a zero byte does not end the text, and an error names its byte") {
-  CHECK(refused(std::string_view("{}\0{", 4)).detail == "The body is not JSON in UTF-8: error at byte 3.");
-  CHECK(refused(R"({"a":"b)").detail == "The body is not JSON in UTF-8: error at byte 8.");
+  CHECK(rejected(std::string_view("{}\0{", 4)).detail == "The body is not JSON in UTF-8: error at byte 3.");
+  CHECK(rejected(R"({"a":"b)").detail == "The body is not JSON in UTF-8: error at byte 8.");
 }
 
 }  // namespace crema::json_text_test

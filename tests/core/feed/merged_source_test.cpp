@@ -27,8 +27,8 @@ struct three_shards {
 
 // As one node has it.
 struct partition {
-  explicit partition(three_shards& all, const char* history = "first") : source({&all.of[0], &all.of[1], &all.of[2]}, {0, shards}) {
-    source.follow(history);
+  explicit partition(three_shards& all, const char* timeline = "first") : source({&all.of[0], &all.of[1], &all.of[2]}, {0, shards}) {
+    source.follow(timeline);
   }
 
   void count_before(std::uint64_t horizon) {

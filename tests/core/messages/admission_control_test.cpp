@@ -51,16 +51,16 @@ TEST_CASE("admission control: one slow call among many hardly shortens the queue
 TEST_CASE("admission control: under lasting overload the queue halves each interval, and an idle slot doubles it") {
   auto a = after_one_second_of_work();
   const auto room = [&] { return a.room_for_new_work(0, second, 16); };
-  a.on_refused(0, room());
-  a.on_refused(2 * second - 1, room());
+  a.on_rejected(0, room());
+  a.on_rejected(2 * second - 1, room());
   CHECK(room() == 16);
-  a.on_refused(2 * second, room());
+  a.on_rejected(2 * second, room());
   CHECK(room() == 8);
   CHECK(a.room_within(0, second, 16) == 16);  // for work that has begun
-  for (int i = 2; i < 10; ++i) a.on_refused(i * 2 * second, room());
+  for (int i = 2; i < 10; ++i) a.on_rejected(i * 2 * second, room());
   CHECK(room() == 1);
   a.on_idle();
-  a.on_refused(100 * second, room());  // the first of a new overload
+  a.on_rejected(100 * second, room());  // the first of a new overload
   CHECK(room() == 2);
   for (int i = 0; i < 100; ++i) a.on_idle();
   CHECK(room() == 16);

@@ -13,7 +13,7 @@ using strings = std::vector<std::string>;
 namespace {
 
 std::vector<condition> at(const std::string& node, std::vector<condition> found) {
-  name_node(found, node);
+  set_reporting_node(found, node);
   for (auto& c : found) c = read_condition(show_condition(c, true));
   return found;
 }
@@ -32,28 +32,30 @@ strings summaries(const std::vector<condition>& all) {
 }  // namespace
 
 TEST_CASE("conditions: a cause has all that waits for it, and the earliest time at which a node saw it") {
-  const condition book{
-      .type = book_broken, .subject = "drinks", .causes = {{microservice_down, "drink"}}, .waiting = {.books = {"drinks"}}};
-  const auto all = of_system(at("order", {book, {.type = microservice_down, .subject = "drink", .waiting = {1}, .since = timestamp{2000}}}),
-                             at("payment", {{.type = microservice_down, .subject = "drink", .waiting = {2}, .since = timestamp{1000}}}));
+  const condition invariant{
+      .type = invariant_violated, .subject = "drinks", .causes = {{microservice_down, "drink"}}, .waiting = {.invariants = {"drinks"}}};
+  const auto all =
+      of_system(at("order", {invariant, {.type = microservice_down, .subject = "drink", .waiting = {1}, .since = timestamp{2000}}}),
+                at("payment", {{.type = microservice_down, .subject = "drink", .waiting = {2}, .since = timestamp{1000}}}));
   REQUIRE(summaries(all) == strings{"drink is down"});
   const auto shown = show_condition(all[0]);
-  CHECK(shown.at("waiting").dump() == R"({"books":["drinks"],"messages":3})");
+  CHECK(shown.at("waiting").dump() == R"({"invariants":["drinks"],"messages":3})");
   CHECK(shown.at("since") == "1970-01-01T00:00:01.000Z");
   CHECK(shown.at("nodes") == strings{"order", "payment"});
 }
 
 TEST_CASE("conditions: a symptom stays unless its own cause is there") {
-  const condition book{book_broken, "drinks", {}, {{microservice_down, "drink"}}}, filling{disk_filling, {}, {}, {{disk_full}}};
-  CHECK(of_system({book}, {{microservice_down, "sale"}}).size() == 2);
+  const condition invariant{invariant_violated, "drinks", {}, {{microservice_down, "drink"}}}, filling{disk_filling, {}, {}, {{disk_full}}};
+  CHECK(of_system({invariant}, {{microservice_down, "sale"}}).size() == 2);
   CHECK(summaries(of_system(at("n1", {filling, {disk_full}}), at("n2", {filling}))) ==
-        strings{"n1 has no room for more data", "n2 is running out of room"});
-  CHECK(of_system({book, {book_broken, "drinks"}}, {{microservice_down, "drink"}}).size() == 2);  // another shard has another reason
+        strings{"n1 has no room for more data", "n2 is running out of storage space"});
+  CHECK(of_system({invariant, {invariant_violated, "drinks"}}, {{microservice_down, "drink"}}).size() ==
+        2);  // another shard has another reason
 }
 
 TEST_CASE("conditions: a cause is as severe as its worst symptom") {
   CHECK(of_system({{dead_letters, "drink"}}, {}).at(0).severity == condition_severity::warning);
-  CHECK(of_system({{dead_letters, "drink"}}, {{book_broken, "drinks", {}, {{dead_letters, "drink"}}}}).at(0).severity ==
+  CHECK(of_system({{dead_letters, "drink"}}, {{invariant_violated, "drinks", {}, {{dead_letters, "drink"}}}}).at(0).severity ==
         condition_severity::critical);
 }
 
@@ -67,13 +69,14 @@ TEST_CASE("conditions: one of a newer version keeps its words and its severity")
 TEST_CASE("conditions: only one that halts the node makes its probe DOWN") {
   const auto status_with = [](condition_type type) { return overall_status(health_report{.conditions = {{type}}}.components()); };
   CHECK(status_with(journal_blocked) == "DOWN");
-  for (const auto type : {microservice_down, no_leader, outbox_full, step_stuck, book_broken}) CHECK(status_with(type) == "DEGRADED");
+  for (const auto type : {microservice_down, no_leader, outbox_full, step_stuck, invariant_violated})
+    CHECK(status_with(type) == "DEGRADED");
   CHECK(status_with(untrusted_proxy) == "UP");
 }
 
-TEST_CASE("conditions: a component has the status of its duty") {
+TEST_CASE("conditions: a component has the status of its background job") {
   health_report report{{{"backup", nlohmann::json::object()}}};
-  report.add_duty({"backup", {}, std::chrono::milliseconds(-1), "The store is absent."}, {});
+  report.add_job({"backup", {}, std::chrono::milliseconds(-1), "The store is absent."}, {});
   CHECK(report.components()["backup"]["status"] == "DEGRADED");
 }
 

@@ -19,14 +19,14 @@ std::string text_of(decimal d) {
   return out;
 }
 
-numeral read(std::string_view text) {
+parse_status read(std::string_view text) {
   decimal d;
   return parse_decimal(text, d);
 }
 
 std::string shown(std::string_view text) {
   decimal d;
-  if (parse_decimal(text, d) != numeral::ok) FAIL("refused: " << text);
+  if (parse_decimal(text, d) != parse_status::ok) FAIL("rejected: " << text);
   return text_of(d);
 }
 
@@ -51,19 +51,19 @@ TEST_CASE("decimal: a number has many spellings") {
     CHECK(shown(thousand) == "1000.0");
   CHECK(shown("1e-6") == "0.000001");
   for (const auto* wrong : {"", "-", "+-1", "--1", "1.", ".5", "1e", "1e+", " 1", "1 ", "0x1", "nan", "inf", "1,5", "1.2.3"})
-    CHECK(read(wrong) == numeral::malformed);
+    CHECK(read(wrong) == parse_status::malformed);
 }
 
 TEST_CASE("decimal: a value that cannot be stored exactly is rejected in any notation") {
-  CHECK(read("0.0000001") == numeral::too_fine);
-  CHECK(read("1.17e-38") == numeral::too_fine);
-  CHECK(read("1e-999999999999999999999") == numeral::too_fine);
-  CHECK(read("0.1234567") == numeral::too_fine);
-  CHECK(read("9223372036854775808") == numeral::out_of_range);
-  CHECK(read("-9223372036854775808.000001") == numeral::out_of_range);
-  CHECK(read("1e19") == numeral::out_of_range);
-  CHECK(read("1e999999999999999999999") == numeral::out_of_range);
-  CHECK(read("1" + std::string(60'000, '0')) == numeral::out_of_range);
+  CHECK(read("0.0000001") == parse_status::too_precise);
+  CHECK(read("1.17e-38") == parse_status::too_precise);
+  CHECK(read("1e-999999999999999999999") == parse_status::too_precise);
+  CHECK(read("0.1234567") == parse_status::too_precise);
+  CHECK(read("9223372036854775808") == parse_status::out_of_range);
+  CHECK(read("-9223372036854775808.000001") == parse_status::out_of_range);
+  CHECK(read("1e19") == parse_status::out_of_range);
+  CHECK(read("1e999999999999999999999") == parse_status::out_of_range);
+  CHECK(read("1" + std::string(60'000, '0')) == parse_status::out_of_range);
 }
 
 TEST_CASE("decimal: a client that computes with doubles is understood") {
@@ -71,8 +71,8 @@ TEST_CASE("decimal: a client that computes with doubles is understood") {
   CHECK(shown("0.7999999999999999") == "0.8");
   CHECK(shown("-1.2345669999999999") == "-1.234567");
   CHECK(shown("2148079635.6000001") == "2148079635.6");
-  CHECK(read("0.30000000000004") == numeral::too_fine);
-  CHECK(read("1234567.0000004") == numeral::too_fine);
+  CHECK(read("0.30000000000004") == parse_status::too_precise);
+  CHECK(read("1234567.0000004") == parse_status::too_precise);
 }
 
 TEST_CASE("decimal: a product is exact, or the one who multiplies hears of it") {
@@ -96,7 +96,7 @@ TEST_CASE("decimal: at every magnitude, a formatted value parses back, and sorts
     const auto a = some(), b = some();
     REQUIRE(shown(text_of(a)) == text_of(a));
     decimal back;
-    REQUIRE(parse_decimal(text_of(a), back) == numeral::ok);
+    REQUIRE(parse_decimal(text_of(a), back) == parse_status::ok);
     REQUIRE(back == a);
     REQUIRE((a < b) == (std::make_pair(a.whole, a.millionths) < std::make_pair(b.whole, b.millionths)));
   }
@@ -104,16 +104,16 @@ TEST_CASE("decimal: at every magnitude, a formatted value parses back, and sorts
 
 TEST_CASE("decimal: a whole number is exact beyond what a double can tell apart") {
   std::int64_t v = 0;
-  CHECK(parse_whole("9007199254740993.0", v) == numeral::ok);
+  CHECK(parse_integer("9007199254740993.0", v) == parse_status::ok);
   CHECK(v == 9007199254740993);
-  CHECK(parse_whole("1e3", v) == numeral::ok);
+  CHECK(parse_integer("1e3", v) == parse_status::ok);
   CHECK(v == 1000);
-  CHECK(parse_whole("-0.0", v) == numeral::ok);
+  CHECK(parse_integer("-0.0", v) == parse_status::ok);
   CHECK(v == 0);
-  CHECK(parse_whole("9007199254740993.5", v) == numeral::too_fine);
-  CHECK(parse_whole("9223372036854775807.0", v) == numeral::ok);
+  CHECK(parse_integer("9007199254740993.5", v) == parse_status::too_precise);
+  CHECK(parse_integer("9223372036854775807.0", v) == parse_status::ok);
   CHECK(v == highest);
-  CHECK(parse_whole("9223372036854775808.0", v) == numeral::out_of_range);
+  CHECK(parse_integer("9223372036854775808.0", v) == parse_status::out_of_range);
 }
 
 }  // namespace crema::decimal_test

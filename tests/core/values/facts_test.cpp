@@ -37,7 +37,7 @@ constexpr auto texts(seat_status) { return one_of("Free", "Taken"); }
 using seat_facts = facts<table, guest, status<seat_status>>;
 struct seated : event<"Seated", seat_facts, reserved> {};
 struct moved : event<"Moved", table> {};
-struct swept : event<"Swept", note> {};
+struct cleaned : event<"Cleaned", note> {};
 struct seat : state<"seat", seat_facts, reserved> {};
 struct page : row<"page", hidden<note>, seat_facts> {};
 struct bench : state<"bench", seat_facts> {};
@@ -85,7 +85,7 @@ TEST_CASE("compose: given or_default, then a field that no source has keeps its 
   CHECK(same(compose<card>(table{7}), card{7, "", {}, ""}));
   auto c = compose<card>(ann);
   CHECK(same(c, card{4, "Ann", 33, ""}));
-  evolve(c, swept{"late"});
+  evolve(c, cleaned{"late"});
   CHECK(same(c, card{4, "Ann", 33, "late"}));
 }
 
@@ -99,7 +99,7 @@ TEST_CASE("evolve: an event's fields are copied to the state, and the other fiel
     return requires { evolve(state, event); };
   };
   CHECK(folds(s, moved{}));
-  CHECK_FALSE(folds(s, swept{}));  // needs an explicit evolve
+  CHECK_FALSE(folds(s, cleaned{}));  // needs an explicit evolve
 }
 
 TEST_CASE("evolve: an overload for the shared part of several events is not accepted for any of them") {

@@ -91,16 +91,16 @@ TEST_CASE("nested: given a damaged byte anywhere, then decoding throws decode_er
   const auto v = value::of(full());
   std::string bytes;
   encode_fields(v.type(), v.data(), bytes);
-  std::size_t refused = 0;
+  std::size_t rejected = 0;
   for (std::size_t at = 0; at < bytes.size(); ++at)
     for (const int flipped : {0x01, 0x02, 0x04, 0x40, 0x80, 0xFF}) {
       auto damaged = bytes;
       damaged[at] = static_cast<char>(damaged[at] ^ flipped);
       try {
         json_of(decode_fields(v.type(), 1, damaged));
-      } catch (const decode_error&) { ++refused; }
+      } catch (const decode_error&) { ++rejected; }
     }
-  CHECK(refused > bytes.size());
+  CHECK(rejected > bytes.size());
 }
 
 TEST_CASE("nested: an answer has no hidden parts, and stored JSON has them") {
@@ -195,7 +195,7 @@ TEST_CASE("nested: a finder finds a row by each distinct item") {
   CHECK(finders[2].path(b.type(), 1) == "lines.price.currency");
 }
 
-TEST_CASE("nested: money is summed by currency, and a sum beyond 64 bits is refused") {
+TEST_CASE("nested: money is summed by currency, and a sum beyond 64 bits is rejected") {
   const auto sum = declaration().views[1].resource.finders.back();
   const auto row = [](std::int64_t amount, const char* currency) {
     return stored_row{1, 1, value::of(compose<taking>(counted{}, total{{amount, currency}}))};
@@ -251,20 +251,20 @@ TEST_CASE("nested: a declaration that cannot work is rejected with the fix") {
   CHECK_THROWS_WITH(build([](auto& c) { c.permits_own("guest", &shelf::seats, {"read"}); }), Contains("name a plain field"));
 }
 
-TEST_CASE("nested: an answered row is read back without limits, and that of another version is refused") {
+TEST_CASE("nested: an answered row is read back without limits, and that of another version is rejected") {
   const auto text = json_of(value::of(full()));
-  const auto row = read_answered_row(type_of<basket>(), parse_json(text)->root);
+  const auto row = read_response_row(type_of<basket>(), parse_json(text)->root);
   REQUIRE(row);
   CHECK(json_of(*row) == text);
-  const auto refused_field = [&](const std::string& part, const std::string& instead) {
+  const auto rejected_field = [&](const std::string& part, const std::string& instead) {
     const auto other =
-        read_answered_row(type_of<basket>(), parse_json(std::string(text).replace(text.find(part), part.size(), instead))->root);
+        read_response_row(type_of<basket>(), parse_json(std::string(text).replace(text.find(part), part.size(), instead))->root);
     return other ? std::string() : other.why().field;
   };
-  CHECK(refused_field("seats", "chairs") == "chairs");
-  CHECK(refused_field(R"(,"card":"1111")", "") == "contacts[0].card");
-  CHECK(refused_field("false", "null") == "delivery.rings");
-  CHECK(refused_field("Open", "Closed") == "status");
+  CHECK(rejected_field("seats", "chairs") == "chairs");
+  CHECK(rejected_field(R"(,"card":"1111")", "") == "contacts[0].card");
+  CHECK(rejected_field("false", "null") == "delivery.rings");
+  CHECK(rejected_field("Open", "Closed") == "status");
 }
 
 }  // namespace crema::nested_test

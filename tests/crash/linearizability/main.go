@@ -7,7 +7,7 @@
 //
 //	{"key": "food 1", "client": 0, "call": 10, "return": 20, "input": {"kind": "write", "value": 7}, "output": {"version": 2, "value": 7}}
 //
-// The times are nanoseconds of one clock. An output is the aggregate after the operation, or "refused", or "unknown" where no answer came.
+// The times are nanoseconds of one clock. An output is the aggregate after the operation, or "rejected", or "unknown" where no answer came.
 package main
 
 import (
@@ -39,14 +39,14 @@ type input struct {
 
 type output struct {
 	aggregate
-	refused bool
+	rejected bool
 	unknown bool
 }
 
 func (o *output) UnmarshalJSON(text []byte) error {
 	switch string(text) {
-	case `"refused"`:
-		o.refused = true
+	case `"rejected"`:
+		o.rejected = true
 	case `"unknown"`:
 		o.unknown = true
 	default:
@@ -66,14 +66,14 @@ type operation struct {
 // step is the model: what an aggregate does if it is asked for one thing at a time.
 func step(before aggregate, in input, out output) (bool, aggregate) {
 	after := before
-	refused := in.If != nil && *in.If != before.Version
-	if in.Kind == "write" && !refused {
+	rejected := in.If != nil && *in.If != before.Version
+	if in.Kind == "write" && !rejected {
 		after = aggregate{before.Version + 1, in.Value}
 	}
 	if out.unknown {
 		return true, after
 	}
-	return out.refused == refused && (refused || out.aggregate == after), after
+	return out.rejected == rejected && (rejected || out.aggregate == after), after
 }
 
 func describe(in input, out output) string {
@@ -87,8 +87,8 @@ func describe(in input, out output) string {
 	switch {
 	case out.unknown:
 		return text + ": no answer"
-	case out.refused:
-		return text + ": refused"
+	case out.rejected:
+		return text + ": rejected"
 	}
 	return fmt.Sprintf("%s: version %d, value %d", text, out.Version, out.Value)
 }

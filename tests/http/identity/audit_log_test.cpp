@@ -43,7 +43,7 @@ TEST_CASE("audit: given several runs, then each line follows from the one before
   a.note(3);
   const auto report = a.verify(noted);
   CHECK(report.lines == 5);
-  CHECK(report.wrong_line == 0);
+  CHECK(report.first_invalid_line == 0);
   CHECK(report.found);
   CHECK_FALSE(a.verify("another").found);
 }
@@ -59,7 +59,7 @@ TEST_CASE("audit: given a line that was changed, removed, added or moved, then t
   SECTION("moved") { std::swap(changed[1], changed[2]); }
   SECTION("no JSON") { changed[2] = "x"; }
   a.write(changed);
-  CHECK(a.verify().wrong_line != 0);
+  CHECK(a.verify().first_invalid_line != 0);
 }
 
 TEST_CASE("audit: given lines that are missing at the end, then a digest that was noted shows it") {
@@ -69,7 +69,7 @@ TEST_CASE("audit: given lines that are missing at the end, then a digest that wa
   auto shorter = a.lines();
   shorter.pop_back();
   a.write(shorter);
-  CHECK(a.verify(noted).wrong_line == 0);
+  CHECK(a.verify(noted).first_invalid_line == 0);
   CHECK_FALSE(a.verify(noted).found);
 }
 
@@ -79,7 +79,7 @@ TEST_CASE("audit: given a crash in the middle of a line, then the next run conti
   std::ofstream(a.file, std::ios::app) << R"({"atMs": 1)";
   a.note(1);
   CHECK(a.verify().lines == 3);
-  CHECK(a.verify().wrong_line == 0);
+  CHECK(a.verify().first_invalid_line == 0);
 }
 
 TEST_CASE("audit: given a flood of denials, then some are only counted, but changes to the node are always logged") {
@@ -89,10 +89,10 @@ TEST_CASE("audit: given a flood of denials, then some are only counted, but chan
   for (int i = 0; i < 100; ++i) note(i % 2 == 0 ? 401 : 405, 1000);
   CHECK(a.lines().size() == 60);
   note(200, 1000);
-  CHECK(nlohmann::json::parse(a.lines().back()).at("refusalsOmitted") == 40);
+  CHECK(nlohmann::json::parse(a.lines().back()).at("rejectionsOmitted") == 40);
   note(401, 61'000);
   CHECK(a.lines().size() == 62);
-  CHECK(a.verify().wrong_line == 0);
+  CHECK(a.verify().first_invalid_line == 0);
 }
 
 }  // namespace crema::identity::audit_log_test

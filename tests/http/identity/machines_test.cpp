@@ -39,8 +39,8 @@ TEST_CASE("machines: an API key identifies its principal, and the file does not 
   CHECK(v.requester->subject == "till-3");
   CHECK(v.requester->has("barista"));
   CHECK(v.requester->claims.at("branch") == "7");
-  CHECK(all.verify_api_key(key, now_s + 10).refused == "It has expired.");
-  CHECK(all.verify_api_key(key + "0", now_s).refused == "The API key is unknown.");
+  CHECK(all.verify_api_key(key, now_s + 10).rejected == "The machine's API key or certificate registration has expired.");
+  CHECK(all.verify_api_key(key + "0", now_s).rejected == "The API key is unknown.");
   CHECK_FALSE(all.verify_client_certificate("till-3", now_s).requester);
 }
 

@@ -48,7 +48,7 @@ TEST_CASE("tokens: given clocks that differ, then a token counts until its end a
   const auto token = ours.issue({}, now_s + 100);
   const token_verifier jwt_verifier(ours.settings());
   CHECK(jwt_verifier.verify_credential(token, now_s + 159).requester);
-  CHECK(jwt_verifier.verify_credential(token, now_s + 160).refused == "The token has expired.");  // though it was seen before
+  CHECK(jwt_verifier.verify_credential(token, now_s + 160).rejected == "The token has expired.");  // though it was seen before
 }
 
 TEST_CASE("tokens: reloading other keys invalidates the old tokens, and an invalid file changes nothing") {
@@ -56,7 +56,7 @@ TEST_CASE("tokens: reloading other keys invalidates the old tokens, and an inval
   const auto old = ours.issue(), fresh = next.issue();
   token_verifier jwt_verifier(ours.settings());
   REQUIRE(jwt_verifier.verify_credential(old, now_s).requester);
-  CHECK_THAT(jwt_verifier.verify_credential(fresh, now_s).refused, Contains("not signed by a known key"));
+  CHECK_THAT(jwt_verifier.verify_credential(fresh, now_s).rejected, Contains("not signed by a known key"));
 
   std::ofstream(ours.settings().keys_file) << "{";
   CHECK_THROWS_WITH(jwt_verifier.reload(), Contains("security.keysFile names ") && Contains("no public key for signatures"));
@@ -79,9 +79,9 @@ TEST_CASE("tokens: given another issuer or audience, or roles elsewhere, then th
   const issuer ours;
   const auto token = ours.issue({{"iss", "https://login.example"}, {"aud", "shop"}, {"role", "manager"}});
   auto s = ours.settings();
-  CHECK(token_verifier(s).verify_credential(token, now_s).refused == "The token is from another issuer.");
+  CHECK(token_verifier(s).verify_credential(token, now_s).rejected == "The token is from another issuer.");
   s.issuer = "https://login.example";
-  CHECK(token_verifier(s).verify_credential(token, now_s).refused == "The token is for another audience.");
+  CHECK(token_verifier(s).verify_credential(token, now_s).rejected == "The token is for another audience.");
   s.audience = "shop";
   s.roles_claim = "role";
   const auto v = token_verifier(s).verify_credential(token, now_s);
@@ -100,7 +100,7 @@ TEST_CASE("tokens: invalid base64url in a token or key is rejected without a cra
     for (const char other : {'=', '+', '/', ' ', '\0', '\x80'}) {
       auto wrong = token;
       wrong[at] = other;
-      CHECK_FALSE(jwt_verifier.verify_credential(wrong, now_s).refused.empty());
+      CHECK_FALSE(jwt_verifier.verify_credential(wrong, now_s).rejected.empty());
     }
   for (const auto* const x : {"A=AA", "=", "A", "A==A"}) {
     const auto key = [&](const std::string& members) { return R"({"keys":[{)" + members + "}]}"; };
@@ -122,7 +122,7 @@ TEST_CASE("tokens: signing out revokes the token in all its encodings, and no ot
   REQUIRE(jwt_verifier.verify_credential(spelling, now_s).requester);
   jwt_verifier.revoke(token, now_s);
   for (const auto& again : {token, spelling})
-    CHECK(jwt_verifier.verify_credential(again, now_s).refused == "The token was revoked when its user signed out.");
+    CHECK(jwt_verifier.verify_credential(again, now_s).rejected == "The token was revoked when its user signed out.");
   CHECK(jwt_verifier.verify_credential(other, now_s).requester);
   jwt_verifier.reload();
   CHECK_FALSE(jwt_verifier.verify_credential(token, now_s).requester);
@@ -133,9 +133,9 @@ TEST_CASE("tokens: an ID token is valid only for the requesting client, with its
   const auto token = ours.issue({{"aud", "the node"}, {"nonce", "n"}});
   const token_verifier jwt_verifier(ours.settings());
   CHECK(jwt_verifier.verify_id_token(token, "the node", "n", now_s).requester);
-  CHECK(jwt_verifier.verify_id_token(token, "the node", "m", now_s).refused == "The token belongs to another sign-in.");
-  CHECK(jwt_verifier.verify_id_token(token, "another", "n", now_s).refused == "The token is for another audience.");
-  CHECK(jwt_verifier.verify_id_token(token, "the node", "n", now_s + 1000).refused == "The token has expired.");
+  CHECK(jwt_verifier.verify_id_token(token, "the node", "m", now_s).rejected == "The token belongs to another sign-in.");
+  CHECK(jwt_verifier.verify_id_token(token, "another", "n", now_s).rejected == "The token is for another audience.");
+  CHECK(jwt_verifier.verify_id_token(token, "the node", "n", now_s + 1000).rejected == "The token has expired.");
   CHECK_FALSE(jwt_verifier.verify_credential(token, now_s).requester);
 }
 

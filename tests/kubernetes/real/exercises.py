@@ -53,8 +53,8 @@ class Terminal:
         wait_until(lambda: self.pod(name) == (is_ready, restarts), f"{name} is ready: {is_ready}, after {restarts} restarts", pause_s=1, **options)
 
     def await_orders(self):
-        books = "kubectl exec crema-gateway-0 -- crema books || true"
-        wait_until(lambda: re.search(r"orders [1-9]", self.type(books)), "the first orders", pause_s=1)
+        invariants = "kubectl exec crema-gateway-0 -- crema invariants || true"
+        wait_until(lambda: re.search(r"orders [1-9]", self.type(invariants)), "the first orders", pause_s=1)
 
     def pod(self, name):
         """Returns (ready, restart count) of the pod's container."""
@@ -93,7 +93,7 @@ def test_one_node_becomes_three_with_all_data(terminal):
         terminal.type(step)
         terminal.type(ROLLED_OUT)
     for pod in ("crema-0", "crema-1", "crema-2"):
-        assert "orders 1 " in terminal.type(f"kubectl exec {pod} -- crema books")
+        assert "orders 1 " in terminal.type(f"kubectl exec {pod} -- crema invariants")
 
 
 def test_three_nodes_begin_with_shards(terminal):
@@ -128,8 +128,8 @@ def test_a_circuit_opens(terminal):
     terminal.upgrade(block("Circuit breaker"))
     figures = terminal.siege()
     assert figures["failed_transactions"] > 5 * figures["transactions"] > 0
-    _, *books = terminal.type("kubectl exec crema-0 -- crema books").splitlines()
-    assert {line.split()[1] for line in books} == {"balanced"}
+    _, *invariants = terminal.type("kubectl exec crema-0 -- crema invariants").splitlines()
+    assert {line.split()[1] for line in invariants} == {"satisfied"}
 
 
 def test_nobody_notices_an_update(terminal):

@@ -117,14 +117,14 @@ std::optional<ship> ship_if_needed(const receipt_issued& e) {
 http_request make_request(const book_parcel&, const call_context&) { return {"POST", "/parcels"}; }
 
 // The body of a response or a webhook is the name of a bug.
-call_verdict read_response(const book_parcel&, const http_response& r, const call_context&) {
+call_result read_response(const book_parcel&, const http_response& r, const call_context&) {
   run_bug(r.body);
-  return call_verdict::succeeded();
+  return call_result::succeeded();
 }
 
-webhook_verdict read_webhook(const webhook_context& x) {
+webhook_result read_webhook(const webhook_context& x) {
   run_bug(x.request.body);
-  return webhook_verdict::ignored("no news");
+  return webhook_result::ignored("no news");
 }
 
 struct summary : row<"summary", flaw> {};

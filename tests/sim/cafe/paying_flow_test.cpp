@@ -17,7 +17,7 @@
 #include "examples/cafe/src/system.hpp"
 #include "examples/cafe/tests/samples.hpp"
 #include "modules/payments/checkout.hpp"
-#include "tests/behaviors/failing_chains.hpp"
+#include "tests/behaviors/failing_transactions.hpp"
 
 namespace cafe::paying_flow_test {
 
@@ -30,7 +30,7 @@ namespace {
 const node_options with_stripe{.settings = {{"payment.provider", std::string("stripe")}},
                                .secrets = {{"stripe", {{"apiKey", "sk_test"}, {"webhookSecret", "whsec_test"}}}}};
 
-// Takes money whenever a customer wants to pay, also for a page that it has closed. A session and its payment have the order's number as
+// Takes money whenever a customer wants to pay, also for a page that it has closed. A session and its payment have the order's id as
 // their id.
 class provider {
  public:
@@ -111,7 +111,7 @@ std::string check_order(const test_node& node, provider& stripe, std::uint64_t i
   const bool was_charged = stripe.charged.contains(id), is_valid = o.status == order_status::ordered;
   CHECK((was_charged ? stripe.charged[id] : 0) - stripe.refunded[id] == (is_valid ? o.amt.amount : 0));
   CHECK(node.rows<drink>().contains(id) == (was_paid == 1));
-  const auto confirms = [&](const notification& n) { return n.number == std::int64_t(id) && n.text.starts_with("Your receipt"); };
+  const auto confirms = [&](const notification& n) { return n.about_id == std::int64_t(id) && n.text.starts_with("Your receipt"); };
   CHECK(std::ranges::count_if(node.notifications(), confirms) == was_paid);
   CHECK(o.refund == (was_charged && !is_valid ? std::optional(refund_state::refunded) : std::nullopt));
   const auto page = node.row<mypage>(id);
@@ -152,7 +152,7 @@ TEST_CASE("paying: provider and receipts agree on what is refunded, wherever tha
   }
   const auto o = node.row<order>(id);
   std::int64_t kept = 0;
-  for (const auto& [number, r] : node.rows<test_receipt_row>()) kept += r.amt.amount;
+  for (const auto& [row_id, r] : node.rows<test_receipt_row>()) kept += r.amt.amount;
   CHECK(stripe.refunded[id] == due);
   CHECK(kept == 1000 - due);
   CHECK(o.refund == refund_state::refunded);
@@ -176,12 +176,12 @@ TEST_CASE("paying: the resolution of an open item reaches the till") {
     const auto items = node.rows<payments::open_item_row>();
     REQUIRE(items.size() == 1);
     const auto& item = items.begin()->second;
-    node.send(static_cast<std::uint64_t>(item.number),
+    node.send(static_cast<std::uint64_t>(item.aggregate_id),
               compose<payments::resolve_item>(payments::resolution_request{item.kind, item.amount, chosen}));
     const auto t = node.row<till>(till_number);
     CHECK(t.pickups_today == 1);
     std::int64_t listed = 0;
-    for (const auto& [number, r] : node.rows<reversal>()) listed += r.amt.amount;
+    for (const auto& [row_id, r] : node.rows<reversal>()) listed += r.amt.amount;
     CHECK(listed == t.refunds.amount);
     return std::vector{t.sales.amount, t.refunds.amount, (t.cash_expected - t.cash_float).amount};
   };
@@ -301,7 +301,7 @@ TEST_CASE("paying: for any timing of payments and cancels, the provider keeps on
   for (auto seed = first; seed <= last; ++seed) {
     INFO("CREMA_SEEDS=" << seed);
     rng random(seed);
-    test_node node(with_failing_chain<place_order>(declare()), with_stripe);
+    test_node node(with_failing_transaction<place_order>(declare()), with_stripe);
     provider stripe(node);
     open_cafe(node);
     for (int i = 0; i < 8; ++i) {

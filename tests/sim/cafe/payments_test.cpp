@@ -72,9 +72,9 @@ TEST_CASE("payments: given faulty providers and three shards, then the amounts a
 
 TEST_CASE("payments: given a rule is broken on purpose, when the ordinary seeds run, then its check finds it") {
   const auto [broken, violation] =
-      GENERATE(table<std::string, std::string>({{"call-before-commit", "no record has released a call"},
-                                                {"change-key", "no record has released a call"},
-                                                {"change-request", "has other bytes than the first"},
+      GENERATE(table<std::string, std::string>({{"call-before-commit", "no record contains a call"},
+                                                {"change-key", "no record contains a call"},
+                                                {"change-request", "differs from the first attempt"},
                                                 {"outlive-key", "had forgotten the key"},
                                                 {"drop-late-success", "is in no checkout"},
                                                 {"ignore-dispute", "has a dispute that is not shown"},

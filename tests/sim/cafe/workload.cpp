@@ -56,9 +56,9 @@ client_operation new_order(rng& random, const client_knowledge& known) {
 }
 
 client_operation next(rng& random, const client_knowledge& known) {
-  const auto number = std::to_string(known.some("orders", random)), path = "/orders/" + number;
+  const auto some_id = std::to_string(known.some("orders", random)), path = "/orders/" + some_id;
   const auto kind = random.below(22);
-  if (kind < 7) return {method::patch, "/drinks/" + number, {{"status", kind < 3 ? "Receipted" : "Made"}}};
+  if (kind < 7) return {method::patch, "/drinks/" + some_id, {{"status", kind < 3 ? "Receipted" : "Made"}}};
   switch (kind) {
     case 7: return {method::patch, path, {{"status", "OrderCanceled"}}};
     case 8: return {method::post, path + "/void", {{"reason", "Wrong order"}}};
@@ -68,8 +68,8 @@ client_operation next(rng& random, const client_knowledge& known) {
     case 12: return {method::post, path + "/refund", {{"reason", "Spilled"}, {"lines", {{{"line", 0}, {"qty", 1}}}}}};
     case 13: return {method::post, path + "/refund", {{"reason", "Cold"}, {"alreadyRefunded", in_won(random.below(2) * cup)}}};
     case 14: return {method::post, "/tills/1/close", {{"day", "2021-02-25"}, {"cashCounted", in_won(0)}}};
-    case 15: return {method::patch, "/drinks/" + number, {{"status", random.one_in(2) ? "PaymentApproved" : "HandedOver"}}};
-    case 16: return {method::post, "/drinks/" + number + "/reopen", json::object()};
+    case 15: return {method::patch, "/drinks/" + some_id, {{"status", random.one_in(2) ? "PaymentApproved" : "HandedOver"}}};
+    case 16: return {method::post, "/drinks/" + some_id + "/reopen", json::object()};
     default: break;
   }
   auto placing = new_order(random, known);

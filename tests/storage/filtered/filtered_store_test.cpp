@@ -57,10 +57,10 @@ T in_time(std::future<T> f) {
 class tells_of_commits final : public wrapping_store {
  public:
   using wrapping_store::wrapping_store;
-  std::unique_ptr<transaction> write() override {
+  std::unique_ptr<write_transaction> write() override {
     class telling final : public wrapping_transaction {
      public:
-      telling(std::unique_ptr<transaction> below, const std::function<void()>& told)
+      telling(std::unique_ptr<write_transaction> below, const std::function<void()>& told)
           : wrapping_transaction(std::move(below)), told_(told) {}
       void commit() override {
         told_();
@@ -83,12 +83,12 @@ class slow_to_read final : public wrapping_store {
   std::unique_ptr<snapshot> read() const override {
     std::call_once(once_, [this] {
       reads.set_value();
-      in_time(go_on.get_future());
+      in_time(proceed.get_future());
     });
     return below_->read();
   }
 
-  mutable std::promise<void> reads, go_on;
+  mutable std::promise<void> reads, proceed;
 
  private:
   mutable std::once_flag once_;
@@ -211,7 +211,7 @@ TEST_CASE(
 }
 
 TEST_CASE("filtered: in an empty store, every key is absent until it is committed") {
-  const auto s = make_filtered_store(make_memory_store(), bytes, learning::at_opening);
+  const auto s = make_filtered_store(make_memory_store(), bytes, filter_loading::at_opening);
   CHECK(denies(*s, key_of(1)));
   s->write()->put(table::index, key_of(1), number_key(1));  // aborted
   CHECK(denies(*s, key_of(1)));
@@ -220,15 +220,15 @@ TEST_CASE("filtered: in an empty store, every key is absent until it is committe
   CHECK_FALSE(denies(*s, key_of(2)));
   CHECK(denies(*s, key_of(3)));
   CHECK_FALSE(denies(*s, ""));
-  CHECK_FALSE(denies(*s, key_of(3).substr(0, 5)));                                                     // a prefix of many
-  CHECK_FALSE(denies(*s, prefix_of({true, 1}, 0, {std::int64_t{5}}, false)));                          // by number
-  CHECK(s->may_contain(table::views, key_of(3)));                                                      // another table
-  CHECK_FALSE(denies(*make_filtered_store(make_memory_store(), 0, learning::at_opening), key_of(1)));  // no filter
+  CHECK_FALSE(denies(*s, key_of(3).substr(0, 5)));                                                           // a prefix of many
+  CHECK_FALSE(denies(*s, prefix_of({true, 1}, 0, {std::int64_t{5}}, false)));                                // by id
+  CHECK(s->may_contain(table::views, key_of(3)));                                                            // another table
+  CHECK_FALSE(denies(*make_filtered_store(make_memory_store(), 0, filter_loading::at_opening), key_of(1)));  // no filter
 }
 
 TEST_CASE("filtered: a key that a reader can see is never reported as absent") {
   const auto told = std::make_shared<tells_of_commits>(make_memory_store());
-  const auto s = make_filtered_store(told, bytes, learning::at_opening);
+  const auto s = make_filtered_store(told, bytes, filter_loading::at_opening);
   int denied = -1;
   told->at_commit = [&] { denied = denies(*s, key_of(1)) ? 1 : 0; };
   put(*s, {key_of(1)});
@@ -256,7 +256,7 @@ TEST_CASE("filtered: existing keys are present after opening, across chunk bound
   for (std::size_t n = 0; n < entries; ++n) keys.push_back(key_of(n));
   put(*disk, keys);
   put(*disk, {key_of(90'000), std::string("\2other"), prefix_of({true, 1}, 0, {std::int64_t{5}}, false)});
-  const auto s = make_filtered_store(disk, bytes, learning::at_opening);
+  const auto s = make_filtered_store(disk, bytes, filter_loading::at_opening);
   for (const auto& k : keys) REQUIRE_FALSE(denies(*s, k));
   CHECK_FALSE(denies(*s, key_of(90'000)));
   int denied = 0;
@@ -268,12 +268,12 @@ TEST_CASE("filtered: no key is reported as absent during loading, and keys writt
   const auto slow = std::make_shared<slow_to_read>(make_memory_store());
   put(*slow, {key_of(1)});
   promised end;
-  const auto s = make_filtered_store(slow, bytes, learning::in_background, end.told);
+  const auto s = make_filtered_store(slow, bytes, filter_loading::in_background, end.told);
   in_time(slow->reads.get_future());
   CHECK_FALSE(denies(*s, key_of(1)));
   CHECK_FALSE(denies(*s, key_of(3)));
   put(*s, {key_of(2)});
-  slow->go_on.set_value();
+  slow->proceed.set_value();
   CHECK(in_time(end.ended.get_future()).empty());
   CHECK_FALSE(denies(*s, key_of(1)));
   CHECK_FALSE(denies(*s, key_of(2)));
@@ -287,7 +287,7 @@ TEST_CASE("filtered: an unreadable store is reported, and no key is reported as 
     std::unique_ptr<snapshot> read() const override { throw storage_error(storage_errc::io, "The disk is gone."); }
   };
   promised end;
-  const auto s = make_filtered_store(std::make_shared<unreadable>(make_memory_store()), bytes, learning::in_background, end.told);
+  const auto s = make_filtered_store(std::make_shared<unreadable>(make_memory_store()), bytes, filter_loading::in_background, end.told);
   CHECK(in_time(end.ended.get_future()) == "The disk is gone.");
   CHECK_FALSE(denies(*s, key_of(1)));
 }
@@ -295,7 +295,7 @@ TEST_CASE("filtered: an unreadable store is reported, and no key is reported as 
 TEST_CASE("filtered: loading releases pages periodically, and closing stops it without an error") {
   const auto disk = std::make_shared<endless>();
   bool told = false;
-  auto s = make_filtered_store(disk, bytes, learning::in_background, [&](const std::string&) { told = true; });
+  auto s = make_filtered_store(disk, bytes, filter_loading::in_background, [&](const std::string&) { told = true; });
   in_time(disk->trimmed_twice.get_future());
   CHECK_FALSE(denies(*s, key_of(2)));
   s.reset();
@@ -309,7 +309,7 @@ TEST_CASE("filtered: given loading during writes and many restarts, then a commi
   std::vector<std::string> committed;
   for (int life = 0; life < 12; ++life) {
     const std::shared_ptr<store> below = make_faulty_store(disk, plan);
-    const auto s = make_filtered_store(below, bytes * 4, learning::in_background);
+    const auto s = make_filtered_store(below, bytes * 4, filter_loading::in_background);
     std::atomic<bool> over = false;
     std::atomic<std::size_t> safe = committed.size();
     committed.reserve(committed.size() + std::size_t{40} * 60);  // readers access only the elements before `safe`

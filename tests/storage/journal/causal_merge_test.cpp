@@ -47,7 +47,7 @@ TEST_CASE("causal merge: records are released by time, once each other source ha
 
 TEST_CASE("causal merge: an effect waits for its cause whatever their times are, also across a restart, and other records pass") {
   causal_merge merge(2);
-  merge.mark_silent(1);
+  merge.mark_unresponsive(1);
   add_all(merge, 0, {record_of(0, 5, 10, {{1, 4}}), record_of(0, 6, 11), record_of(0, 7, 12, {{0, 5}})});
   CHECK(released_by(merge) == "0:6 ");
 
@@ -66,7 +66,7 @@ TEST_CASE("causal merge: an effect waits for its cause whatever their times are,
 
 TEST_CASE("causal merge: at the limit of deferred records, their source waits as a whole") {
   causal_merge merge(2);
-  merge.mark_silent(1);
+  merge.mark_unresponsive(1);
   std::vector<record_ptr> effects;
   for (std::uint64_t sequence = 2; sequence <= causal_merge::deferred_max + 2; ++sequence)
     effects.push_back(record_of(0, sequence, 1, {{1, 1}}));
@@ -82,9 +82,9 @@ TEST_CASE("causal merge: no source is asked because of a record without events, 
   causal_merge merge(3);
   merge.ignore(2);
   add_all(merge, 1, {});
-  auto bookkeeping = *record_of(0, 1, 10);
-  bookkeeping.events.clear();
-  add_all(merge, 0, {std::make_shared<journal_record>(bookkeeping)});
+  auto control_record = *record_of(0, 1, 10);
+  control_record.events.clear();
+  add_all(merge, 0, {std::make_shared<journal_record>(control_record)});
   CHECK(released_by(merge) == "0:1 ");
 
   add_all(merge, 0, {record_of(0, 2, 20, {{2, 7}})});

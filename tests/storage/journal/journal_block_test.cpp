@@ -107,14 +107,14 @@ TEST_CASE("block: small or incompressible data are stored uncompressed") {
   }
 }
 
-TEST_CASE("block: what the records of one chain share is stored once") {
+TEST_CASE("block: what the records of one transaction share is stored once") {
   const std::string trace_id = "\x4d\x49\x9c\xa9\xed\x79\xc7\x85\x55\xbd\x14\x58\xa0\x88\xa5\x91";
   const auto sale = trace_id + prose(170, 1), payment = trace_id + prose(190, 2), order = trace_id + prose(240, 3);
-  const std::vector<raw_record> chain{record(1, 1, sale), record(2, 7, payment), record(3, 7, order)};
-  const auto w = block_of(chain);
+  const std::vector<raw_record> transaction{record(1, 1, sale), record(2, 7, payment), record(3, 7, order)};
+  const auto w = block_of(transaction);
   REQUIRE(w.value.find(trace_id) != std::string::npos);
   CHECK(w.value.find(trace_id) == w.value.rfind(trace_id));
-  check_same(w, chain);
+  check_same(w, transaction);
 }
 
 TEST_CASE("block: it is full from 32 KiB on") {

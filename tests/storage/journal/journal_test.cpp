@@ -73,7 +73,7 @@ TEST_CASE("log: given a message put and consumed in one batch, then the outbox n
   CHECK(parse_outbox_key(c->key(), the_types()) == put->messages[1].ref);
 }
 
-TEST_CASE("log: an intent and a verdict are open until a later record consumes them") {
+TEST_CASE("log: an intent and a commit decision are open until a later record consumes them") {
   auto disk = make_memory_store();
   hand h(*disk);
   const auto open_sequences = [&] {
@@ -82,10 +82,10 @@ TEST_CASE("log: an intent and a verdict are open until a later record consumes t
     return all;
   };
   const auto pending = h.write(intent_of(3, {made("010", 1)}));
-  auto root = hand::step(cups, 1, {made("020", 1)});
-  root.verdict = chain_id{0, 1, 7};
-  root.messages = {message_to(2, 9)};
-  const auto decided = h.write(std::move(root));
+  auto coordinator = hand::step(cups, 1, {made("020", 1)});
+  coordinator.commit_decision = transaction_id{0, 1, 7};
+  coordinator.messages = {message_to(2, 9)};
+  const auto decided = h.write(std::move(coordinator));
   CHECK(open_sequences() == id_list{1, 2});
   CHECK(count(*disk, table::outbox) == 3);
   CHECK(count(*disk, table::state) == 1);  // an intent leaves no row
@@ -123,7 +123,7 @@ TEST_CASE("log: given a timer, when it fires, then it leaves the timers and its 
   }
 }
 
-TEST_CASE("log: given a reopened store, then the chain and the numbers continue where they ended") {
+TEST_CASE("log: given a reopened store, then the chain and the ids continue where they ended") {
   auto disk = make_memory_store();
   {
     hand h(*disk);
@@ -166,7 +166,7 @@ TEST_CASE("log: given a damaged tail, then the writer does not continue after it
   tx->put(table::journal, journal_key(1), bytes);
   tx->commit();
   try {
-    journal_writer refused(*disk, the_system());
+    journal_writer rejected(*disk, the_system());
     FAIL("it went on");
   } catch (const storage_error& e) {
     CHECK(e.code() == storage_errc::corrupt);
@@ -302,7 +302,7 @@ TEST_CASE("queries: a page counts from the oldest or the newest and knows the to
   CHECK(ids(*list(newest)) == id_list{4, 3});
 }
 
-TEST_CASE("queries: given rows that were numbered in different shards, then oldest and newest go by their times") {
+TEST_CASE("queries: given rows that got their ids in different shards, then oldest and newest go by their times") {
   const auto disk = five_cups();
   const auto& r = *cup_context().resource;
   {
@@ -326,7 +326,7 @@ TEST_CASE("queries: given rows that were numbered in different shards, then olde
   CHECK(read() == std::pair(id_list{5, 4}, id_list{5, 4}));
 }
 
-TEST_CASE("queries: all rows are read page after page, from a number on") {
+TEST_CASE("queries: all rows are read page after page, from an id on") {
   const auto disk = five_cups();
   const auto now = disk->read();
   const auto& r = *cup_context().resource;
@@ -359,9 +359,9 @@ TEST_CASE("queries: a page sorted by a field, and the limit of its offset") {
   q.offset = 9;
   CHECK(list_rows(*now, r, q, 5)->rows.empty());
   q.sort = {{0, true}};  // no index has this order
-  const auto refused = list_rows(*now, r, q, 4);
-  REQUIRE_FALSE(refused);
-  CHECK(refused.why().detail.find("4 rows (runtime.sortRowsMax)") != std::string::npos);
+  const auto rejected = list_rows(*now, r, q, 4);
+  REQUIRE_FALSE(rejected);
+  CHECK(rejected.why().detail.find("4 rows (runtime.sortRowsMax)") != std::string::npos);
 }
 
 TEST_CASE("queries: a finder by equality, from either end") {
@@ -387,7 +387,7 @@ TEST_CASE("queries: a finder sorts, counts all matches, and fails beyond its sca
     return find_rows(*now, r, r.finders[0], {std::string_view("020")}, q, sort_rows_max);
   };
   auto q = page_of(1, 1);
-  q.sort = {{1, false}};  // quantities fall with the numbers
+  q.sort = {{1, false}};  // quantities fall with the ids
   const auto page = find(q, 3);
   CHECK(ids(*page) == id_list{4});
   CHECK(page->total == 3);
@@ -403,9 +403,9 @@ TEST_CASE("queries: a finder sorts, counts all matches, and fails beyond its sca
   CHECK_FALSE(find(q, 0)->complete);
 
   const auto bounded = [&](std::vector<sort_key> by) {  // as stored it would be 5, 4, 3
-    auto by_number = page_of(0, 9);
-    by_number.sort = std::move(by);
-    return ids(*find_rows(*now, r, r.finders[1], {std::int64_t{30}}, by_number, 3));
+    auto by_id = page_of(0, 9);
+    by_id.sort = std::move(by);
+    return ids(*find_rows(*now, r, r.finders[1], {std::int64_t{30}}, by_id, 3));
   };
   CHECK(bounded({{{}, false}}) == id_list{3, 4, 5});
   CHECK(bounded({{{}, true}}) == id_list{5, 4, 3});
@@ -430,7 +430,7 @@ TEST_CASE("queries: the event feed stops at its limits and returns the position 
   hand h(*disk);
   h.add(cups, 1, {made("010", 1), filled(1), filled(1)});  // 1 … 3
   h.add(cups, 2, {made("010", 1)});                        // 4
-  h.add(hand::step(cups, 2, {}));                          // 5: bookkeeping
+  h.add(hand::step(cups, 2, {}));                          // 5: control record
   h.add(cups, 2, {filled(2)});                             // 6
   h.flush();
   const auto now = disk->read();

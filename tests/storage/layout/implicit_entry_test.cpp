@@ -9,7 +9,7 @@
 
 namespace small::implicit_entry_test {
 
-TEST_CASE("implicit entry: a row whose value is its number has no stored entry, and is found in its place among the others") {
+TEST_CASE("implicit entry: a row whose value is its id has no stored entry, and is found in its place among the others") {
   const auto& resource = the_system().views[lines].resource;
   const auto disk = make_memory_store();
   std::map<std::uint64_t, value> all;

@@ -59,7 +59,7 @@ void check_same(const stored_message& a, const stored_message& b) {
   CHECK(a.principal == b.principal);
   CHECK(a.due_ms == b.due_ms);
   CHECK(a.first_id == b.first_id);
-  CHECK(a.first_history == b.first_history);
+  CHECK(a.first_timeline == b.first_timeline);
   REQUIRE(b.payload.as<fill_cup>() != nullptr);
   CHECK(b.payload.as<fill_cup>()->qty == a.payload.as<fill_cup>()->qty);
 }
@@ -80,7 +80,7 @@ std::vector<stored_message> messages_that_differ() {
       [](stored_message& m) { m.trace.state = std::make_shared<const std::string>("vendor=1"); },
       [](stored_message& m) {
         m.first_id = {41, 2};
-        m.first_history = 0x0123456789abcdef;
+        m.first_timeline = 0x0123456789abcdef;
       },
       [](stored_message& m) { m.principal = principal(principal_kind::device, "3", "Tablet"); },
       [](stored_message& m) { m.due_ms = 123'456; },
@@ -115,19 +115,19 @@ TEST_CASE("record: messages that differ from their record survive a round trip, 
   }
 }
 
-TEST_CASE("record: an intent survives a round trip, with or without its chain and its command") {
-  const auto chain = GENERATE(std::optional<chain_id>(), std::optional(chain_id{3, 400, 5000}));
+TEST_CASE("record: an intent survives a round trip, with or without its transaction and its command") {
+  const auto transaction = GENERATE(std::optional<transaction_id>(), std::optional(transaction_id{3, 400, 5000}));
   const bool overlaps = GENERATE(false, true);
   auto r = cup_1_with({});
   r.events.clear();
-  r.intent =
-      intent{chain, {tallies, 3, {}}, {3, 77}, overlaps ? value::of(fill_cup{5}) : value(), {filled(5), broken()}, messages_that_differ()};
+  r.intent = intent{transaction,           {tallies, 3, {}},      {3, 77}, overlaps ? value::of(fill_cup{5}) : value(),
+                    {filled(5), broken()}, messages_that_differ()};
   const auto b = back(r);
   REQUIRE(b.is_open());
   CHECK(b.events.empty());
   CHECK(b.messages.empty());
-  CHECK(b.intent->chain == chain);
-  CHECK(b.intent->root == r.intent->root);
+  CHECK(b.intent->transaction == transaction);
+  CHECK(b.intent->coordinator == r.intent->coordinator);
   CHECK(b.intent->reservation == r.intent->reservation);
   CHECK((b.intent->command.as<fill_cup>() != nullptr) == overlaps);
   REQUIRE(b.intent->events.size() == 2);
@@ -137,20 +137,20 @@ TEST_CASE("record: an intent survives a round trip, with or without its chain an
   CHECK(decode_head(7, encode_body(r, the_types()), the_types()).events == 0);  // so no feed shows it
 }
 
-TEST_CASE("record: the links between a root and its partners survive a round trip") {
-  auto root = cup_1_with({}), partner = cup_1_with({});
-  root.partners = {{0, 8}, {63, 5}};
-  root.participants = {{{0, 0}, stored_id{3}, 7}, {{63, 5}, stored_id{65535}, 1U << 31U}};
-  root.verdict = chain_id{0, 400, 5000};
-  partner.root = record_ref{2, 7};
-  partner.asker_span = 0xf123456789abcdef;
-  CHECK(back(root).partners == root.partners);
-  CHECK(back(root).participants == root.participants);
-  CHECK(back(root).verdict == root.verdict);
-  CHECK_FALSE(back(root).is_asked());
-  CHECK(back(partner).root == partner.root);
-  CHECK(back(partner).asker_span == partner.asker_span);
-  CHECK_FALSE(back(partner).is_open());
+TEST_CASE("record: the links between a coordinator and its participants survive a round trip") {
+  auto coordinator = cup_1_with({}), participant = cup_1_with({});
+  coordinator.participant_steps = {{0, 8}, {63, 5}};
+  coordinator.participants = {{{0, 0}, stored_id{3}, 7}, {{63, 5}, stored_id{65535}, 1U << 31U}};
+  coordinator.commit_decision = transaction_id{0, 400, 5000};
+  participant.coordinator = record_ref{2, 7};
+  participant.caller_span = 0xf123456789abcdef;
+  CHECK(back(coordinator).participant_steps == coordinator.participant_steps);
+  CHECK(back(coordinator).participants == coordinator.participants);
+  CHECK(back(coordinator).commit_decision == coordinator.commit_decision);
+  CHECK_FALSE(back(coordinator).is_asked());
+  CHECK(back(participant).coordinator == participant.coordinator);
+  CHECK(back(participant).caller_span == participant.caller_span);
+  CHECK_FALSE(back(participant).is_open());
 }
 
 TEST_CASE("record: a record of another aggregate's conversation, or without a trace, survives a round trip") {

@@ -88,7 +88,7 @@ std::pair<std::string, std::string> first_of(const snapshot& now, table t) {
   return {std::string(c->key()), std::string(c->value())};
 }
 
-void change(store& s, const std::function<void(transaction&)>& what) {
+void change(store& s, const std::function<void(write_transaction&)>& what) {
   const auto tx = s.write();
   what(*tx);
   tx->commit();
@@ -102,136 +102,140 @@ std::string flipped(std::string bytes, std::size_t from_end) {
 
 struct corruption {
   std::string name;
-  std::function<void(transaction&)> inject;
+  std::function<void(write_transaction&)> inject;
   std::string fault;  // a substring of the expected report
 };
 
 const std::vector<corruption> corruptions{
     {"a record's byte",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        const auto e = first_of(tx, table::journal);
        tx.put(table::journal, e.first, flipped(e.second, 3));
      },
      "does not match its checksum"},
-    {"a record is lost in the middle", [](transaction& tx) { tx.erase(table::journal, journal_key(1)); },
+    {"a record is lost in the middle", [](write_transaction& tx) { tx.erase(table::journal, journal_key(1)); },
      "does not follow the record before it"},
     {"the last record is lost",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        const auto c = tx.open(table::journal);
        std::string last;
        for (bool there = c->seek({}); there; there = c->next())
          if (last.empty() || tail_number(c->key()) > tail_number(last)) last = c->key();
        tx.erase(table::journal, last);
      },
-     "The next offset should be"},
+     "The next sequence should be"},
     {"the end of the chain is noted down wrongly",
-     [](transaction& tx) { tx.put(table::meta, chain_key(), flipped(std::string(tx.get(table::meta, chain_key()).value()), 0)); },
+     [](write_transaction& tx) { tx.put(table::meta, chain_key(), flipped(std::string(tx.get(table::meta, chain_key()).value()), 0)); },
      "The journal should end with record"},
     {"a journal entry without its end",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        const auto e = first_of(tx, table::journal);
        tx.put(table::journal, e.first, e.second.substr(0, 20));
      },
      "the journal's entry at offset 1 cannot be read: the record ends too early"},
-    {"a state row is lost", [](transaction& tx) { tx.erase(table::state, row_key(of_context(cups), 1)); }, "cup/1 has no state row"},
-    {"a gone row is lost", [](transaction& tx) { tx.erase(table::state, row_key(archive_of(id_of(cups)), 2)); },
+    {"a state row is lost", [](write_transaction& tx) { tx.erase(table::state, row_key(of_context(cups), 1)); }, "cup/1 has no state row"},
+    {"a gone row is lost", [](write_transaction& tx) { tx.erase(table::state, row_key(archive_of(id_of(cups)), 2)); },
      "cup/2 has no state row in the archive"},
     {"a state row says something else",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        tx.put(table::state, row_key(of_context(cups), 3), encode_row({6, 1}, value::of(cup{"010", 8, {}, false})));
      },
      "has a value of 'qty'"},
     {"a state row's version",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        tx.put(table::state, row_key(of_context(cups), 3), encode_row({6, 2}, value::of(cup{"010", 7, {}, false})));
      },
      "has version 2"},
     {"a state row too many",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        tx.put(table::state, row_key(of_context(cups), 44), encode_row({99, 1}, value::of(cup{})));
      },
      "The state row of cup/44 has no record"},
     {"a gone aggregate is in its collection too",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        const auto row = std::string(*tx.get(table::state, row_key(archive_of(id_of(cups)), 2)));
        tx.put(table::state, row_key(of_context(cups), 2), row);
      },
      "cup/2 is stored twice"},
     {"an index entry is lost",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        tx.erase(table::index, index_keys(*the_system().contexts[cups].resource, 3, value::of(cup{"010", 7, {}, false})).front());
      },
      "cup/3 is missing from the index of 'findByPhone'"},
     {"an index entry too many",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        tx.put(table::index, index_keys(*the_system().contexts[cups].resource, 3, value::of(cup{"999", 7, {}, false})).front(), "");
      },
      "entry of cup/3 that does not match its row"},
-    {"a key leads elsewhere", [](transaction& tx) { tx.put(table::index, unique_key(id_of(tallies), "may"), number_key(8)); },
+    {"a key leads elsewhere", [](write_transaction& tx) { tx.put(table::index, unique_key(id_of(tallies), "may"), number_key(8)); },
      "tally/7 is not the aggregate that its key refers to"},
-    {"a count of rows", [](transaction& tx) { tx.put(table::meta, row_count_key(of_context(cups)), number_key(9)); },
+    {"a count of rows", [](write_transaction& tx) { tx.put(table::meta, row_count_key(of_context(cups)), number_key(9)); },
      "The count of 'cup' says 9 rows"},
-    {"an outbox entry is lost", [](transaction& tx) { tx.erase(table::outbox, first_of(tx, table::outbox).first); }, "The outbox lacks"},
+    {"an outbox entry is lost", [](write_transaction& tx) { tx.erase(table::outbox, first_of(tx, table::outbox).first); },
+     "The outbox lacks"},
     {"an outbox entry too many",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        tx.put(table::outbox, outbox_key({{cups, 0}, {77, 1}}, the_types()), first_of(tx, table::outbox).second);
      },
      "The outbox holds message 77-1"},
     {"an outbox entry is another",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        const auto e = first_of(tx, table::outbox);
        tx.put(table::outbox, e.first, flipped(e.second, 0));
      },
      "The outbox entry for"},
-    {"a timer is lost", [](transaction& tx) { tx.erase(table::timers, first_of(tx, table::timers).first); }, "The timers lack"},
+    {"a timer is lost", [](write_transaction& tx) { tx.erase(table::timers, first_of(tx, table::timers).first); },
+     "The table of timers lacks"},
     {"a timer too many",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        tx.put(table::timers, timer_key(1, {2, 3}), first_of(tx, table::timers).second);
      },
-     "The timers hold one of record 2"},
-    {"an idempotency key is lost", [](transaction& tx) { tx.erase(table::idempotency, first_of(tx, table::idempotency).first); },
+     "The table of timers has a timer from record 2"},
+    {"an idempotency key is lost", [](write_transaction& tx) { tx.erase(table::idempotency, first_of(tx, table::idempotency).first); },
      "is missing"},
     {"an idempotency key keeps another answer",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        const auto e = first_of(tx, table::idempotency);
        tx.put(table::idempotency, e.first, flipped(e.second, 0));
      },
      "has a response that differs"},
     {"an idempotency key too many",
-     [](transaction& tx) { tx.put(table::idempotency, std::string(16, 'x'), first_of(tx, table::idempotency).second); },
+     [](write_transaction& tx) { tx.put(table::idempotency, std::string(16, 'x'), first_of(tx, table::idempotency).second); },
      "There are 3 idempotency keys"},
-    {"a dead letter is lost", [](transaction& tx) { tx.erase(table::deadletters, first_of(tx, table::deadletters).first); }, "Dead letter"},
+    {"a dead letter is lost", [](write_transaction& tx) { tx.erase(table::deadletters, first_of(tx, table::deadletters).first); },
+     "Dead letter"},
     {"a dead letter too many",
-     [](transaction& tx) { tx.put(table::deadletters, number_key(999), first_of(tx, table::deadletters).second); },
+     [](write_transaction& tx) { tx.put(table::deadletters, number_key(999), first_of(tx, table::deadletters).second); },
      "Dead letter 999 is not in the journal"},
-    {"a counter that would deal a number again", [](transaction& tx) { tx.put(table::meta, counter_key(id_of(cups)), number_key(2)); },
+    {"a counter that would deal an id again", [](write_transaction& tx) { tx.put(table::meta, counter_key(id_of(cups)), number_key(2)); },
      "would be allocated again"},
-    {"a view row is lost", [](transaction& tx) { tx.erase(table::views, first_of(tx, table::views).first); },
+    {"a view row is lost", [](write_transaction& tx) { tx.erase(table::views, first_of(tx, table::views).first); },
      "The view row line/1 is missing"},
     {"a view row says something else",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        tx.put(table::views, row_key(of_view(shelves), 1), encode_row({0, 1}, value::of(shelf{"xxx"})));
      },
      "The view row shelf/1 does not match the journal"},
     {"a view row too many",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        tx.put(table::views, row_key(of_view(shelves), 2), encode_row({0, 1}, value::of(shelf{"020"})));
      },
      "there should be none"},
     {"a view's index entry too many",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        tx.put(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"zzz"})).front(), "");
      },
      "entry of shelf/1 that does not match its row"},
     {"a view's index entry in place of another",
-     [](transaction& tx) {
+     [](write_transaction& tx) {
        tx.erase(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"010"})).front());
        tx.put(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"011"})).front(), "");
      },
      "shelf/1 is missing from the index of 'findByPhone'"},
-    {"a key too many", [](transaction& tx) { tx.put(table::index, unique_key(id_of(tallies), "june"), number_key(7)); },
+    {"a key too many", [](write_transaction& tx) { tx.put(table::index, unique_key(id_of(tallies), "june"), number_key(7)); },
      "The index has 2 keys of aggregates"},
-    {"a view's count", [](transaction& tx) { tx.put(table::meta, row_count_key(of_view(shelves)), number_key(9)); }, "of view 'shelf'"},
+    {"a view's count", [](write_transaction& tx) { tx.put(table::meta, row_count_key(of_view(shelves)), number_key(9)); },
+     "of view 'shelf'"},
 };
 
 // Writes a record verbatim, regardless of its reference to the previous record. This must be the last write to the journal.
@@ -278,7 +282,7 @@ const std::vector<std::pair<std::string, std::function<void(half_way&)>>> half_w
     {"none", [](half_way&) {}},
     {"rows are lost, in the collection and among those that are gone",
      [](half_way& h) {
-       change(*h.disk, [](transaction& tx) {
+       change(*h.disk, [](write_transaction& tx) {
          for (auto id = half_way_from; id < half_way_to; id += 3) {
            tx.erase(table::state, row_key(of_context(cups), id));
            tx.erase(table::state, row_key(archive_of(id_of(cups)), id));
@@ -287,7 +291,7 @@ const std::vector<std::pair<std::string, std::function<void(half_way&)>>> half_w
      }},
     {"rows say something else, name another record, or have another version",
      [](half_way& h) {
-       change(*h.disk, [](transaction& tx) {
+       change(*h.disk, [](write_transaction& tx) {
          tx.put(table::state, row_key(of_context(cups), 101), encode_row({2, 3}, value::of(cup{"01", 203, {}, false})));
          tx.put(table::state, row_key(of_context(cups), 102), encode_row({2000, 3}, value::of(cup{"02", 205, {}, false})));
          tx.put(table::state, row_key(of_context(cups), 103), encode_row({80, 9}, value::of(cup{"03", 1, {}, false})));
@@ -297,7 +301,7 @@ const std::vector<std::pair<std::string, std::function<void(half_way&)>>> half_w
      }},
     {"a finder's entries, keys and counts",
      [](half_way& h) {
-       change(*h.disk, [](transaction& tx) {
+       change(*h.disk, [](write_transaction& tx) {
          const auto c = tx.open(table::index);
          std::vector<std::string> all;
          for (bool there = c->seek({}); there; there = c->next()) all.emplace_back(c->key());
@@ -309,7 +313,7 @@ const std::vector<std::pair<std::string, std::function<void(half_way&)>>> half_w
     {"answers that were kept",
      [](half_way& h) {
        const auto e = first_of(*h.disk->read(), table::idempotency);
-       change(*h.disk, [&](transaction& tx) {
+       change(*h.disk, [&](write_transaction& tx) {
          tx.put(table::idempotency, e.first, flipped(e.second, 0));
          tx.erase(table::idempotency, std::string(16, static_cast<char>(112)));
          tx.put(table::idempotency, std::string(16, 'z'), e.second);
@@ -317,7 +321,7 @@ const std::vector<std::pair<std::string, std::function<void(half_way&)>>> half_w
      }},
     {"records are lost at the beginning, in the middle and at the end",
      [](half_way& h) {
-       change(*h.disk, [](transaction& tx) {
+       change(*h.disk, [](write_transaction& tx) {
          const auto c = tx.open(table::journal);
          std::vector<std::string> all;
          for (bool there = c->seek({}); there; there = c->next()) all.emplace_back(c->key());
@@ -326,7 +330,7 @@ const std::vector<std::pair<std::string, std::function<void(half_way&)>>> half_w
      }},
     {"records cannot be read",
      [](half_way& h) {
-       change(*h.disk, [](transaction& tx) {
+       change(*h.disk, [](write_transaction& tx) {
          const auto c = tx.open(table::journal);
          std::vector<std::pair<std::string, std::string>> all;
          for (bool there = c->seek({}); there; there = c->next()) all.emplace_back(c->key(), c->value());
@@ -500,14 +504,14 @@ TEST_CASE("verify: a message that was consumed twice, or never sent, is a fault"
   CHECK(all_of(verify(*p.disk, the_system(), quiet)).find("completes message 1-1, which was not outstanding") != std::string::npos);
 }
 
-TEST_CASE("verify: a root without the step of its partner is a fault") {
+TEST_CASE("verify: a coordinator without the step of its participant is a fault") {
   played p;
-  p.writer.write_chain(hand::step(cups, 1, {filled(1)}), {hand::step(cups, 3, {filled(1)})});
+  p.writer.write_transaction(hand::step(cups, 1, {filled(1)}), {hand::step(cups, 3, {filled(1)})});
   CHECK(all_of(verify(*p.disk, the_system(), quiet)).empty());
-  auto root = hand::step(cups, 1, {filled(1)});
-  root.partners = {{0, 16}};
-  REQUIRE(p.writer.write(std::move(root))->sequence == 15);
-  CHECK_THAT(all_of(verify(*p.disk, the_system(), quiet)), Catch::Contains("The chain of record 15 lacks its step at offset 16."));
+  auto coordinator = hand::step(cups, 1, {filled(1)});
+  coordinator.participant_steps = {{0, 16}};
+  REQUIRE(p.writer.write(std::move(coordinator))->sequence == 15);
+  CHECK_THAT(all_of(verify(*p.disk, the_system(), quiet)), Catch::Contains("The transaction of record 15 lacks its step at offset 16."));
 }
 
 TEST_CASE("verify: views that lag behind the journal are compared up to their position") {
@@ -527,7 +531,7 @@ TEST_CASE("verify: given a spilled view row, then the projection still reads it"
   h.flush();
   h.project(5000);
   // A missing row stays unmatched. The second row's total depends on it.
-  change(*disk, [](transaction& tx) { tx.erase(table::views, row_key(the_system().views.front().resource.id, 1)); });
+  change(*disk, [](write_transaction& tx) { tx.erase(table::views, row_key(the_system().views.front().resource.id, 1)); });
   const auto faults = all_of(verify(*disk, the_system(), quiet, 1));
   CHECK_THAT(faults, Catch::Contains("/1 is missing"));
   CHECK(faults == all_of(verify(*disk, the_system(), quiet)));
@@ -535,7 +539,7 @@ TEST_CASE("verify: given a spilled view row, then the projection still reads it"
 
 TEST_CASE("verify: given damaged views, when they are rebuilt, then it is clean") {
   played p;
-  change(*p.disk, [](transaction& tx) {
+  change(*p.disk, [](write_transaction& tx) {
     tx.erase(table::views, row_key(of_view(lines), 1));
     tx.put(table::views, row_key(of_view(lines), 77), encode_row({0, 1}, value::of(line{})));
   });
@@ -551,7 +555,7 @@ TEST_CASE("verify: given many faults, then the first are listed and all are coun
   for (std::uint64_t id = 1; id <= 300; ++id) h.add(cups, id, {made("010", 1)});
   h.flush();
   h.project();
-  change(*disk, [](transaction& tx) {
+  change(*disk, [](write_transaction& tx) {
     for (std::uint64_t id = 1; id <= 300; ++id) tx.erase(table::state, row_key(of_context(cups), id));
   });
   const auto report = verify(*disk, the_system(), quiet);
@@ -565,14 +569,14 @@ TEST_CASE("verify: missing data and data of another system are reported as such"
   CHECK_THROWS_AS(verify(*disk, the_system(), quiet), storage_error);
   auto other = make_system();
   other.name = "other";
-  prepare(*disk, other, partitions, the_history);
+  prepare(*disk, other, partitions, the_timeline);
   CHECK_THROWS_AS(verify(*disk, the_system(), quiet), storage_error);
 }
 
 TEST_CASE("verify: an unreadable journal entry is reported once, and later entries are still checked") {
   played p;
   const auto e = first_of(*p.disk->read(), table::journal);
-  change(*p.disk, [&](transaction& tx) {
+  change(*p.disk, [&](write_transaction& tx) {
     tx.put(table::journal, e.first, e.second.substr(0, 20));
     tx.put(table::deadletters, number_key(12345), "");
   });
@@ -592,18 +596,18 @@ TEST_CASE("restore: given any last offset, then the result is what was there at 
   hand h(*disk);
   play(h, [&] {
     auto copy = make_memory_store();
-    change(*copy, [&](transaction& tx) {
+    change(*copy, [&](write_transaction& tx) {
       for (const auto& [k, v] : contents(*disk)) tx.put(k.first, k.second, v);
     });
     rebuild_views(*copy, the_system(), quiet);
     moments.push_back(by_record(*copy));
-    moments.back()[{table::meta, "history.ancestors"}] = history_of(*disk);
+    moments.back()[{table::meta, "timeline.ancestors"}] = timeline_of(*disk);
     ends.push_back(h.next_sequence() - 1);
   });
 
   for (std::uint64_t n = 1; n < h.next_sequence(); ++n) {
     auto to = make_memory_store();
-    const auto report = restore(*disk, *to, the_system(), the_history, {n, {}}, quiet);
+    const auto report = restore(*disk, *to, the_system(), the_timeline, {n, {}}, quiet);
     const auto moment = static_cast<std::size_t>(std::lower_bound(ends.begin(), ends.end(), n) - ends.begin());
     INFO("to offset " << n);
     CHECK(report.last_offset == ends[moment]);
@@ -613,30 +617,30 @@ TEST_CASE("restore: given any last offset, then the result is what was there at 
   }
 }
 
-TEST_CASE("restore: given a backup, then what is restored begins another history, and goes on with it") {
+TEST_CASE("restore: given a backup, then what is restored begins another timeline, and goes on with it") {
   played p;
-  CHECK(history_of(*p.disk) == "0123456789abcdef");
+  CHECK(timeline_of(*p.disk) == "0123456789abcdef");
   auto to = make_memory_store();
   (void)restore(*p.disk, *to, the_system(), 0xb, {}, quiet);
-  CHECK(history_of(*to) == "000000000000000b");
+  CHECK(timeline_of(*to) == "000000000000000b");
   prepare(*to, the_system(), partitions, 0xc);
-  CHECK(history_of(*to) == "000000000000000b");
-  CHECK_THROWS_WITH(history_of(*make_memory_store()), Catch::Contains("has no history"));
+  CHECK(timeline_of(*to) == "000000000000000b");
+  CHECK_THROWS_WITH(timeline_of(*make_memory_store()), Catch::Contains("has no timeline"));
 }
 
 TEST_CASE("restore: given a directory with something in it, no data, or a damaged record, then it is rejected") {
   played p;
   auto full = make_memory_store();
-  change(*full, [](transaction& tx) { tx.put(table::meta, "format", number_key(1)); });
-  CHECK_THROWS_WITH(restore(*p.disk, *full, the_system(), the_history, {}, quiet),
+  change(*full, [](write_transaction& tx) { tx.put(table::meta, "format", number_key(1)); });
+  CHECK_THROWS_WITH(restore(*p.disk, *full, the_system(), the_timeline, {}, quiet),
                     Catch::Contains("choose a new or empty one with --data"));
 
   auto nothing = make_memory_store(), to = make_memory_store();
-  CHECK_THROWS_WITH(restore(*nothing, *to, the_system(), the_history, {}, quiet), Catch::Contains("no crema data"));
+  CHECK_THROWS_WITH(restore(*nothing, *to, the_system(), the_timeline, {}, quiet), Catch::Contains("no crema data"));
 
   const auto e = first_of(*p.disk->read(), table::journal);
-  change(*p.disk, [&](transaction& tx) { tx.put(table::journal, e.first, flipped(e.second, 2)); });
-  CHECK_THROWS_WITH(restore(*p.disk, *to, the_system(), the_history, {}, quiet), Catch::Contains("is damaged"));
+  change(*p.disk, [&](write_transaction& tx) { tx.put(table::journal, e.first, flipped(e.second, 2)); });
+  CHECK_THROWS_WITH(restore(*p.disk, *to, the_system(), the_timeline, {}, quiet), Catch::Contains("is damaged"));
 }
 
 TEST_CASE("verify: given a clock that was temporarily ahead, then the affected records are reported, but not as faults") {
@@ -663,9 +667,9 @@ TEST_CASE("verify: given a clock that was temporarily ahead, then the affected r
 TEST_CASE("cores: replay, rebuild and verify give the same results on any number of cores") {
   const auto disk = long_journal(), to = make_memory_store();
   const job_options job{quiet, GENERATE(1U, 2U, 7U)};
-  CHECK(restore(*disk, *to, the_system(), the_history, {}, job).records == 6000);
+  CHECK(restore(*disk, *to, the_system(), the_timeline, {}, job).records == 6000);
   auto expected = by_record(*disk);
-  expected[{table::meta, "history.ancestors"}] = history_of(*disk);
+  expected[{table::meta, "timeline.ancestors"}] = timeline_of(*disk);
   CHECK((by_record(*to) == expected));
   CHECK(all_of(rebuild_and_verify(*to, the_system(), job)).empty());
   CHECK((by_record(*to) == expected));
@@ -673,12 +677,12 @@ TEST_CASE("cores: replay, rebuild and verify give the same results on any number
 
 TEST_CASE("cores: given a failure on another thread, then the caller gets it") {
   const auto disk = long_journal(), small_disk = make_memory_store({20'000}), to = make_memory_store();
-  CHECK_THROWS_WITH(restore(*disk, *small_disk, the_system(), the_history, {}, {quiet, 3}), Catch::Contains("reached its limit"));
+  CHECK_THROWS_WITH(restore(*disk, *small_disk, the_system(), the_timeline, {}, {quiet, 3}), Catch::Contains("reached its limit"));
   CHECK(being_created(*small_disk->read()) == initialization::restored);
 
   auto faulty = make_system();
   faulty.views[shelves].projections.back().apply = [](row_store&, const void*, const event_meta&) { throw std::runtime_error("a bug"); };
-  CHECK_THROWS_WITH(restore(*disk, *to, faulty, the_history, {}, {quiet, 3}), Catch::Contains("cannot apply record 702 (a bug)"));
+  CHECK_THROWS_WITH(restore(*disk, *to, faulty, the_timeline, {}, {quiet, 3}), Catch::Contains("cannot apply record 702 (a bug)"));
   const auto report = verify(*to, the_system(), quiet);
   CHECK(report.records == 6000);
   CHECK_THAT(to_text(report), Catch::Contains("/shelves is incomplete") && !Catch::Contains("/lines") && Catch::Contains("1 fault "));
@@ -705,7 +709,7 @@ TEST_CASE("progress: it rises from zero to completion, and the remaining time fo
   const auto disk = long_journal();
   std::map<std::string, std::vector<std::uint64_t>> told;
   const job_options job{[&](const std::string& what, std::uint64_t per_mille) { told[what].push_back(per_mille); }, 2};
-  (void)restore(*disk, *make_memory_store(), the_system(), the_history, {3000, {}}, job);
+  (void)restore(*disk, *make_memory_store(), the_system(), the_timeline, {3000, {}}, job);
   (void)rebuild_and_verify(*disk, the_system(), job);
   for (const auto* const pass : {"replaying", "building the views", "verifying"}) {
     CHECK(told[pass].size() == 1001);
@@ -718,11 +722,11 @@ TEST_CASE("progress: it rises from zero to completion, and the remaining time fo
   CHECK(time_left(elapsed, 101, 100) == "about 0 s");
 }
 
-TEST_CASE("verify: given a view that searches rows whose numbers are out of order, then it finds those of that moment") {
+TEST_CASE("verify: given a view that searches rows whose ids are out of order, then it finds those of that moment") {
   auto system = make_system();
   system.views[lines].projections.front().apply = [](row_store& all, const void*, const event_meta& m) {
     const auto before = all.last("findByCupId", {std::int64_t{m.id % 2 == 0}});
-    const auto id = m.id < 600 ? 5000 - m.id : m.id == 600 ? 9000 : 5000 + m.id;
+    const auto id = static_cast<std::uint64_t>(m.id < 600 ? 5000 - m.id : m.id == 600 ? 9000 : 5000 + m.id);
     all.put(id, value::of(line{m.id == 600 ? 2 : m.id % 2 == 0, before.state ? before.state.as<line>()->total + 1 : 0}));
   };
   const auto disk = make_memory_store();

@@ -57,12 +57,12 @@ restore_report restored_from(const damaged_directory& d, const restore_target& t
   to_read.read_only = true;
   const auto from = open_lmdb(d.directory.path, to_read);
   const auto upto = resolve_target(*from, the_system(), target, timestamp{1'000'000'000'000});
-  return restore(*from, to, the_system(), the_history, upto, quiet);
+  return restore(*from, to, the_system(), the_timeline, upto, quiet);
 }
 
 }  // namespace
 
-TEST_CASE("page damage: given a damaged journal, then what lies before the damage can be restored, and anything else is refused with it") {
+TEST_CASE("page damage: given a damaged journal, then what lies before the damage can be restored, and anything else is rejected with it") {
   const auto& z = some_zeroed([](const page_zeroed& p) { return p.only(table::journal) && p.report.journal_intact_to > 100; });
   const auto d = directory_with(z);
   const auto& path = d.directory.path;

@@ -52,7 +52,7 @@ TEST_CASE("restore cut: if that would cost more than ten seconds, all is kept an
   REQUIRE(cut.inconsistencies.size() == last - 15);
   if (last == 15) return;
   CHECK_THAT(cut.inconsistencies.front().text, Catch::Contains("/5 at 1970-01-01T00:00:05") && Catch::Contains("shard 0 has lost"));
-  CHECK(cut.last_numbers.at(cups) == 5);
+  CHECK(cut.last_ids.at(cups) == 5);
   CHECK(cut.inconsistencies.front().open_items.size() == 1);
 }
 

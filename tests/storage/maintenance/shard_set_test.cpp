@@ -36,7 +36,7 @@ struct backed_up {
     for (std::uint64_t id = 1; id <= cups_made; ++id) h.write(hand::step(cups, id, {made("010", 1)}));
     std::vector<std::unique_ptr<store>> three;
     for (std::size_t s = 0; s < 3; ++s) three.push_back(open_node_store(data / name_of_shard(s), small_store(false)));
-    restore(*one, data_target(three), the_system(), the_history, {}, quiet);
+    restore(*one, data_target(three), the_system(), the_timeline, {}, quiet);
     for (std::size_t s = 0; s < 3; ++s) three[s]->copy_to(backup / name_of_shard(s), {});
   }
 };
@@ -61,7 +61,7 @@ TEST_CASE("shard set: given a backup or a node's directory that lacks any one sh
   CHECK_THROWS_WITH(check_all(b.backup / "shard-1"), Contains("is the directory of a single shard"));
 }
 
-TEST_CASE("shard set: given a shard in the place of another, then it is refused") {
+TEST_CASE("shard set: given a shard in the place of another, then it is rejected") {
   const backed_up b(6);
   fs::remove_all(b.backup / "shard-1");
   fs::copy(b.backup / "shard-0", b.backup / "shard-1");

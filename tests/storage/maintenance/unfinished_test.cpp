@@ -22,8 +22,8 @@ std::shared_ptr<store> played(std::uint64_t many) {
   return disk;
 }
 
-// The reason why a node would refuse to start on this store, or an empty string.
-std::string refusal(store& s) {
+// The reason why a node would not start on this store, or an empty string.
+std::string startup_error(store& s) {
   try {
     prepare(s, the_system(), partitions, 1);
     return {};
@@ -46,51 +46,53 @@ bool fails_at(const std::shared_ptr<store>& disk, std::uint64_t n, Make make) {
 
 }  // namespace
 
-TEST_CASE("unfinished: given views being made anew, when it ends at any operation, then a node refuses until they are, or they are whole") {
+TEST_CASE(
+    "unfinished: given views being made anew, when it ends at any operation, then a node does not start until they are, or they are "
+    "whole") {
   bool failed = true;
-  std::size_t refused = 0;
+  std::size_t rejected = 0;
   for (std::uint64_t n = 1; failed; ++n) {
     CAPTURE(n);
     const auto disk = played(5);
     failed = fails_at(disk, n, [](store& s) { rebuild_and_verify(s, the_system(), quiet); });
-    const auto why = refusal(*disk);
+    const auto why = startup_error(*disk);
     if (why.empty()) {
       CHECK(faults_of(*disk).empty());
       continue;
     }
-    ++refused;
+    ++rejected;
     CHECK_THAT(why, Catch::Contains("crema verify --rebuild-views"));
     const auto found = faults_of(*disk);
     REQUIRE_FALSE(found.empty());
     CHECK_THAT(found.front(), Catch::Contains("--rebuild-views"));
     CHECK(rebuild_and_verify(*disk, the_system(), quiet).faults.empty());
-    CHECK(refusal(*disk).empty());
+    CHECK(startup_error(*disk).empty());
   }
-  CHECK(refused > 20);
+  CHECK(rejected > 20);
 }
 
-TEST_CASE("unfinished: given a restore, when it ends at any operation, then half of it is refused and never served") {
+TEST_CASE("unfinished: given a restore, when it ends at any operation, then half of it is rejected and never served") {
   const auto source = played(5);
   bool failed = true;
-  std::size_t refused = 0;
+  std::size_t rejected = 0;
   for (std::uint64_t n = 1; failed; ++n) {
     CAPTURE(n);
     const std::shared_ptr<store> to = make_memory_store();
     failed = fails_at(to, n, [&](store& s) { restore(*source, s, the_system(), 2, {}, quiet); });
     if (to->read()->count(table::meta) == 0) continue;  // nothing was written
-    const auto why = refusal(*to);
+    const auto why = startup_error(*to);
     if (why.empty()) {
       CHECK(faults_of(*to).empty());
       CHECK(verify(*to, the_system(), quiet).records == 5);
       continue;
     }
-    ++refused;
+    ++rejected;
     CHECK_THAT(why, Catch::Contains("crema restore"));
     CHECK_THROWS_WITH(restore(*source, *to, the_system(), 2, {}, quiet), Catch::Contains("was not finished"));
     CHECK_THROWS_WITH(restore(*to, *make_memory_store(), the_system(), 2, {}, quiet), Catch::Contains("not finished"));
     CHECK_THROWS_WITH(verify(*to, the_system(), quiet), Catch::Contains("not finished"));
   }
-  CHECK(refused > 20);
+  CHECK(rejected > 20);
 }
 
 TEST_CASE("unfinished: given entries without a format, then it is no new directory") {
@@ -98,7 +100,7 @@ TEST_CASE("unfinished: given entries without a format, then it is no new directo
   const auto tx = disk->write();
   tx->put(table::state, "a", "1");
   tx->commit();
-  CHECK_THAT(refusal(*disk), Catch::Contains("is incomplete"));
+  CHECK_THAT(startup_error(*disk), Catch::Contains("is incomplete"));
 }
 
 }  // namespace crema::unfinished_test

@@ -80,7 +80,7 @@ TEST_CASE("causal tree: given more records of the aggregate than the limit, then
   CHECK(b.tree(1)->complete);
 }
 
-TEST_CASE("causal tree: given an endless chain, then it ends at the limit of steps") {
+TEST_CASE("causal tree: given an endless sequence of steps, then it ends at the limit of steps") {
   bench b;
   auto from = hand::step(cups, 1, {made("a", 1)});
   from.messages.push_back(message_to(1, 1));
@@ -103,15 +103,15 @@ TEST_CASE("causal tree: given an endless chain, then it ends at the limit of ste
   CHECK(depth == 51);  // the last message waits
 }
 
-TEST_CASE("causal tree: each step of a chain is beneath the step that has asked it, from whichever aggregate the search begins") {
+TEST_CASE("causal tree: each step of a transaction is beneath the step that has asked it, from whichever aggregate the search begins") {
   bench b;
   const auto step_in_span = [](std::uint64_t cup, std::uint64_t asked_by) {
     auto r = hand::step(cups, cup, {made("a", 1)});
     r.trace.span_id = std::bit_cast<decltype(r.trace.span_id)>(cup);
-    r.asker_span = asked_by;
+    r.caller_span = asked_by;
     return r;
   };
-  b.h.write_chain(step_in_span(1, 0), {step_in_span(3, 2), step_in_span(2, 1), step_in_span(4, 1)});
+  b.h.write_transaction(step_in_span(1, 0), {step_in_span(3, 2), step_in_span(2, 1), step_in_span(4, 1)});
   const auto found = b.tree(GENERATE(1U, 2U, 3U));
   REQUIRE(found);
   REQUIRE(found->roots.size() == 1);

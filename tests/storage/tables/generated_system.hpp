@@ -272,7 +272,7 @@ class declared_system {
     v.placement = placement_declaration{placement_kind::per_aggregate};
     v.resource = resource(v.name);
     v.projections.push_back({c.events.front().type, [row = v.resource.row](row_store& all, const void* e, const event_meta& meta) {
-                               all.put(meta.id, value(*row, row->copy(e)));
+                               all.put(static_cast<std::uint64_t>(meta.id), value(*row, row->copy(e)));
                              }});
   }
 

@@ -64,7 +64,7 @@ std::vector<std::string> views_on(const store& s) {
 
 }  // namespace
 
-TEST_CASE("projection: given an intent, then its events are shown only if its chain commits, also after a restart") {
+TEST_CASE("projection: given an intent, then its events are shown only if its transaction commits, also after a restart") {
   const bool commits = GENERATE(false, true);
   bench b;
   const auto pending = b.apply(intent_of(1, {made("010", 5)}));

@@ -438,11 +438,11 @@ std::unique_ptr<declared_system> declare(const system_model& m) try {
   return nullptr;
 }
 
-void start(store& disk, const declared_system& d) { prepare(disk, d.system, small::partitions, small::the_history); }
+void start(store& disk, const declared_system& d) { prepare(disk, d.system, small::partitions, small::the_timeline); }
 
 }  // namespace
 
-TEST_CASE("schema: given random edits of a declaration, then old data mean the same, or the start is refused with the line to add") {
+TEST_CASE("schema: given random edits of a declaration, then old data mean the same, or the start is rejected with the line to add") {
   constexpr int edits_of_a_seed = 15;
   std::map<std::string, int> made;
   const auto [first, last] = testing::seeds(40);

@@ -5,7 +5,7 @@
 
 #include "core/declaration/derived_definition.hpp"
 #include "core/declaration/schema.hpp"
-#include "core/queries/book_sums.hpp"
+#include "core/queries/invariant_sums.hpp"
 #include "recovery/restore/restore.hpp"
 #include "tests/storage/small_system.hpp"
 #include "tests/support/forget_offline.hpp"
@@ -19,7 +19,7 @@ using Catch::Contains;
 enum class step { draft, ordered };
 constexpr auto texts(step) { return one_of("Draft", literal("Ordered").was_default()); }
 
-std::string refusal(const system_declaration& before, const system_declaration& after) {
+std::string startup_error(const system_declaration& before, const system_declaration& after) {
   std::string all;
   for (const auto& reason : incompatibilities(schema_of(before), after)) all += reason + '\n';
   return all;
@@ -48,10 +48,11 @@ field_spec qty_as() {
 }  // namespace
 
 TEST_CASE("schema: an integer may grow, and may not shrink or stop being optional") {
-  CHECK(refusal(with_fields({qty_as<std::uint16_t>()}), with_fields({qty_as<std::int32_t>()})).empty());
-  CHECK_THAT(refusal(with_fields({qty_as<std::int32_t>()}), with_fields({qty_as<std::int16_t>()})), Contains("upcast_from<std::int32_t>"));
-  CHECK_THAT(refusal(with_fields({qty_as<std::uint32_t>()}), with_fields({qty_as<std::int32_t>()})), Contains("from<std::uint32_t>"));
-  CHECK_THAT(refusal(with_fields({field<&cup::discount>("qty")}), with_fields({field<&cup::qty>("qty")})),
+  CHECK(startup_error(with_fields({qty_as<std::uint16_t>()}), with_fields({qty_as<std::int32_t>()})).empty());
+  CHECK_THAT(startup_error(with_fields({qty_as<std::int32_t>()}), with_fields({qty_as<std::int16_t>()})),
+             Contains("upcast_from<std::int32_t>"));
+  CHECK_THAT(startup_error(with_fields({qty_as<std::uint32_t>()}), with_fields({qty_as<std::int32_t>()})), Contains("from<std::uint32_t>"));
+  CHECK_THAT(startup_error(with_fields({field<&cup::discount>("qty")}), with_fields({field<&cup::qty>("qty")})),
              Contains("upcast_from<std::optional<std::int64_t>>"));
 }
 
@@ -59,21 +60,22 @@ TEST_CASE("schema: stored text gets the format of a module only by an upcaster")
   static constexpr text_format of_module{"code", "A1", "codes"};
   const auto text = [] { return field<&cup::phone>("code"); };
   const auto plain = with_fields({text()}), formatted = with_fields({text().with_format(of_module)});
-  CHECK_THAT(refusal(plain, formatted), Contains("upcast_from<std::string>"));
-  CHECK(refusal(plain, with_fields({text().with_format(of_module).upcast_from<std::string>([](std::string old) { return old; })})).empty());
-  CHECK(refusal(formatted, plain).empty());
+  CHECK_THAT(startup_error(plain, formatted), Contains("upcast_from<std::string>"));
+  CHECK(startup_error(plain, with_fields({text().with_format(of_module).upcast_from<std::string>([](std::string old) { return old; })}))
+            .empty());
+  CHECK(startup_error(formatted, plain).empty());
 }
 
 TEST_CASE("schema: a line that was declared cannot be dropped, nor a removed name used again, nor a version lowered") {
   const auto plain = with_fields({field<&cup::qty>("qty")});
   const auto doubled = with_fields({field<&cup::qty>("qty").upcast_from<std::int64_t>([](std::int64_t n) { return 2 * n; })});
-  CHECK(refusal(plain, doubled).empty());
-  CHECK_THAT(refusal(doubled, plain), Contains("was stored with a later type"));
+  CHECK(startup_error(plain, doubled).empty());
+  CHECK_THAT(startup_error(doubled, plain), Contains("was stored with a newer type"));
   const auto without = with_fields({removed_field("qty")});
-  CHECK_THAT(refusal(without, with_fields({})), Contains("removed_fields<\"qty\">"));
-  CHECK_THAT(refusal(without, plain), Contains("cannot be used again") && Contains(".stored_as(\"qty2\")"));
-  CHECK(refusal(without, with_fields({removed_field("qty"), field<&cup::qty>("qty").stored_as("qty2")})).empty());
-  CHECK_THAT(refusal(with_fields({}, 2), with_fields({})), Contains("version = 2;"));
+  CHECK_THAT(startup_error(without, with_fields({})), Contains("removed_fields<\"qty\">"));
+  CHECK_THAT(startup_error(without, plain), Contains("cannot be used again") && Contains(".stored_as(\"qty2\")"));
+  CHECK(startup_error(without, with_fields({removed_field("qty"), field<&cup::qty>("qty").stored_as("qty2")})).empty());
+  CHECK_THAT(startup_error(with_fields({}, 2), with_fields({})), Contains("version = 2;"));
 }
 
 TEST_CASE("schema: two names with one id, and an upcaster or a default of another type, are mistakes of the declaration") {
@@ -104,11 +106,11 @@ TEST_CASE("schema: a context cannot gain a key, lose its archive, or take over a
   changed.contexts[cups].archived = nullptr;
   changed.contexts[tallies].events.push_back(changed.contexts[cups].events.back());
   changed.contexts[cups].events.pop_back();
-  CHECK_THAT(refusal(the_system(), changed),
+  CHECK_THAT(startup_error(the_system(), changed),
              Contains("keyed_by") && Contains("Keep the function archived()") && Contains("'CupBroken' was recorded by context 'cup'"));
 }
 
-TEST_CASE("schema: given a context that gains a placement, then several shards refuse it, and a restore moves its aggregates") {
+TEST_CASE("schema: given a context that gains a placement, then several shards reject it, and a restore moves its aggregates") {
   const auto one = make_memory_store();
   hand writer(*one);
   for (std::uint64_t id = 1; id <= 6; ++id) writer.write(hand::step(cups, id, {made("010", 1)}));
@@ -140,18 +142,18 @@ TEST_CASE("schema: a view is built again when one of its events gets an upcaster
   CHECK(definition_with({qty()}) != definition_with({qty().upcast_from<std::int64_t>([](std::int64_t n) { return 100 * n; })}));
 }
 
-TEST_CASE("schema: a book is counted again when a sign or a member changes") {
-  const auto with_book = [](auto left, auto member) {
+TEST_CASE("schema: an invariant is counted again when a sign or a member changes") {
+  const auto with_invariant = [](auto left, auto member) {
     system_builder b("one");
     b.context<cup>("cup", "cup", "cups").records<cup_made, cup_filled>();
-    b.book("book", "It agrees.").left("made", left).right("filled", adds<cup_filled>(member));
+    b.invariant("invariant", "It agrees.").left("made", left).right("filled", adds<cup_filled>(member));
     return std::move(b).build();
   };
-  const auto first = with_book(adds<cup_made>, &cup_filled::qty);
-  const auto goes_on = [&](const system_declaration& next) { return book_sums(next, 9).decode(book_sums(first, 9).encode()); };
-  CHECK(goes_on(with_book(adds<cup_made>, &cup_filled::qty)));
-  CHECK_FALSE(goes_on(with_book(subtracts<cup_made>, &cup_filled::qty)));
-  CHECK_FALSE(goes_on(with_book(adds<cup_made>, [](const cup_filled& e) { return e.discount.value_or(0); })));
+  const auto first = with_invariant(adds<cup_made>, &cup_filled::qty);
+  const auto goes_on = [&](const system_declaration& next) { return invariant_sums(next, 9).decode(invariant_sums(first, 9).encode()); };
+  CHECK(goes_on(with_invariant(adds<cup_made>, &cup_filled::qty)));
+  CHECK_FALSE(goes_on(with_invariant(subtracts<cup_made>, &cup_filled::qty)));
+  CHECK_FALSE(goes_on(with_invariant(adds<cup_made>, [](const cup_filled& e) { return e.discount.value_or(0); })));
 }
 
 TEST_CASE("schema: a new field must declare its default if its enumeration's first value has changed") {
@@ -160,9 +162,9 @@ TEST_CASE("schema: a new field must declare its default if its enumeration's fir
     f.offset = field<&cup::qty>("qty").offset;
     return f;
   };
-  CHECK_THAT(refusal(with_fields({}), with_fields({review()})), Contains(".formerly_defaulted_to(\"Draft\")"));
-  CHECK(refusal(with_fields({}), with_fields({review().formerly_defaulted_to("Draft")})).empty());
-  CHECK(refusal(with_fields({review()}), with_fields({review()})).empty());
+  CHECK_THAT(startup_error(with_fields({}), with_fields({review()})), Contains(".formerly_defaulted_to(\"Draft\")"));
+  CHECK(startup_error(with_fields({}), with_fields({review().formerly_defaulted_to("Draft")})).empty());
+  CHECK(startup_error(with_fields({review()}), with_fields({review()})).empty());
 }
 
 TEST_CASE("schema: a new policy makes another version") {
@@ -193,11 +195,11 @@ TEST_CASE("schema: given a message, a timer or an intent that waits, then its co
   r.consumed = {put->messages[0].ref, pending->open_ref()};
   r.fired = {{5000, put->messages[1].ref.id}};
   writer.write(r);
-  prepare(*disk, changed, partitions, the_history);
+  prepare(*disk, changed, partitions, the_timeline);
   CHECK(verify(*disk, changed).faults == std::vector<std::string>());
 }
 
-TEST_CASE("schema: given an intent, then its event cannot be removed until its chain has ended") {
+TEST_CASE("schema: given an intent, then its event cannot be removed until its transaction has ended") {
   auto changed = make_system();
   changed.contexts[tallies].events.clear();
   system_builder names("names");

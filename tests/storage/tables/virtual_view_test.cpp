@@ -17,7 +17,7 @@ TEST_CASE("virtual view: it stores nothing, and what it stored before is to be r
 
   auto system = make_system();
   system.views[shelves].source = cups;
-  prepare(*disk, system, partitions, the_history);
+  prepare(*disk, system, partitions, the_timeline);
   CHECK(read_build_state(*disk->read(), {of_view(shelves)}).value().phase == build_phase::removing);
   CHECK(verify(*disk, system).faults == std::vector<std::string>());
 

@@ -2,7 +2,7 @@ import crema.ApiClient;
 import crema.api.OrdersApi;
 import crema.model.*;
 
-/** Main URL PHONE: a client that openapi-generator has made orders, lists and cancels. Prints the numbers of the orders that it canceled. */
+/** Main URL PHONE: a client that openapi-generator has made orders, lists and cancels. Prints the ids of the orders that it canceled. */
 class Main {
   public static void main(String[] arguments) throws Exception {
     OrdersApi orders = new OrdersApi(new ApiClient().setBasePath(arguments[0]));

@@ -1,4 +1,4 @@
-// main.go URL PHONE: a client that openapi-generator has made orders, lists and cancels. Prints the numbers of the orders that it canceled.
+// main.go URL PHONE: a client that openapi-generator has made orders, lists and cancels. Prints the ids of the orders that it canceled.
 package main
 
 import (

@@ -1,4 +1,4 @@
-"""main.py URL PHONE: places, lists and cancels orders with a client from openapi-generator. Prints the canceled orders' numbers."""
+"""main.py URL PHONE: places, lists and cancels orders with a client from openapi-generator. Prints the canceled orders' ids."""
 
 import sys
 
@@ -13,6 +13,6 @@ orders.post_orders(order, idempotency_key="python-" + phone)
 for o in orders.get_orders(size=1000).embedded.orders:
     if (o.phone_number, o.amt) != (phone, amt):
         continue
-    number = int(o.links["self"].href.rsplit("/", 1)[1])
-    if orders.patch_orders_by_id(number, crema.CancelOrder(status="OrderCanceled")).status == "OrderCanceled":
-        print(number)
+    order_id = int(o.links["self"].href.rsplit("/", 1)[1])
+    if orders.patch_orders_by_id(order_id, crema.CancelOrder(status="OrderCanceled")).status == "OrderCanceled":
+        print(order_id)

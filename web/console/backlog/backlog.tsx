@@ -1,4 +1,4 @@
-// Work that waits: dead letters, pending steps, messages, calls and timers, each with its cause and remedy.
+// Work that waits: dead letters, locks, messages, calls and timers, each with its cause and remedy.
 
 import { useState } from "preact/hooks";
 import { duration, exactTime, number, parseTime } from "../../core/format";
@@ -9,7 +9,7 @@ import { Empty, Shown } from "../../parts/shown";
 import { type Column, Table } from "../../parts/table";
 import { Badge, Time } from "../../parts/values";
 import { boxAddress } from "../addresses";
-import type { DeadLetter, Holds, Outbox, Schedule } from "../answers";
+import type { DeadLetter, Locks, Outbox, Schedule } from "../answers";
 import { Rows } from "../rows";
 import { contextOf } from "../trace/steps";
 import { Resolution } from "./calls";
@@ -19,7 +19,7 @@ import { say } from "./texts";
 import "./backlog.css";
 
 type Message = Outbox["messages"][number];
-type Hold = Holds["holds"][number];
+type HeldLock = Locks["locks"][number];
 
 const reasons = {
   "receiver down": "receiverDown",
@@ -99,9 +99,9 @@ function Timers({ timers }: { timers: readonly Message[] }) {
   );
 }
 
-function OpenHolds({ holds, more }: Holds) {
-  if (holds.length === 0) return null;
-  const waiters = ({ waiting, oldestWaiter }: Hold) => (
+function OpenLocks({ locks, more }: Locks) {
+  if (locks.length === 0) return null;
+  const waiters = ({ waiting, oldestWaiter }: HeldLock) => (
     <>
       {number(waiting)}{" "}
       {oldestWaiter && (
@@ -111,24 +111,24 @@ function OpenHolds({ holds, more }: Holds) {
       )}
     </>
   );
-  const why = ({ state, rootShard }: Hold) => {
-    if (state === "chain in progress") return say("chainInProgress");
-    return rootShard === undefined ? say("otherMicroservice") : say("otherShard", { shard: rootShard });
+  const why = ({ state, coordinatorShard }: HeldLock) => {
+    if (state === "transaction in progress") return say("transactionInProgress");
+    return coordinatorShard === undefined ? say("otherMicroservice") : say("otherShard", { shard: coordinatorShard });
   };
-  const columns: readonly Column<Hold>[] = [
-    { title: say("held"), cell: ({ aggregate }) => <TraceLink to={aggregate} /> },
-    { title: say("root"), cell: ({ root }) => <TraceLink to={root} /> },
+  const columns: readonly Column<HeldLock>[] = [
+    { title: say("locked"), cell: ({ aggregate }) => <TraceLink to={aggregate} /> },
+    { title: say("coordinator"), cell: ({ coordinator }) => <TraceLink to={coordinator} /> },
     { title: say("why"), class: "wraps", cell: why },
     { title: say("waiters"), cell: waiters },
     { title: say("since"), cell: ({ since }) => <Time at={since} /> },
   ];
   return (
     <section>
-      <h4>{say("holds")}</h4>
-      <p>{say("holdsAbout")}</p>
+      <h4>{say("locks")}</h4>
+      <p>{say("locksAbout")}</p>
       <Rows
-        rows={holds}
-        keyOf={({ aggregate, root, since }) => `${aggregate} ${root} ${since}`}
+        rows={locks}
+        keyOf={({ aggregate, coordinator, since }) => `${aggregate} ${coordinator} ${since}`}
         columns={columns}
         more={more}
       />
@@ -170,7 +170,7 @@ interface Props {
 
 export function Backlog({ context, isPartial, hasFilter = false }: Props) {
   const [letters, readLetters] = useLoaded<readonly DeadLetter[]>(filtered("deadletters"), often);
-  const [holds, readHolds] = useLoaded<Holds>(`/actuator/holds${context ? `?context=${context}` : ""}`, often);
+  const [locks, readLocks] = useLoaded<Locks>(`/actuator/locks${context ? `?context=${context}` : ""}`, often);
   const [outbox, readOutbox] = useLoaded<Outbox>(filtered("outbox"), often);
   const [run, outcome] = useChange(() => {
     readLetters();
@@ -178,7 +178,7 @@ export function Backlog({ context, isPartial, hasFilter = false }: Props) {
   });
   const all = outbox.value.data?.messages;
   const due = all?.filter(({ state }) => state !== "not due");
-  const isEmpty = [letters.value.data, holds.value.data?.holds, due].every(list => list?.length === 0);
+  const isEmpty = [letters.value.data, locks.value.data?.locks, due].every(list => list?.length === 0);
   const isNarrowed = hasFilter && isFiltered();
   return (
     <section class="backlog" aria-label={say("backlog")}>
@@ -190,8 +190,8 @@ export function Backlog({ context, isPartial, hasFilter = false }: Props) {
       <Shown of={letters} onRetry={readLetters}>
         {found => found.length > 0 && <DeadLetters letters={found} run={run} />}
       </Shown>
-      <Shown of={holds} onRetry={readHolds}>
-        {found => <OpenHolds {...found} />}
+      <Shown of={locks} onRetry={readLocks}>
+        {found => <OpenLocks {...found} />}
       </Shown>
       <Shown of={outbox} onRetry={readOutbox}>
         {({ messages, more }) => (

@@ -19,7 +19,7 @@ export function Service({ name }: { name: string }) {
     <section>
       <h3>{say("service")}</h3>
       <p>{say("about")}</p>
-      {(["missingSetting", "refusal", "unauthorized"] as const).map(
+      {(["missingSetting", "rejection", "unauthorized"] as const).map(
         cause =>
           service?.[cause] && (
             <p key={cause} class="bad">

@@ -27,7 +27,7 @@ export const isFiltered = () => queryOf(isField).size > 0;
 /** The management path for the open box, with the page's filter. */
 export const filtered = (path: string) => `/actuator/${path}${selection().size > 0 ? `?${selection()}` : ""}`;
 
-/** A service, or an aggregate without a number, has no trace. */
+/** A service, or an aggregate without an id, has no trace. */
 export const TraceLink = ({ to }: { to: string }) =>
   /\/[1-9]/.test(to) ? <a href={href(`console/trace/${to}`)}>{to}</a> : contextOf(to);
 

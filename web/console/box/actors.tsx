@@ -12,7 +12,7 @@ import { boxAddress } from "../addresses";
 import type { ActiveActor, Actors, Info, StuckStep } from "../answers";
 import { Rows } from "../rows";
 import { Stack } from "../stack";
-import { contextOf, numberOf } from "../trace/steps";
+import { contextOf, idOf } from "../trace/steps";
 import { say } from "./texts";
 
 const BoxLink = ({ to }: { to: string }) => <a href={boxAddress(to)}>{to}</a>;
@@ -31,14 +31,14 @@ function toneOf({ state, oldestAgeMs }: ActiveActor): Tone {
   return state === "restarting" && tone === "good" ? "busy" : tone;
 }
 
-/** The state, and the root of the chain for which the actor's messages wait. */
+/** The state, and the coordinator of the transaction for which the actor's messages wait. */
 const ActorState = ({ of }: { of: ActiveActor }) => (
   <>
     <Badge tone={toneOf(of)}>{say(of.state)}</Badge>
-    {of.heldBy && (
+    {of.lockedBy && (
       <small>
         {" "}
-        {say("heldBy")} <BoxLink to={of.heldBy} />
+        {say("lockedBy")} <BoxLink to={of.lockedBy} />
       </small>
     )}
   </>
@@ -189,7 +189,7 @@ export function StoredState({ aggregate }: { aggregate: string }) {
           if (!collection) return <Empty>{say("noCollection")}</Empty>;
           return (
             <>
-              <Row path={`/${collection}/${numberOf(aggregate)}`} />
+              <Row path={`/${collection}/${idOf(aggregate)}`} />
               <p>
                 <a href={href(`console/trace/${aggregate}`)}>{say("traceOf", { aggregate })}</a>
               </p>

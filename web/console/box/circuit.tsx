@@ -43,7 +43,7 @@ function Calls({ of }: { of: Bulkhead }) {
         {window.slow > 0 && ` · ${say("slow", { count: number(window.slow) })}`}
       </p>
       <small>
-        {say("total", { passed: number(total.passed), refused: number(total.refused), failed: number(total.failed) })}{" "}
+        {say("total", { passed: number(total.passed), rejected: number(total.rejected), failed: number(total.failed) })}{" "}
         {say("timedOut", { count: number(total.timedOut), time: duration(limits.callTimeoutMs) })}
       </small>
     </>
@@ -54,7 +54,7 @@ const tones = { CLOSED: "good", HALF_OPEN: "busy", OPEN: "bad" } as const;
 
 export function Circuit({ of }: { of: Bulkhead }) {
   const { state, total, limits, opened, unreachable } = of;
-  const wasAsked = of.inFlight + of.queued + total.passed + total.refused > 0;
+  const wasAsked = of.inFlight + of.queued + total.passed + total.rejected > 0;
   const means = say(`${state}_means`, { time: duration(limits.openMs), rate: number(limits.failureRatePercent) });
   return (
     <section class="circuit" aria-label={say("circuit")}>

@@ -4,7 +4,7 @@ export const say = texts({
   process: ["Process", "프로세스"],
   processes: ["Processes", "프로세스"],
   alone: [
-    "The system runs as one process. In a cluster (docs/cluster.md), one node may fail at any time.",
+    "The system runs as one process. A cluster (docs/cluster.md) would keep serving when any one of its nodes fails.",
     "시스템이 하나의 프로세스로 실행 중입니다. 클러스터(docs/cluster.md)에서는 언제든 노드 한 대가 멈춰도 괜찮습니다.",
   ],
   tryIt: ["Try it on this machine:", "이 컴퓨터에서 바로 해 보세요:"],
@@ -48,7 +48,7 @@ export const say = texts({
   removeIt: ["Remove {name} permanently", "{name} 영구 제거"],
   isRemoved: ["{name} is removed.", "{name} 노드를 제거했습니다."],
   removeCosts: [
-    "Only if {name} will not come back: it no longer counts for a majority.",
+    "Remove {name} only if it will never return. A removed node no longer counts towards a majority.",
     "{name} 노드가 돌아오지 않을 때만 제거하세요. 더 이상 과반수 계산에 포함되지 않습니다.",
   ],
 });

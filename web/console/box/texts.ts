@@ -5,7 +5,7 @@ export const say = texts({
   system: ["The whole system", "시스템 전체"],
   unknown: ["This system has nothing called {name}.", "이 시스템에는 {name} 항목이 없습니다."],
   isDown: [
-    "Its supervisors, actors and circuit cannot be read while it is down.",
+    "The supervisors, actors and circuit breaker of this context cannot be read while it is down.",
     "다운된 동안에는 감독자, 액터, 서킷을 조회할 수 없습니다.",
   ],
   start: ["Start", "시작"],
@@ -14,7 +14,7 @@ export const say = texts({
   isStarted: ["{name} is running.", "{name} 컨텍스트를 시작했습니다."],
   isStopped: ["{name} is stopped.", "{name} 컨텍스트를 중지했습니다."],
   stopCosts: [
-    "Requests that need {name} are refused until you start it. Its messages wait, nothing is lost.",
+    "Requests that need {name} are rejected until you start it again. Durable messages to it wait, and nothing is lost.",
     "다시 시작할 때까지 {name}에 필요한 요청은 거부됩니다. 메시지는 대기하며 사라지지 않습니다.",
   ],
 
@@ -40,7 +40,7 @@ export const say = texts({
   holds: ["has held a thread for {time}", "{time} 동안 스레드 점유"],
   abandoned: ["abandoned", "포기함"],
   abandonedAbout: [
-    "A step is abandoned after runtime.stepTimeoutMs. Its thread is lost, and its message becomes a dead letter.",
+    "A step (the handling of one message) is abandoned if it runs longer than runtime.stepTimeoutMs. Its thread is lost, and its message becomes a dead letter.",
     "runtime.stepTimeoutMs를 넘긴 단계는 포기합니다. 그 스레드는 잃게 되고, 메시지는 데드 레터가 됩니다.",
   ],
   stack: ["Stack trace", "스택 트레이스"],
@@ -62,8 +62,8 @@ export const say = texts({
   shard: ["Shard", "샤드"],
   state: ["State", "상태"],
   stuck: ["stuck", "멈춤"],
-  waiting: ["waiting", "체인 대기"],
-  heldBy: ["held by", "점유 중인 체인:"],
+  waiting: ["waiting", "트랜잭션 대기"],
+  lockedBy: ["locked by", "잠근 트랜잭션:"],
   queued: ["queued", "스레드 대기"],
   idle: ["idle", "유휴"],
   mailbox: ["Mailbox", "메일박스"],
@@ -87,14 +87,20 @@ export const say = texts({
   CLOSED: ["closed", "닫힘"],
   HALF_OPEN: ["half open", "반열림"],
   OPEN: ["open", "열림"],
-  CLOSED_means: ["Calls pass. It opens when {rate} % fail.", "호출이 통과합니다. {rate}%가 실패하면 열립니다."],
-  HALF_OPEN_means: ["A few calls show whether it works again.", "몇 번의 호출로 정상인지 확인하고 있습니다."],
+  CLOSED_means: [
+    "Calls are allowed. The circuit opens when {rate} % of them fail.",
+    "호출이 통과합니다. {rate}%가 실패하면 열립니다.",
+  ],
+  HALF_OPEN_means: [
+    "A few trial calls are allowed, to test whether the receiver has recovered.",
+    "몇 번의 호출로 정상인지 확인하고 있습니다.",
+  ],
   OPEN_means: [
-    "Calls are refused at once. After {time} a few are tried.",
+    "Calls are rejected at once. After {time}, a few trial calls are allowed.",
     "호출을 바로 거부합니다. {time} 뒤에 몇 번 시도합니다.",
   ],
   unreachable: [
-    "Its microservice does not answer, so calls are refused at once.",
+    "The microservice of this context does not answer, so calls are rejected at once.",
     "마이크로서비스가 응답하지 않아 호출을 바로 거부합니다.",
   ],
   openedFailed: [
@@ -107,13 +113,13 @@ export const say = texts({
   ],
   called: ["Calls in progress", "진행 중인 호출"],
   queuedCalls: ["Queued calls", "대기 중인 호출"],
-  neverAsked: ["No other context has asked it yet.", "아직 다른 컨텍스트가 호출하지 않았습니다."],
+  neverAsked: ["No other context has sent an ask to this context yet.", "아직 다른 컨텍스트가 호출하지 않았습니다."],
   noCalls: ["No recent calls.", "최근 호출이 없습니다."],
   window: ["Recently {calls} calls, {failed} failed ({rate} %)", "최근 호출 {calls}건, 실패 {failed}건({rate}%)"],
   slow: ["{count} slow", "느림 {count}건"],
   total: [
-    "Since the start: {passed} passed, {refused} refused, {failed} failed.",
-    "시작 후: 통과 {passed}건, 거부 {refused}건, 실패 {failed}건.",
+    "Since the start: {passed} passed, {rejected} rejected, {failed} failed.",
+    "시작 후: 통과 {passed}건, 거부 {rejected}건, 실패 {failed}건.",
   ],
   timedOut: ["{count} took longer than {time}.", "{time}을 넘긴 호출 {count}건."],
 });

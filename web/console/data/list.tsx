@@ -243,7 +243,7 @@ export function RowList({ collection, path, sort, empty }: Props) {
   useLayoutEffect(() => setView(TOP), [pages]);
   useEffect(() => () => pages.end(), [pages]);
 
-  const look = () => {
+  const track = () => {
     const { scrollTop = 0, clientHeight = 0 } = box.current ?? {};
     const first = Math.max(0, Math.floor(scrollTop / ROW_PX) - AHEAD);
     setView({ first, last: first + Math.ceil(clientHeight / ROW_PX) + 2 * AHEAD });
@@ -269,7 +269,7 @@ export function RowList({ collection, path, sort, empty }: Props) {
   const total = pages.total.value;
   const problem = pages.problem.value;
   if (total === 0) return <p class="empty">{empty}</p>;
-  // The headings stay while another order is read or refused: one of them has the focus.
+  // The headings stay while another order is read or rejected: one of them has the focus.
   const count = Math.min(total ?? 0, LISTED_MOST);
   const [first, last] = [Math.min(view.first, count), Math.min(view.last, count)];
   const width = 7 + collection.fields.reduce((sum, field) => sum + widthOf(field), 0);
@@ -289,7 +289,7 @@ export function RowList({ collection, path, sort, empty }: Props) {
       </p>
       {problem && <Failure problem={problem} onRetry={() => pages.refresh()} />}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls by the keyboard */}
-      <section class="rows" ref={box} onScroll={look} tabIndex={0} aria-label={say("list", { name: collection.name })}>
+      <section class="rows" ref={box} onScroll={track} tabIndex={0} aria-label={say("list", { name: collection.name })}>
         <table aria-rowcount={pages.isCounted && total ? total + 1 : -1} style={{ width: `${width}rem` }}>
           <colgroup>
             <col style={{ width: "7rem" }} />
@@ -299,7 +299,7 @@ export function RowList({ collection, path, sort, empty }: Props) {
           </colgroup>
           <thead>
             <tr aria-rowindex={1}>
-              <SortBy sort={sort} name="id" label={say("number")} />
+              <SortBy sort={sort} name="id" label={say("id")} />
               {collection.fields.map(({ name, kind, parts }) =>
                 parts ? (
                   <th key={name} scope="col">

@@ -16,14 +16,17 @@ export const say = texts({
   comparison: ["Comparison", "조건"],
   value: ["Value", "값"],
   addFilter: ["Add filter", "필터 추가"],
-  indexed: ["Indexed, so fast at any size: {names}", "인덱스가 있어 데이터가 많아도 빠른 필드: {names}"],
+  indexed: [
+    "These fields are indexed, so filtering by them is fast at any size: {names}",
+    "인덱스가 있어 데이터가 많아도 빠른 필드: {names}",
+  ],
   oneRow: ["1 row", "1개"],
   unknown: ["This system has no collection “{name}”.", "이 시스템에는 “{name}” 컬렉션이 없습니다."],
   create: ["New {name}", "새 {name}"],
   emptyCan: ["No rows yet. Create the first one.", "아직 데이터가 없습니다. 첫 항목을 만들어 보세요."],
   empty: ["No rows yet.", "아직 데이터가 없습니다."],
   notFound: [
-    "No row matches. A text must match as a whole.",
+    "No row matches. A text filter must equal the whole value of the field.",
     "조건에 맞는 항목이 없습니다. 문자열은 정확히 일치해야 합니다.",
   ],
   find: ["Find", "찾기"],
@@ -33,10 +36,10 @@ export const say = texts({
   list: ["Rows of {name}", "{name} 목록"],
   fresh: ["{count} new: to the top", "새 항목 {count}개: 맨 위로"],
   most: [
-    "The first {count} rows are listed. Find the others by their values.",
+    "Only the first {count} rows are listed. Use a filter to find the other rows.",
     "처음 {count}개만 보여 줍니다. 나머지는 값으로 찾아 주세요.",
   ],
-  number: ["Number", "번호"],
+  id: ["Id", "ID"],
   facts: ["Current state", "현재 상태"],
   next: ["Available actions", "할 수 있는 일"],
   nextAbout: [
@@ -51,7 +54,7 @@ export const say = texts({
   removed: ["Removed.", "삭제했습니다."],
   history: ["Recorded events", "일어난 일"],
   historyMore: [
-    "Its first {count} events. The others are on the page of events.",
+    "Only the first {count} events are shown. The Events page has the rest.",
     "처음 이벤트 {count}개입니다. 나머지는 이벤트 페이지에 있습니다.",
   ],
   gone: [

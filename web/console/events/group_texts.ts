@@ -21,7 +21,7 @@ export const say = texts({
   deleted: ["The group is deleted.", "그룹을 삭제했습니다."],
   howToRead: ["Read as a group", "그룹으로 읽기"],
   byHttp: [
-    "The members of a group share the events, and the node stores their offsets. By HTTP:",
+    "The members of a group divide the events among themselves, and the node stores their offsets. To read over HTTP:",
     "그룹의 멤버는 이벤트를 나누어 읽고, 읽은 위치는 노드가 보관합니다. HTTP로 읽기:",
   ],
 });

@@ -76,7 +76,7 @@ export class EventWindow {
     return this.shown !== undefined;
   }
 
-  look(now: number): Window {
+  snapshot(now: number): Window {
     this.arrivals = this.arrivals.filter(({ at }) => now - at < RATE_OVER_MS);
     const count = this.arrivals.reduce((sum, arrival) => sum + arrival.count, 0);
     const isSample = this.arrivals.some(({ skipped }) => skipped > 0);
@@ -149,7 +149,7 @@ function clock(timestamp: string): string {
 
 /** Loads recent events. A user who may not read the node's position starts with an empty list. */
 async function lately(filters: string, signal: AbortSignal): Promise<readonly NodeEvent[]> {
-  const { upTo } = await read<{ upTo: number }>("/actuator/books", signal);
+  const { upTo } = await read<{ upTo: number }>("/actuator/invariants", signal);
   const places = filters ? PAST_FILTERED : PAST;
   const from = Math.max(1, upTo - places);
   const events = await readPastEvents(`/events?${filters}&from=${from}`.replace("?&", "?"), places * 2, signal);
@@ -220,7 +220,7 @@ function Stream({ filters }: { filters: string }) {
     };
   }, [isConnecting]);
 
-  const { events: shown, missed, perSecond, isSample } = events.look(Date.now());
+  const { events: shown, missed, perSecond, isSample } = events.snapshot(Date.now());
   const pause = (paused: boolean) => {
     if (paused) events.pause();
     else {
@@ -233,7 +233,7 @@ function Stream({ filters }: { filters: string }) {
     setOpened(opened === offset ? undefined : offset);
     pause(true);
   };
-  if (state === "refused") return <p class="empty">{say("refused")}</p>;
+  if (state === "rejected") return <p class="empty">{say("rejected")}</p>;
   return (
     <>
       <p class="row stream-state">
@@ -297,7 +297,7 @@ function Filters() {
       />
       <Choice name="type" label={say("type")} choices={data?.eventTypes ?? []} />
       <label>
-        {say("number")}
+        {say("id")}
         <input
           type="number"
           min={1}

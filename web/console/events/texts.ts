@@ -4,7 +4,7 @@ export const say = texts({
   filters: ["Show only", "필터"],
   context: ["Context", "컨텍스트"],
   type: ["Event", "이벤트"],
-  number: ["Number", "번호"],
+  id: ["Id", "ID"],
   all: ["all", "전체"],
   pause: ["Pause", "일시 정지"],
   goOn: ["Resume", "계속"],
@@ -36,7 +36,7 @@ export const say = texts({
   link: ["Link to this event", "이 이벤트의 링크"],
   noEvent: ["There is no event at offset {place}.", "위치 {place}에는 이벤트가 없습니다."],
   back: ["All events", "모든 이벤트"],
-  refused: [
+  rejected: [
     "You may not follow all events. Choose a context that you may read.",
     "모든 이벤트를 볼 권한이 없습니다. 볼 수 있는 컨텍스트를 선택해 주세요.",
   ],

@@ -26,10 +26,10 @@ export const say = texts({
   healAll: ["Clear all", "모두 복구"],
   add: ["Break something", "고장 내기"],
   shard: ["Shard", "샤드"],
-  shardHint: ["Empty: all shards.", "비워 두면 모든 샤드에 적용됩니다."],
+  shardHint: ["Leave it empty to affect all shards.", "비워 두면 모든 샤드에 적용됩니다."],
   inShard: ["in shard {shard}", "샤드 {shard}에서"],
   send: ["Start this fault", "장애 시작"],
-  started: ["It is on.", "장애가 시작되었습니다."],
+  started: ["The fault is active.", "장애가 시작되었습니다."],
   sure: ["This terminates the node. I will restart it myself.", "노드가 종료됩니다. 제가 직접 다시 시작하겠습니다."],
   delay: ["Delay (ms)", "지연 (ms)"],
   delayMin: ["Minimum delay (ms)", "최소 지연 (ms)"],
@@ -37,11 +37,14 @@ export const say = texts({
   by: ["Clock offset (ms)", "시계가 어긋나는 정도 (ms)"],
   byHint: ["3,600,000 is an hour. A negative number sets it back.", "3,600,000은 한 시간입니다. 음수면 뒤로 돌립니다."],
   rate: ["Probability (0 to 1)", "빈도 (0~1)"],
-  rateHint: ["0.1: one time in ten. Empty: every time.", "0.1이면 열 번에 한 번. 비워 두면 매번 발생합니다."],
+  rateHint: [
+    "With 0.1, the fault fires one time in ten. If empty, it fires every time.",
+    "0.1이면 열 번에 한 번. 비워 두면 매번 발생합니다.",
+  ],
   count: ["Maximum count", "최대 횟수"],
-  countHint: ["Empty: no limit.", "비워 두면 제한이 없습니다."],
+  countHint: ["Leave it empty for no limit.", "비워 두면 제한이 없습니다."],
   lasts: ["Duration (ms)", "지속 시간 (ms)"],
-  lastsHint: ["Empty: until you clear it.", "비워 두면 복구할 때까지 계속됩니다."],
+  lastsHint: ["If empty, the fault lasts until you clear it.", "비워 두면 복구할 때까지 계속됩니다."],
   note: ["Note for others", "다른 사람을 위한 메모"],
   rateOf: ["{percent} % of the time", "{percent}%의 경우에"],
   countOf: ["at most {count} times", "최대 {count}번"],
@@ -77,7 +80,7 @@ export const say = texts({
     "장애가 지속되는 동안 핸들러가 스레드를 점유합니다. 멈춘 단계로 보고된 뒤 포기됩니다.",
   ],
   "handler.loop": [
-    "The handler loops while the fault lasts. It is stuck as with hang, and also uses a core.",
+    "The handler runs in an endless loop while the fault lasts. Its step is stuck, as with “hang”, and also keeps a core busy.",
     "장애가 지속되는 동안 핸들러가 무한 루프를 돕니다. hang처럼 멈추고, 코어 하나도 차지합니다.",
   ],
   "handler.segfault": [
@@ -107,7 +110,7 @@ export const say = texts({
     "요청 또는 응답이 늦게 도착합니다. 타임아웃과 서킷 브레이커가 반응합니다.",
   ],
   "service.repeat": [
-    "Requests arrive twice. The service recognises their key.",
+    "Requests arrive twice. The service recognises the duplicate by its idempotency key.",
     "요청이 두 번 도착합니다. 서비스가 키로 중복을 알아봅니다.",
   ],
   "actor.crash": [
@@ -161,15 +164,15 @@ export const say = texts({
     "옮겨지는 가상 머신처럼 노드가 잠시 멈춥니다.",
   ],
   "member.slow-disk": [
-    "A node's disk is slow. Other nodes take over.",
+    "A node's disk is slow. Other nodes take over the leadership of its shards.",
     "노드의 디스크가 느려집니다. 다른 노드가 넘겨받습니다.",
   ],
   "member.hung-disk": [
-    "A node's disk stops responding. Other nodes take over.",
+    "A node's disk stops responding. Other nodes take over the leadership of its shards.",
     "노드의 디스크가 응답하지 않습니다. 다른 노드가 넘겨받습니다.",
   ],
   "member.wrong-clock": [
-    "A node's clock differs from the others, so it stops leading.",
+    "A node's clock differs from the clocks of the other nodes, so the node transfers its leaderships.",
     "노드의 시계가 다른 노드와 달라져 리더에서 물러납니다.",
   ],
   "member.damage": [
@@ -181,7 +184,7 @@ export const say = texts({
     "노드가 인증서 만료를 알리고, 계속 동작합니다.",
   ],
   "member.duplicate": [
-    "A second process connects under a node's name, and is refused.",
+    "A second process connects under a node's name, and is rejected.",
     "두 번째 프로세스가 같은 노드 이름으로 접속하고, 거부됩니다.",
   ],
 });

@@ -4,7 +4,7 @@ import { language } from "../../core/preferences";
 import type { Condition } from "../answers";
 
 /** "context": or a microservice or an external service. "system": the box of the whole system tells more. */
-type About = "context" | "node" | "book" | "setting" | "system" | "other";
+type About = "context" | "node" | "invariant" | "setting" | "system" | "other";
 
 const types: Readonly<Record<Condition["type"], readonly [About, korean: string]>> = {
   MicroserviceDown: ["context", "{} 마이크로서비스가 다운되었습니다"],
@@ -16,17 +16,17 @@ const types: Readonly<Record<Condition["type"], readonly [About, korean: string]
   DataDamaged: ["node", "{} 노드의 데이터가 손상되었습니다"],
   ReplicaLost: ["system", "{}의 데이터가 유실되었습니다"],
   ReplicasDiffer: ["system", "복제본의 데이터가 서로 다릅니다"],
-  NodeUnfit: ["node", "{} 노드의 상태가 좋지 않습니다"],
+  NodeDegraded: ["node", "{} 노드의 상태가 좋지 않습니다"],
   Recovering: ["node", "{} 노드가 복구 중입니다"],
   NodeNotReady: ["node", "{} 노드가 요청을 받지 않습니다"],
   ContextStopped: ["context", "{} 컨텍스트가 중지되었습니다"],
   StepStuck: ["context", "{}의 단계가 멈췄습니다"],
   ThreadsLost: ["node", "{} 노드가 스레드를 잃었습니다"],
-  ShardSilent: ["system", "{}에 보낸 동기 요청에 응답이 없습니다"],
+  ShardUnresponsive: ["system", "{}에 보낸 동기 요청에 응답이 없습니다"],
   UnreadableInput: ["node", "{} 노드가 새 버전이 보낸 내용을 읽지 못합니다"],
   CallsBlocked: ["context", "{} 호출을 보낼 수 없습니다"],
   CallsPaused: ["context", "복원 후 {} 호출이 일시 중지되었습니다"],
-  CallsRefused: ["context", "{} 호출이 계속 거부됩니다"],
+  CallsRejected: ["context", "{} 호출이 계속 거부됩니다"],
   CircuitOpen: ["context", "{}의 서킷이 열렸습니다"],
   CallsWaiting: ["context", "{} 호출의 결과가 없습니다"],
   NotificationsFailing: ["context", "{} 컨텍스트가 알림을 전달하지 못합니다"],
@@ -34,11 +34,11 @@ const types: Readonly<Record<Condition["type"], readonly [About, korean: string]
   OpenLosses: ["system", "레코드 손실로 미결 항목이 남았습니다"],
   OutboxFull: ["context", "{}에 대기 중인 메시지가 너무 많습니다"],
   OutboxGrowing: ["context", "{}에 대기 중인 메시지가 계속 늘어납니다"],
-  BookBroken: ["book", "'{}' 장부가 일치하지 않습니다"],
-  BookDiffers: ["book", "'{}' 장부가 외부 서비스의 기록과 다릅니다"],
+  InvariantViolated: ["invariant", "'{}' 불변 조건이 위반되었습니다"],
+  InvariantDiffers: ["invariant", "'{}' 불변 조건이 외부 서비스의 기록과 다릅니다"],
   StatesDiffer: ["context", "{}의 상태가 이벤트와 다릅니다"],
   OverlapViolated: ["node", "{} 노드가 겹치는 단계의 커밋을 거부했습니다"],
-  DutyOverdue: ["other", "'{}' 작업이 기한을 넘겼습니다"],
+  BackgroundJobOverdue: ["other", "'{}' 작업이 기한을 넘겼습니다"],
   RequestsFailing: ["other", "요청이 실패하고 있습니다"],
   CrashLoop: ["node", "{} 노드의 프로세스가 반복해서 실패합니다"],
   ContextRestarting: ["context", "{} 컨텍스트가 반복해서 실패합니다"],
@@ -54,8 +54,8 @@ const types: Readonly<Record<Condition["type"], readonly [About, korean: string]
   WrongClock: ["node", "{} 노드가 서버의 시계를 따르지 않습니다"],
   DiskSlow: ["node", "{} 노드의 디스크가 느립니다"],
   Building: ["other", "{} 구축 중입니다"],
-  RequestsGivenUp: ["context", "{} 컨텍스트가 요청 처리에 실패했습니다"],
-  BudgetExceeded: ["setting", "클라이언트가 {} 한도를 넘었습니다"],
+  RequestsDeadLettered: ["context", "{} 컨텍스트가 요청 처리에 실패했습니다"],
+  QuotaExceeded: ["setting", "클라이언트가 {} 한도를 넘었습니다"],
   UntrustedProxy: ["other", "신뢰하지 않는 프록시가 요청을 전달합니다"],
   Unknown: ["other", "새 버전의 노드가 문제를 보고합니다"],
 };

@@ -7,8 +7,8 @@ import { Failure, Loading } from "../../parts/shown";
 import { Badge, Copied, Facts, Time } from "../../parts/values";
 import { boxAddress, processAddress, systemAddress } from "../addresses";
 import type { Condition, Conditions } from "../answers";
+import { StatusBanner } from "../status_banner";
 import { say as title } from "../texts";
-import { Verdict } from "../verdict";
 import { aboutOf, summaryOf } from "./condition_types";
 import { say } from "./texts";
 
@@ -19,7 +19,7 @@ export function linkOf(condition: Condition): readonly [address: string, text: s
   const { subject } = condition;
   const about = aboutOf(condition);
   if (about === "other") return undefined;
-  if (about === "book") return [href("console/books"), title("books")];
+  if (about === "invariant") return [href("console/invariants"), title("invariants")];
   if (about === "setting") return [href(`console/settings?find=${encodeURIComponent(subject)}`), title("settings")];
   if (about === "system" || subject === "") return [systemAddress, say("system")];
   return [(about === "node" ? processAddress : boxAddress)(subject), say("open", { name: subject })];
@@ -45,7 +45,7 @@ function Entry({ condition }: { condition: Condition }) {
           of={[
             [say("waitingMessages"), waiting.messages && number(waiting.messages)],
             [say("waitingViews"), waiting.views?.join(", ")],
-            [say("waitingBooks"), waiting.books?.join(", ")],
+            [say("waitingInvariants"), waiting.invariants?.join(", ")],
           ]}
         />
       )}
@@ -64,8 +64,12 @@ export function ConditionList({ of: { data, problem, loading } }: { of: Loaded<C
   if (loading) return <Loading />;
   return (
     <>
-      {problem?.status === 0 ? <Verdict tone="busy" text={say("away")} /> : problem && <Failure problem={problem} />}
-      {!problem && data?.status === "UP" && <Verdict tone="good" text={say("well")} />}
+      {problem?.status === 0 ? (
+        <StatusBanner tone="busy" text={say("away")} />
+      ) : (
+        problem && <Failure problem={problem} />
+      )}
+      {!problem && data?.status === "UP" && <StatusBanner tone="good" text={say("well")} />}
       {data && data.conditions.length > 0 && (
         <ul class="conditions" aria-label={say("wrong")}>
           {data.conditions.map(condition => (

@@ -47,12 +47,12 @@ export interface AskCounts extends Bulkheads {
   readonly isPartial: boolean;
 }
 
-/** Asks per second, by partner. A counter that has lost or gained a shard gives no rate. */
+/** Asks per second, by participant. A counter that has lost or gained a shard gives no rate. */
 export function askRates(before: AskCounts | undefined, now: AskCounts): Record<string, number> {
   if (before?.isPartial !== now.isPartial) return {};
   const rates = Object.entries(now.circuitBreakers).flatMap(([name, { total }]) => {
     const earlier = before.circuitBreakers[name]?.total ?? total;
-    const count = total.passed + total.refused - earlier.passed - earlier.refused;
+    const count = total.passed + total.rejected - earlier.passed - earlier.rejected;
     return count < 0 ? [] : [[name, (1000 * count) / (now.atMs - before.atMs)]];
   });
   return Object.fromEntries(rates);

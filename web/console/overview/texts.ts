@@ -14,7 +14,7 @@ export const say = texts({
   reportedBy: ["reported by {nodes}", "보고한 노드: {nodes}"],
   waitingMessages: ["Waiting messages:", "대기 중인 메시지:"],
   waitingViews: ["Views that are behind:", "밀린 뷰:"],
-  waitingBooks: ["Books that do not balance:", "일치하지 않는 장부:"],
+  waitingInvariants: ["Violated invariants:", "위반된 불변 조건:"],
   open: ["Open {name}", "{name} 열기"],
 
   requests: ["Requests/s", "요청/초"],

@@ -15,11 +15,11 @@ import { madeBy } from "../principal";
 import {
   type Arrow,
   contextOf,
+  idOf,
   type Mark,
   messageOf,
   type Note,
   nestSpans,
-  numberOf,
   type Period,
   type Placed,
   type PlacedSpan,
@@ -93,9 +93,7 @@ function SequenceDiagram({ steps, chosen, onChoose }: DiagramProps) {
   const width = participants.length * COLUMN;
   const height = HEAD + (lines.length + 0.5) * LINE;
   const first = steps[0]?.step;
-  const title = first
-    ? `${say("between")}: ${contextOf(first.aggregate)} ${numberOf(first.aggregate)}`
-    : say("between");
+  const title = first ? `${say("between")}: ${contextOf(first.aggregate)} ${idOf(first.aggregate)}` : say("between");
   return (
     <Wide label={say("between")}>
       <svg
@@ -286,9 +284,9 @@ function StepDetails({ step, since }: { step: Step; since: number }) {
     <div class="details">
       <Facts class="facts" of={facts} />
       {step.tries && <Tries step={step} since={since} />}
-      {numberOf(step.aggregate) && <RecordedEvents step={step} />}
+      {idOf(step.aggregate) && <RecordedEvents step={step} />}
       <p class="row">
-        {numberOf(step.aggregate) && (
+        {idOf(step.aggregate) && (
           <>
             <a href={href(`console/data/${step.aggregate}`)}>{say("openRow", { name: step.aggregate })}</a>
             <a href={href(`console/trace/${step.aggregate}`)}>{say("aggregateOf", { name: step.aggregate })}</a>
@@ -311,7 +309,7 @@ function State({ step }: { step: Step }) {
     <>
       {state === "waiting" && <Badge tone="busy">{say(step.dueAt ? "due" : "waits")}</Badge>}
       {state === "unknown" && <Badge tone="bad">{say("unknown")}</Badge>}
-      {state === "refused" && <Badge tone="bad">{say("refusal")}</Badge>}
+      {state === "rejected" && <Badge tone="bad">{say("rejection")}</Badge>}
       {state === "cancelled" && <Badge>{say("cancelled")}</Badge>}
       {(state === "fired" || state === "ended") && (
         <Badge>{say(state === "fired" ? "fired" : "firedOrCancelled")}</Badge>
@@ -331,7 +329,7 @@ function Marks({ of }: { of: readonly Mark[] }) {
     <ul class="marks">
       {of.map(({ kind, count, durationMs = 0, note }) => (
         <li key={`${kind} ${note}`}>
-          <span class={kind === "crash" || kind === "refusal" ? "bad" : "busy"}>
+          <span class={kind === "crash" || kind === "rejection" ? "bad" : "busy"}>
             {say(kind, { time: duration(durationMs) })}
             {count > 1 && ` ${say("times", { count })}`}
           </span>{" "}
@@ -380,7 +378,7 @@ function StepRow({ placed, whole, isOpen }: { placed: Placed; whole: Period; isO
             from={queuedMs ?? handledMs}
             begins={handledMs}
             to={committedMs ?? handledMs}
-            failed={step.state === "refused"}
+            failed={step.state === "rejected"}
           />
         )}
       </td>

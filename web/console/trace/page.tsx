@@ -1,4 +1,4 @@
-// The trace page. Finds traces by aggregate number, trace id or customer data.
+// The trace page. Finds traces by aggregate id, trace id or customer data.
 
 import { useEffect, useState } from "preact/hooks";
 import type { Collection, Declaration, FieldType } from "../../core/declaration";
@@ -6,7 +6,7 @@ import { duration } from "../../core/format";
 import { useLoaded } from "../../core/live";
 import { read } from "../../core/node";
 import { go, href, place } from "../../core/router";
-import { type AnyRow, numbered, rowsOf } from "../../core/rows";
+import { type AnyRow, rowsOf, withId } from "../../core/rows";
 import type { PageProps } from "../../pages";
 import { useDeclaration } from "../../parts/declared";
 import { Empty, Failure, Loading, Shown } from "../../parts/shown";
@@ -14,7 +14,7 @@ import { Badge, Time } from "../../parts/values";
 import type { Info, Spans } from "../answers";
 import { say as title } from "../texts";
 import { Conversation, SpanTable, useSpans } from "./conversation";
-import { contextOf, numberOf, type Span, type Step, type Tree, withAllThatFollowed } from "./steps";
+import { contextOf, idOf, type Span, type Step, type Tree, withAllThatFollowed } from "./steps";
 import { say } from "./texts";
 import "./trace.css";
 
@@ -67,7 +67,7 @@ const takes = (field: FieldType, text: string) =>
 /** Every finder that asks for one value of this kind, and the numbers of rows. */
 async function findAll({ collections }: Declaration, wanted: string, signal: AbortSignal): Promise<readonly Found[]> {
   const value = encodeURIComponent(wanted);
-  const look = async (collection: Collection): Promise<Found> => {
+  const search = async (collection: Collection): Promise<Found> => {
     const finders = collection.finders.filter(
       ({ fields: [first, second] }) => first !== undefined && second === undefined && takes(first, wanted),
     );
@@ -77,11 +77,11 @@ async function findAll({ collections }: Declaration, wanted: string, signal: Abo
         rowsOf<AnyRow>,
       ),
     );
-    if (/^\d+$/.test(wanted)) asked.push(read<AnyRow>(`${path}/${wanted}`, signal).then(row => [numbered(row)]));
+    if (/^\d+$/.test(wanted)) asked.push(read<AnyRow>(`${path}/${wanted}`, signal).then(row => [withId(row)]));
     const answers = await Promise.all(asked.map(rows => rows.catch(() => [])));
     return { collection, rows: [...new Map(answers.flat().map(row => [row.id, row])).values()] };
   };
-  const found = await Promise.all(collections.filter(({ hasHistory }) => hasHistory).map(look));
+  const found = await Promise.all(collections.filter(({ hasHistory }) => hasHistory).map(search));
   return found.filter(({ rows }) => rows.length > 0);
 }
 
@@ -132,18 +132,10 @@ function Finds({ wanted }: { wanted: string }) {
 const has = (root: Step, what: (step: Step) => boolean) => withAllThatFollowed(root, "").some(({ step }) => what(step));
 
 /** `only`: the id of the one trace that is wanted. */
-function Conversations({
-  collection,
-  number,
-  only,
-}: {
-  collection: string;
-  number: string;
-  only?: string | undefined;
-}) {
+function Conversations({ collection, id, only }: { collection: string; id: string; only?: string | undefined }) {
   const [isUnderWay, setUnderWay] = useState(false);
   // Polled: waiting messages and delivered notifications have no events.
-  const [tree, again] = useLoaded<Tree>(`/${collection}/${number}/trace`, {
+  const [tree, again] = useLoaded<Tree>(`/${collection}/${id}/trace`, {
     after: {},
     ...(isUnderWay && { everyMs: 1000 }),
   });
@@ -183,7 +175,7 @@ function OfAggregate({ name, only }: { name: string; only?: string | undefined }
         const found = Object.entries(collections).find(pair => pair.includes(context));
         if (!found)
           return <Empty>{say("noContext", { name: context, all: Object.keys(collections).join(", ") })}</Empty>;
-        return <Conversations collection={found[1]} number={numberOf(name)} only={only} />;
+        return <Conversations collection={found[1]} id={idOf(name)} only={only} />;
       }}
     </Shown>
   );
@@ -197,8 +189,8 @@ function OfTrace({ id }: { id: string }) {
   if (!data) return problem ? <Failure problem={problem} /> : null;
   const requests = new Set(data.spans.filter(span => span.kind === "request").map(span => span.spanId));
   const ended = ({ kind, parentSpanId = "" }: Span) =>
-    kind === "commit" || kind === "timer" || (kind === "refusal" && requests.has(parentSpanId));
-  const first = data.spans.find(span => ended(span) && numberOf(span.aggregate ?? ""))?.aggregate;
+    kind === "commit" || kind === "timer" || (kind === "rejection" && requests.has(parentSpanId));
+  const first = data.spans.find(span => ended(span) && idOf(span.aggregate ?? ""))?.aggregate;
   return first ? <OfAggregate name={first} only={id} /> : <SpanTable traceId={id} />;
 }
 

@@ -17,7 +17,7 @@ export interface Placed {
 
 export const contextOf = (aggregate: string) => aggregate.replace(/\/[^/]*$/, "");
 /** Empty for an external service. */
-export const numberOf = (aggregate: string) => aggregate.slice(contextOf(aggregate).length + 1);
+export const idOf = (aggregate: string) => aggregate.slice(contextOf(aggregate).length + 1);
 
 /** The step and its descendants, each after its cause. */
 export function withAllThatFollowed(step: Step, place: string, depth = 0): Placed[] {
@@ -76,14 +76,14 @@ export function sequenceOf(steps: readonly Placed[]): Sequence {
     const of = placed.get(step);
     if (of) lines.push({ kind, from, to, text, of });
   };
-  // Asks come first, since partners decide before their caller. Durable messages are sent once the chain has committed.
+  // Asks come first, since participants decide before their caller. Durable messages are sent once the transaction has committed.
   const whatHappened = (step: Step) => {
     const at = participant(step);
     for (const asked of step.steps.filter(next => next.cause === "ask")) {
-      const partner = participant(asked);
-      arrow("ask", at, partner, asked);
+      const callee = participant(asked);
+      arrow("ask", at, callee, asked);
       whatHappened(asked);
-      arrow("reply", partner, at, asked, "");
+      arrow("reply", callee, at, asked, "");
     }
     const of = placed.get(step);
     const text = (step.events ?? []).join(", ");

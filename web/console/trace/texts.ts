@@ -11,7 +11,7 @@ export const say = texts({
   ],
   found: ["Found for “{wanted}”", "“{wanted}” 검색 결과"],
   nothingFound: [
-    "No results for “{wanted}”. Finders look for the whole value, exactly as it was sent.",
+    "No results for “{wanted}”. Enter the whole value, exactly as it was sent.",
     "“{wanted}”에 해당하는 항목이 없습니다. 보낸 값과 정확히 같아야 찾을 수 있습니다.",
   ],
   noContext: [
@@ -76,12 +76,12 @@ export const say = texts({
   crash: ["crashed", "비정상 종료"],
   restart: ["restarted", "재시작"],
   redelivery: ["redelivered", "재전달"],
-  refusal: ["refused", "거부됨"],
-  conflict: ["waited for another chain", "다른 체인 대기"],
+  rejection: ["rejected", "거부됨"],
+  conflict: ["waited for another transaction", "다른 트랜잭션 대기"],
   repeat: ["ran again", "다시 실행"],
   times: ["{count} ×", "{count}회"],
   marksMissing: [
-    "Failures may be missing: a node does not answer, or no longer has its spans.",
+    "Failures may be missing from this trace, because a node does not answer or no longer has the trace's spans in memory.",
     "응답하지 않거나 스팬을 잃은 노드가 있어 실패 기록이 빠져 있을 수 있습니다.",
   ],
   whyWaits: ["Why is it waiting?", "왜 기다리나요?"],

@@ -5,7 +5,7 @@ microservices:
   sale: {}
   drink: {}
   customercenter: {}
-# Each microservice can spread over three nodes. Without it, each has one shard, which costs less and numbers its rows 1, 2, 3.
+# Each microservice can spread over three nodes. Without it, each has one shard, which costs less and gives its rows the ids 1, 2, 3.
 shards: 3
 cluster:
   secret: crema-peers

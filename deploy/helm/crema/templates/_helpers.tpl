@@ -25,7 +25,7 @@ app.kubernetes.io/component: node
 {{- $all := list $first }}
 {{- range $name, $own := .Values.microservices }}
 {{- $all = append $all (dict "name" (printf "%s-%s" $.Release.Name (lower $name)) "part" $name "contexts" (prepend ($own.with | default list) $name)
-      "nodes" ($own.nodes | default 1) "extraNodes" ($own.extraNodes | default 0) "imageTag" $own.imageTag "spare" $own.spare
+      "nodes" ($own.nodes | default 1) "extraNodes" ($own.extraNodes | default 0) "imageTag" $own.imageTag "reservedRange" $own.reservedRange
       "nodesMax" ($own.nodesMax | default (max ($own.nodes | default 1) (include "crema.shards" $)))) }}
 {{- end }}
 {{- toJson $all }}
@@ -35,7 +35,7 @@ app.kubernetes.io/component: node
 {{- define "crema.checksum" -}}
 {{- $values := deepCopy .Values }}
 {{- range $name, $own := .Values.microservices }}
-{{- if $own.spare }}{{ $_ := unset $values.microservices $name }}{{ end }}
+{{- if $own.reservedRange }}{{ $_ := unset $values.microservices $name }}{{ end }}
 {{- end }}
 {{- include (print .Template.BasePath "/configmap.yaml") (set (pick . "Release" "Chart") "Values" $values) | sha256sum }}
 {{- end }}
@@ -117,7 +117,7 @@ volumes:
 {{- end }}
 {{- end }}
 
-{{/* Rejects combinations of values that a node would refuse, or that would not work as expected. */}}
+{{/* Rejects combinations of values that a node would reject, or that would not work as expected. */}}
 {{- define "crema.check" -}}
 {{- $s := .Values.settings }}
 {{- $f := .Values.secretFiles }}
@@ -128,7 +128,7 @@ volumes:
 {{- range $name := list "cluster.contexts" "cluster.microservices" "cluster.addedMicroservices" }}
 {{- if hasKey $s $name }}{{ fail (printf "%s is set by the chart; use the value microservices instead." $name) }}{{ end }}
 {{- end }}
-{{- if hasKey $s "cluster.spareMicroservices" }}{{ fail "cluster.spareMicroservices is set by the chart; use the value spareMicroservices instead." }}{{ end }}
+{{- if hasKey $s "cluster.reservedShardRanges" }}{{ fail "cluster.reservedShardRanges is set by the chart; use the value reservedShardRanges instead." }}{{ end }}
 {{- range $name, $_ := $f }}
 {{- if hasKey $s $name }}{{ fail (printf "%s is in settings and in secretFiles; it can have one value only." $name) }}{{ end }}
 {{- end }}
@@ -160,7 +160,7 @@ volumes:
 {{- $founders := int .nodes }}
 {{- $most := int .nodesMax }}
 {{- $limit := has .part (list "" "gateway") | ternary "autoscaling.nodesMax" (printf "microservices.%s.nodesMax" .part) }}
-{{- with .spare }}{{ $taken = append $taken (int .) }}{{ end }}
+{{- with .reservedRange }}{{ $taken = append $taken (int .) }}{{ end }}
 {{- if and (not $leaves) (ge (int .extraNodes) $founders) }}
 {{- fail "extraNodes must be less than nodes: all extra nodes may go at the same time, and the others have to be a majority without them." }}
 {{- end }}
@@ -176,15 +176,15 @@ volumes:
 {{- end }}
 {{- end }}
 {{- range $place := untilStep 1 (int (add1 (len $taken))) 1 }}
-{{- if not (has $place $taken) }}{{ fail (printf "No microservice has spare: %d. Number the added ones from 1, in the order of their addition." $place) }}{{ end }}
+{{- if not (has $place $taken) }}{{ fail (printf "No microservice has reservedRange: %d. Number the added ones from 1, in the order of their addition." $place) }}{{ end }}
 {{- end }}
-{{- if gt (len $taken) (int .Values.spareMicroservices) }}
-{{- fail (printf "%d microservices are added, but spareMicroservices is %d. Put the new context into `with` of an existing one." (len $taken) (int .Values.spareMicroservices)) }}
+{{- if gt (len $taken) (int .Values.reservedShardRanges) }}
+{{- fail (printf "%d microservices are added, but reservedShardRanges is %d. Put the new context into `with` of an existing one." (len $taken) (int .Values.reservedShardRanges)) }}
 {{- end }}
 {{- with .Values.microservices }}
-{{- $ranges := add (sub (len .) (len $taken)) $.Values.spareMicroservices }}
+{{- $ranges := add (sub (len .) (len $taken)) $.Values.reservedShardRanges }}
 {{- if gt (mul $ranges $shards) 63 }}
-{{- fail (printf "shards is %d, but each of %d microservices, including the spare ones, can have %d at most." $shards $ranges (div 63 $ranges)) }}
+{{- fail (printf "shards is %d, but each of %d microservices, including the reserved shard ranges, can have %d at most." $shards $ranges (div 63 $ranges)) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -27,16 +27,16 @@
 {{- range $number := until (int .nodes) }}
 {{- $join = append $join (printf "%s-%d.%s-nodes:7000" $workload.name $number $.Release.Name) }}
 {{- end }}
-{{- if and (not .spare) (rest (.contexts | default list)) }}{{ $groups = append $groups (join "+" .contexts) }}{{ end }}
+{{- if and (not .reservedRange) (rest (.contexts | default list)) }}{{ $groups = append $groups (join "+" .contexts) }}{{ end }}
 {{- end }}
 {{- $added := list }}
-{{- range $place := until (int .Values.spareMicroservices) }}
+{{- range $place := until (int .Values.reservedShardRanges) }}
 {{- range include "crema.workloads" $ | fromJsonArray }}
-{{- if eq (int .spare) (add1 $place) }}{{ $added = append $added (join "+" .contexts) }}{{ end }}
+{{- if eq (int .reservedRange) (add1 $place) }}{{ $added = append $added (join "+" .contexts) }}{{ end }}
 {{- end }}
 {{- end }}
 {{- with $added }}{{ $_ := set $settings "cluster.addedMicroservices" . }}{{ end }}
-{{- if .Values.microservices }}{{ $_ := set $settings "cluster.spareMicroservices" (int .Values.spareMicroservices) }}{{ end }}
+{{- if .Values.microservices }}{{ $_ := set $settings "cluster.reservedShardRanges" (int .Values.reservedShardRanges) }}{{ end }}
 {{- with $groups }}{{ $_ := set $settings "cluster.microservices" . }}{{ end }}
 {{- if gt (len $join) 1 }}
 {{- $_ := set $settings "cluster.join" $join }}

@@ -9,7 +9,7 @@
 namespace crema::devices {
 
 /// Declares the context "device", its collection /devices and its settings. Nothing changes until an operator sets security.devices.
-/// `roles`: those that a manager can give to a device; the default of the setting devices.roles.
+/// `roles` are the roles that a manager can give to a device. They become the default of the setting devices.roles.
 void declare(system_builder& system, const std::vector<std::string>& roles);
 
 }  // namespace crema::devices

@@ -4,7 +4,7 @@
 //   struct place_order : command<"place_order", lines, guest_digest, guest_network> {};
 //   s.context<order>(…).permits_own(anonymous_role, &order::guest_digest, {"create", "read"});
 //
-// A command that has these parts gets them from the HTTP API, never from the request's body.
+// The HTTP API fills in the guest_digest and guest_network of a command. A client cannot set them in the request's body.
 #pragma once
 
 #include <array>
@@ -21,19 +21,22 @@ namespace crema {
 struct guest_digest {
   static constexpr std::string_view field_name = "guestDigest";
 
-  std::optional<std::string> guest_digest{};  ///< null: the request had no key
+  std::optional<std::string> guest_digest{};  ///< the digest of the guest's key; null if the request had no key
 
   static field_list fields() { return {field<&guest_digest::guest_digest>(field_name).hide().identifies_person()}; }
 };
 
-/// For limits: requests from one address (IPv6: one /64) have the same number. Many addresses share each, so it identifies nobody.
-/// Addresses of one network have the same leading bits.
+/// A coarse hash of the client's address, for limits such as open orders per network. Requests from one address (in IPv6, from one /64)
+/// have the same value, and addresses of one network have the same leading bits. Many addresses share each value, so the value does not
+/// identify a person.
 struct guest_network {
   static constexpr std::string_view field_name = "guestNetwork";
   static constexpr std::int32_t count = 4096;
-  /// `guest_network >> shift` is the same within a provider, a site, a household and an address.
+  /// The shifts that group addresses by network, widest first. `guest_network >> shift` is the same for all addresses of one internet
+  /// provider, one site, one household, and one address, in this order.
   static constexpr std::array<int, 4> shifts{8, 4, 2, 0};
-  static constexpr std::int32_t on_site = count;  ///< is added for an address that staff have used recently
+  /// This amount is added to the value if staff have recently used the same address.
+  static constexpr std::int32_t on_site = count;
 
   std::int32_t guest_network = 0;  ///< below `count`, unless `on_site` is added
 

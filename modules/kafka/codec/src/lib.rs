@@ -1,4 +1,4 @@
-//! The crate kafka-protocol behind the C ABI of crema_kafka.h. It decides nothing: messages.rs lists the fields that cross.
+//! Exposes the crate kafka-protocol through the C ABI of crema_kafka.h. messages.rs lists the fields that are passed to and from C++.
 
 mod allocator;
 mod messages;
@@ -65,7 +65,7 @@ pub unsafe extern "C" fn crema_kafka_encode(tree: &Tree, api: i16, version: i16,
 }
 
 /// # Safety
-/// These are of a frame that `crema_kafka_encode` has returned, and nobody uses it any more.
+/// `data` and `size` describe a frame that `crema_kafka_encode` has returned, and that is no longer in use.
 #[no_mangle]
 pub unsafe extern "C" fn crema_kafka_free(data: *mut u8, size: usize) {
     drop(Box::from_raw(std::ptr::slice_from_raw_parts_mut(data, size)));

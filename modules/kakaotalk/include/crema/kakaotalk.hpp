@@ -5,8 +5,8 @@
 
 namespace crema::kakaotalk {
 
-/// Declares the external service "kakaotalk" and its settings. Nothing changes until an operator sets notify.adapter=kakaotalk. Then each
-/// notification of the system is a call to it, so notification::to must be a phone number.
+/// Declares the external service "kakaotalk" and its settings. The service is used only if an operator sets notify.adapter=kakaotalk. The
+/// system's notifications (messages to people) are then sent through KakaoTalk, so notification::to must be a phone number.
 void declare(system_builder& system);
 
 }  // namespace crema::kakaotalk

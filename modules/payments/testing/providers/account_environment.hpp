@@ -1,4 +1,5 @@
-// All that a provider's account does not decide itself. A simulation decides it at random, and the sandbox as its user says.
+// The decisions that a fake provider's account delegates, such as the time and whether a card is declined. A simulation makes them at
+// random, and the sandbox follows its user's instructions.
 #pragma once
 
 #include <chrono>
@@ -12,7 +13,8 @@ namespace crema::sim {
 
 class account_environment {
  public:
-  /// After `unreachable` and `late`, the environment finishes the payment. Only `late` keeps it from expiring.
+  /// The card company's response. After `unreachable` or `late`, the environment must finish the payment later. Until then, an
+  /// `unreachable` payment can expire, and a `late` payment cannot.
   enum class card_answer : std::uint8_t { approved, declined, unreachable, late };
 
   virtual ~account_environment() = default;
@@ -23,7 +25,7 @@ class account_environment {
 
   /// Converts a movement's amount and fee into the currency of the balance.
   virtual void convert(ledger_movement& /*movement*/) const {}
-  /// When the merchant confirms a payment.
+  /// Called when the merchant confirms a payment. Returns the card company's response.
   virtual card_answer ask_card_company(ledger_payment& /*payment*/) { return card_answer::approved; }
   /// Called for each request of a refund, before its amount is checked.
   virtual bool allows_refund(ledger_payment& p) = 0;

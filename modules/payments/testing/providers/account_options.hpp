@@ -10,18 +10,19 @@ namespace crema::sim {
 
 struct account_options {
   std::string key, webhook_secret;
-  std::string live_key;      ///< Stripe; empty: `key` serves both modes, and objects state none
-  std::string id_suffix;     ///< follows the serial number in each id
-  std::string refusal_code;  ///< set: new payments are refused with it
+  /// Stripe only. If it is empty, `key` serves both modes, and objects state no mode.
+  std::string live_key;
+  std::string id_suffix;       ///< follows the serial number in each id
+  std::string rejection_code;  ///< if set, new payments are rejected with this error code
 
   // Stripe only.
   std::int64_t page_size_max = 100;
-  std::optional<std::uint64_t> choices_seed;  ///< set: varies the values that the specification leaves open
-  bool has_managed_payments = true;           ///< as new accounts do
+  std::optional<std::uint64_t> choices_seed;  ///< if set, varies the values that Stripe's specification leaves open
+  bool has_managed_payments = true;           ///< whether Stripe's Managed Payments is on by default, as in new accounts
   bool sends_thin_events = false;
 
   // Toss only.
-  bool hides_unapproved = false;  ///< the lookup is documented only for approved payments
+  bool hides_unapproved = false;  ///< whether a lookup hides unapproved payments; Toss documents the lookup only for approved payments
   std::chrono::milliseconds confirm_time = std::chrono::minutes(10);
 };
 

@@ -33,7 +33,7 @@ ledger_payment& provider_account::add_paid(ledger_payment p) {
 
 void provider_account::remove(ledger_payment& p) {
   p.is_removed = true;
-  p.state = payment_state::expired;  // so no scheduled outcome applies
+  p.state = payment_state::expired;  // so that no outcome that was scheduled for the payment takes effect
   by_id_.erase(p.id);
   by_id_.erase(p.payment_id);
   std::erase(by_reference_[p.reference], &p);

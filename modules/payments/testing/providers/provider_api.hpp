@@ -22,17 +22,18 @@ class provider_api {
     std::string header = "Idempotency-Key";
     std::size_t length_max = 255;
     std::chrono::milliseconds lifetime{};
-    bool is_per_path = false;  ///< otherwise a key is unique in the account, and is refused for another request
+    /// True if each path has its own idempotency keys. False if reusing a key for any other request is rejected.
+    bool is_per_path = false;
     bool stores_invalid_requests = false;
-    bool refuses_repeats = false;  ///< instead of replaying the first response
+    bool rejects_repeats = false;  ///< whether a repeated idempotency key is rejected, instead of getting the first response again
   };
 
-  /// A request that is refused before its work begins.
+  /// A request that is rejected before its work begins.
   struct invalid_request : std::invalid_argument {
     explicit invalid_request(const http_response& r, bool malformed = true)
         : invalid_argument(r.body), response(r), is_malformed(malformed) {}
     http_response response;
-    bool is_malformed;  ///< false: a correct client may send it, too
+    bool is_malformed;  ///< false if a correct client could also send this request
   };
 
   virtual ~provider_api() = default;
@@ -42,7 +43,7 @@ class provider_api {
   virtual http_response error_for(failure f) const = 0;
   /// Whether a request that got a 500 may still be executed after that response.
   virtual bool may_complete_late(const http_request& r) const = 0;
-  /// Throws invalid_request.
+  /// Executes the request, and returns its response. Throws invalid_request if the request is rejected before its work begins.
   virtual http_response execute(const http_request& r) = 0;
 };
 

@@ -1,4 +1,5 @@
-// What has really happened at a fake provider. The checks compare the system with it, so it uses nothing of modules/payments.
+// The record of what has really happened at a fake provider. The simulation's checks compare the system with this ledger, so it shares no
+// code with the payments module.
 #pragma once
 
 #include <cstdint>
@@ -20,13 +21,13 @@ enum class ledger_refund_state : std::uint8_t { pending, succeeded, failed };
 struct ledger_refund {
   std::string id = {};
   std::int64_t amount = 0;
-  std::string note = {};  ///< what the system sent with it; empty: it was made in the provider's dashboard
+  std::string note = {};  ///< the key that the system sent; empty for a refund from the dashboard
   timestamp created = {};
   ledger_refund_state state = ledger_refund_state::pending;
   std::int64_t tax_free = 0;
   ledger_metadata metadata = {};
 
-  /// A pending refund counts as made.
+  /// The amount that this refund returns to the customer. A pending refund counts in full, and a failed refund as 0.
   std::int64_t returned() const { return state == ledger_refund_state::failed ? 0 : amount; }
 };
 
@@ -36,7 +37,7 @@ struct ledger_dispute {
   std::int64_t amount = 0;
   timestamp created, respond_by;
   ledger_dispute_state state = ledger_dispute_state::inquiry;
-  std::int64_t returned = 0;  ///< of a dispute that is lost, but partly won
+  std::int64_t returned = 0;  ///< the amount that the merchant got back from a partly won dispute
 };
 
 /// Authorized: the customer has approved, and the merchant has not confirmed. Processing: the outcome comes later.
@@ -53,10 +54,13 @@ struct ledger_payment {
   std::deque<ledger_refund> refunds = {};
   std::optional<ledger_dispute> dispute = {};
   std::vector<ledger_movement*> movements = {};
-  bool was_tried = false;             ///< the customer has submitted its page
-  bool is_removed = false;            ///< the provider no longer shows it
-  bool was_read_untouched = false;    ///< the system has read its refunds while none from the dashboard was among them
-  bool was_refunded_blindly = false;  ///< the system has asked for a refund before that, and without the manager
+  bool was_tried = false;   ///< the customer has submitted its page
+  bool is_removed = false;  ///< the provider no longer shows it
+  /// Whether the system has read the payment's refunds while none of them came from the dashboard.
+  bool was_read_untouched = false;
+  /// Whether the system requested a refund without the manager's permission, and without first reading that no refund came from the
+  /// dashboard.
+  bool was_refunded_blindly = false;
 
   std::int64_t charged() const { return state == payment_state::paid ? amount : 0; }
   std::int64_t refundable() const {
@@ -70,29 +74,29 @@ struct ledger_payment {
         dispute && (dispute->state == is::chargeback || dispute->state == is::under_review || dispute->state == is::lost);
     return is_withdrawn ? dispute->amount - dispute->returned : 0;
   }
-  /// Before fees.
+  /// The amount charged, less refunds and chargebacks, before fees.
   std::int64_t net() const { return refundable() - charged_back(); }
 };
 
-/// A change of the balance, in the balance's currency. A refund or a payout that fails and a dispute that is won have a second,
-/// positive one. Reserve: a routine hold or release. Unreadable: an adjustment that the provider describes wrongly.
+/// A change of the balance, in the balance's currency. A failed refund, a failed payout and a won dispute each have a second, positive
+/// movement. The type `reserve` is a routine hold or release, and `unreadable` is an adjustment that the provider describes incorrectly.
 struct ledger_movement {
   enum class type : std::uint8_t { payment, refund, dispute, fee, adjustment, payout, payout_failure, reserve, unreadable };
   type is{};
   std::int64_t amount = 0, fee = 0;
   const ledger_payment* payment = nullptr;
   const ledger_refund* refund = nullptr;
-  std::string id = {}, payout_id = {};  ///< no payout_id: it is not paid out yet
+  std::string id = {}, payout_id = {};  ///< payout_id is empty until the movement is paid out
   timestamp created = {};
   const ledger_movement* failed_payout = nullptr;
   std::string currency = {};
-  double exchange_rate = 0;  ///< 0: the provider states none
-  std::int64_t missing = 0;  ///< of a payout that is less than its parts
+  double exchange_rate = 0;  ///< 0 if the provider states no rate
+  std::int64_t missing = 0;  ///< for a payout: by how much it is less than the sum of its parts
 
   bool is_removed() const { return payment != nullptr && payment->is_removed; }
 };
 
-/// Oldest first.
+/// All payments and balance movements of one account, oldest first.
 struct provider_ledger {
   std::deque<ledger_payment> payments;
   std::deque<ledger_movement> movements;

@@ -13,7 +13,7 @@ using nlohmann::json;
 
 namespace {
 
-[[noreturn]] void refuse_as_missing(const std::string& id, unsigned status = 404) {
+[[noreturn]] void reject_as_missing(const std::string& id, unsigned status = 404) {
   throw provider_api::invalid_request(stripe_objects::error(status, "resource_missing", "No such object: '" + id + "'"), false);
 }
 
@@ -31,10 +31,10 @@ class stripe_list {
         expand(stripe_objects::below(form.expand, "data")),
         path_(r.target.substr(0, r.target.find('?'))),
         limit_(std::min(form.integer("limit", 10), options.page_size_max)) {
-    if (limit_ < 1 || form.integer("limit", 10) > 100) stripe_form::refuse("parameter_invalid_integer", "limit must be from 1 to 100.");
+    if (limit_ < 1 || form.integer("limit", 10) > 100) stripe_form::reject("parameter_invalid_integer", "limit must be from 1 to 100.");
   }
 
-  // Newest first. The functions take a position below `size`, and 0 is the oldest.
+  // Returns one page of the list, newest entry first. `entry_at` and `object_at` take a position below `size`, where 0 is the oldest entry.
   http_response page(std::size_t size, const std::function<entry(std::size_t)>& entry_at,
                      const std::function<json(std::size_t)>& object_at) const {
     const auto from_s = form.integer("created[gte]", 0), to_s = form.integer("created[lte]", std::numeric_limits<std::int64_t>::max());
@@ -62,7 +62,7 @@ class stripe_list {
     if (serial >= 1 && serial <= size && entry_at(serial - 1).id == id) return serial - 1;
     for (std::size_t i = 0; i < size; ++i)
       if (entry_at(i).id == id) return i;
-    refuse_as_missing(id, 400);
+    reject_as_missing(id, 400);
   }
 
   const std::string path_;
@@ -72,7 +72,7 @@ class stripe_list {
 ledger_payment payment_in(const stripe_form& form) {
   const auto quantity = form.integer("line_items[0][quantity]");
   if (form.text("mode") != "payment" || form.has("line_items[1][quantity]") || quantity > 999'999)
-    stripe_form::refuse("", "The fake takes only mode=payment, and one line item with a quantity of at most 999999.");
+    stripe_form::reject("", "The fake takes only mode=payment, and one line item with a quantity of at most 999999.");
   ledger_payment p;
   p.reference = form.text_or("client_reference_id", "");
   p.currency = form.text("line_items[0][price_data][currency]");
@@ -128,7 +128,7 @@ void stripe_account::assign_ids(ledger_payment& p, std::size_t serial) const {
 
 ledger_payment& stripe_account::existing(const std::string& id) const {
   auto* const p = find(id);
-  if (p == nullptr) refuse_as_missing(id);
+  if (p == nullptr) reject_as_missing(id);
   return *p;
 }
 
@@ -140,16 +140,16 @@ http_response stripe_account::create_session(const http_request& r) {
   auto p = payment_in(form);
   p.is_live = r.header("Authorization") == "Bearer " + options.live_key;
   const auto lifetime = form.has("expires_at") ? std::chrono::milliseconds(form.integer("expires_at") * 1000 - environment_.now().ms) : 24h;
-  const auto refuse = [](const std::string& code, const std::string& message) {
+  const auto reject = [](const std::string& code, const std::string& message) {
     throw invalid_request(stripe_objects::error(400, code, message), false);
   };
-  if (p.amount > 99'999'999) refuse("amount_too_large", "The total amount has more than 8 digits.");
+  if (p.amount > 99'999'999) reject("amount_too_large", "The total amount has more than 8 digits.");
   // Stripe's minimum follows exchange rates and the payment method. These are the lowest that it documents.
-  if (p.amount < (p.currency == "krw" ? 100 : 30)) refuse("amount_too_small", "The total amount is below the minimum.");
+  if (p.amount < (p.currency == "krw" ? 100 : 30)) reject("amount_too_small", "The total amount is below the minimum.");
   if (options.has_managed_payments && form.text_or("managed_payments[enabled]", "") != "false")
-    refuse("", "Managed Payments is enabled by default, and needs a tax code. Pass managed_payments[enabled]=false.");
-  if (!options.refusal_code.empty()) refuse(options.refusal_code, refusal_message);
-  if (lifetime < 30min || lifetime > 24h) refuse("parameter_invalid_integer", "expires_at must be in 30 minutes to 24 hours.");
+    reject("", "Managed Payments is enabled by default, and needs a tax code. Pass managed_payments[enabled]=false.");
+  if (!options.rejection_code.empty()) reject(options.rejection_code, rejection_message);
+  if (lifetime < 30min || lifetime > 24h) reject("parameter_invalid_integer", "expires_at must be in 30 minutes to 24 hours.");
   return response_with_json(200, objects_.session(open(std::move(p), r, lifetime)));
 }
 
@@ -188,7 +188,7 @@ http_response stripe_account::create_refund(const http_request& r) {
   if (p.charged_back() > 0) return stripe_objects::error(400, "charge_disputed", "The charge has been charged back.");
   if (p.refundable() == 0) return stripe_objects::error(400, "charge_already_refunded", "The charge has already been refunded.");
   if (amount > p.refundable()) return stripe_objects::error(400, "amount_too_large", "The amount is greater than the unrefunded amount.");
-  if (amount == 0) stripe_form::refuse("parameter_invalid_integer", "The amount must be positive.");
+  if (amount == 0) stripe_form::reject("parameter_invalid_integer", "The amount must be positive.");
   const auto& made =
       refund(p, {.amount = amount, .note = form.text_or("metadata[crema_refund]", "no key"), .metadata = form.metadata("metadata")});
   return response_with_json(200, objects_.refund(p, made, form.expand));
@@ -225,13 +225,13 @@ json stripe_account::advance_dispute(ledger_payment& p, ledger_dispute_state to,
 
 http_response stripe_account::get_refund(const std::string& id) const {
   const auto [p, found] = find_refund(id);
-  if (found == nullptr) refuse_as_missing(id);
+  if (found == nullptr) reject_as_missing(id);
   return response_with_json(200, objects_.refund(*p, *found));
 }
 
 http_response stripe_account::get_payout(const std::string& id) {
   const auto found = payouts_.find(id);
-  if (found == payouts_.end()) refuse_as_missing(id);
+  if (found == payouts_.end()) reject_as_missing(id);
   auto object = objects_.payout(ledger_.movements[found->second.own]);
   object["reconciliation_status"] = environment_.is_payout_itemized() ? "completed" : "in_progress";
   return response_with_json(200, object);

@@ -35,27 +35,27 @@ stripe_form::stripe_form(const http_request& r, const std::set<std::string_view>
     if (shape == "expand[]")
       expand.push_back(given);
     else if (!known.contains(shape) || is_retired)
-      refuse("parameter_unknown", "Received unknown parameter: " + name);
+      reject("parameter_unknown", "Received unknown parameter: " + name);
     const bool is_metadata = name.find("metadata") != std::string::npos;
     if (given.empty() && is_metadata) continue;  // this unsets the key
-    if (given.empty()) refuse("parameter_invalid_empty", "You passed an empty string for " + name + ".");
+    if (given.empty()) reject("parameter_invalid_empty", "You passed an empty string for " + name + ".");
     const int length_max = name == "client_reference_id" ? 200 : is_metadata ? 500 : 5000;
-    if (!has_length_up_to(given, length_max)) refuse("", name + " must have at most " + std::to_string(length_max) + " characters.");
+    if (!has_length_up_to(given, length_max)) reject("", name + " must have at most " + std::to_string(length_max) + " characters.");
     values_[name] = given;
   }
 }
 
-void stripe_form::refuse(const std::string& code, const std::string& message) {
+void stripe_form::reject(const std::string& code, const std::string& message) {
   throw provider_api::invalid_request(stripe_objects::error(400, code, message));
 }
 
 const std::string& stripe_form::text(const std::string& name) const {
-  if (!has(name)) refuse("parameter_missing", "Missing required param: " + name + ".");
+  if (!has(name)) reject("parameter_missing", "Missing required param: " + name + ".");
   return values_.at(name);
 }
 
 const std::string& stripe_form::url(const std::string& name) const {
-  if (!is_web_address(text(name))) refuse("url_invalid", name + " is not a valid URL.");
+  if (!is_web_address(text(name))) reject("url_invalid", name + " is not a valid URL.");
   return text(name);
 }
 
@@ -65,7 +65,7 @@ std::int64_t stripe_form::integer(const std::string& name, std::optional<std::in
   const std::string_view digits = text(name);
   std::int64_t n = -1;
   if (std::from_chars(digits.begin(), digits.end(), n).ptr != digits.end() || n < 0 || n > integer_max)
-    refuse("parameter_invalid_integer", "Invalid integer: " + name);
+    reject("parameter_invalid_integer", "Invalid integer: " + name);
   return n;
 }
 

@@ -24,7 +24,7 @@ class stripe_form {
   std::int64_t integer(const std::string& name, std::optional<std::int64_t> absent = {}) const;
   ledger_metadata metadata(const std::string& name) const;
 
-  [[noreturn]] static void refuse(const std::string& code, const std::string& message);
+  [[noreturn]] static void reject(const std::string& code, const std::string& message);
 
   stripe_objects::expansions expand;
 

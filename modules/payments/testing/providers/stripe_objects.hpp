@@ -18,14 +18,14 @@ class stripe_objects {
   using expansions = std::vector<std::string>;
 
   static constexpr char api_version[] = "2026-12-16.endive";
-  /// By ledger_dispute_state.
+  /// Stripe's names of the dispute statuses, indexed by ledger_dispute_state.
   static constexpr std::array dispute_statuses{"warning_needs_response", "warning_closed", "needs_response", "won", "lost", "under_review"};
 
   stripe_objects(const provider_ledger& ledger, const account_options& options) : ledger_(ledger), options_(options) {}
 
   static http_response error(unsigned status, const std::string& code, const std::string& message,
                              const std::string& type = "invalid_request_error");
-  /// The paths within a field. Empty: the field is not expanded.
+  /// Returns the expansion paths below `field`, without that prefix. The result is empty if the field is not expanded.
   static expansions below(const expansions& paths, const std::string& field);
   /// The ids of a payment's session, intent, charge and dispute differ only in their prefix.
   static std::string id_as(const std::string& prefix, const std::string& id) { return prefix + id.substr(id.find('_') + 1); }
@@ -45,7 +45,7 @@ class stripe_objects {
   json transaction_without_source(const ledger_movement& m) const;
   json source(const ledger_movement& m, const expansions& expand) const;
   labels type_and_category(const ledger_movement& m) const;
-  /// The same object always gets the same choice.
+  /// Picks one of `choices` from the object's id and the seed, so the same object always gets the same choice.
   template <class T, std::size_t N>
   const T& choice_for(const std::string& id, const std::array<T, N>& choices) const {
     return choices.at(options_.choices_seed ? (std::stoull(id_as("", id)) + *options_.choices_seed) % N : 0);

@@ -137,7 +137,7 @@ http_response toss_account::create(const http_request& r) {
   toss::require(has_length_up_to(p.description, 100), "orderName has 1 to 100 characters.");
   toss::require(is_web_address(p.success_url) && is_web_address(p.cancel_url), "successUrl and failUrl need their origin.");
   toss::require(p.tax_free >= 0 && p.tax_free <= p.amount, "taxFreeAmount is from 0 to amount.");
-  if (!options.refusal_code.empty()) return toss::error(400, options.refusal_code, refusal_message);
+  if (!options.rejection_code.empty()) return toss::error(400, options.rejection_code, rejection_message);
   if (p.amount < 100) return toss::error(400, "BELOW_MINIMUM_AMOUNT", "A card payment is at least 100 won.");
   if (is_paid(p.reference)) return toss::duplicated();
   return response_with_json(200, toss::payment_object(open(std::move(p), r, std::chrono::minutes(30))));
@@ -219,7 +219,7 @@ ledger_refund& toss_account::refund(ledger_payment& p, ledger_refund r) {
   return made;
 }
 
-// A cancel returns its share of the fee.
+// When a refund succeeds, Toss also returns the refund's share of its fee to the merchant.
 void toss_account::set_refund_state(ledger_payment& p, ledger_refund& r, ledger_refund_state to) {
   r.state = to;
   if (to == ledger_refund_state::succeeded) move_money_of(p, {movement_type::refund, -r.amount, -r.amount * fee_percent / 100, &p, &r});
@@ -255,7 +255,7 @@ http_response toss_account::list_transactions(const http_request& r) const {
 // The date in Korea.
 std::string toss_account::payout_id() const { return to_iso_text(timestamp{environment_.now().ms + toss::korea_offset_ms}).substr(0, 10); }
 
-// A payout is only the sum of its settlements, so the last of them has its mistake.
+// Toss reports a payout only as its settlements, so a simulated shortfall is subtracted from the last settlement.
 http_response toss_account::list_settlements(const http_request& r) const {
   const auto from = r.query("startDate"), to = r.query("endDate");
   toss::require(r.query("dateType") == "paidOutDate" && from && to, "The fake needs dateType=paidOutDate, startDate and endDate.");

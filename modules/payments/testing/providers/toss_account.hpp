@@ -14,7 +14,7 @@ class toss_account final : public provider_account {
   }
   bool is_authorized(const http_request& r) const override;
   http_response error_for(failure f) const override;
-  /// After a 500, Toss says to read the payment. Only a confirmation has a status that means "not decided yet".
+  /// Only a confirmation may still complete after a 500, because only a confirmation has a status at Toss that means "not decided yet".
   bool may_complete_late(const http_request& r) const override { return r.target == "/v1/payments/confirm"; }
   http_response execute(const http_request& r) override;
 

@@ -1,4 +1,5 @@
-// Phone numbers: a client may send any common spelling, and rules, searches and grants see one.
+// A field format for phone numbers. A client may send any common spelling of a number. Rules, searches and access grants all see the same
+// normalized spelling.
 //
 //   field<&contact::phone>("phoneNumber").with_format(phone_numbers::format)
 //

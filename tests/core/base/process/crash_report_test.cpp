@@ -104,11 +104,11 @@ TEST_CASE("crash report: a step that kills the process is quarantined in the nex
   CHECK_THAT(report_after([] { std::exit(0); }, 14), Contains("SIGABRT in brew"));  // NOLINT(concurrency-mt-unsafe)
 }
 
-TEST_CASE("crash report: the next run refuses the sender, and after a second crash keeps her other steps of that rule from running") {
+TEST_CASE("crash report: the next run rejects the sender, and after a second crash keeps her other steps of that rule from running") {
   const auto eve = sender_id::user("eve");
   const auto brew_for = [](sender_id sender) { run_step({"brew", "drink", 8, 20, sender}, [] {}); };
   report_after([] { std::abort(); }, 21, eve);
-  CHECK(sender_quarantine::of_process().refused_for_ms(eve, sender_quarantine::steady_ms()));
+  CHECK(sender_quarantine::of_process().rejected_for_ms(eve, sender_quarantine::steady_ms()));
   CHECK_NOTHROW(brew_for(eve));
   report_after([] { std::abort(); }, 22, eve);
   CHECK_THROWS_WITH(brew_for(eve), Contains("the same sender"));
@@ -118,10 +118,10 @@ TEST_CASE("crash report: the next run refuses the sender, and after a second cra
 TEST_CASE("quarantine: only the newest steps that have returned are remembered") {
   const step_label label{"brew", "drink", 7, 30};
   quarantine::add({quarantine::build_id(), quarantine::names_of(label), label.identity, "it timed out"});
-  quarantine::note_return(quarantine::names_of(label), label.identity);
-  for (std::size_t other = 1; other < quarantine::returned_max; ++other) quarantine::note_return(0, other);
+  quarantine::record_return(quarantine::names_of(label), label.identity);
+  for (std::size_t other = 1; other < quarantine::returned_max; ++other) quarantine::record_return(0, other);
   CHECK_THROWS_AS(run_step(label, [] {}), quarantined);
-  quarantine::note_return(0, 0);
+  quarantine::record_return(0, 0);
   CHECK_NOTHROW(run_step(label, [] {}));
 }
 

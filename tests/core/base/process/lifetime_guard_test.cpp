@@ -28,15 +28,15 @@ TEST_CASE("gate: calls run until the guard is closed, and are safe after it is d
 TEST_CASE("gate: closing waits for a call that is inside") {
   lifetime_guard g;
   std::promise<void> inside, closed;
-  std::atomic<bool> may_have_executed{false};
+  std::atomic<bool> has_run{false};
   const auto call = std::async(std::launch::async, g.guard([&] {
     inside.set_value();
     closed.get_future().wait_for(std::chrono::milliseconds(100));  // times out, unless closing fails to wait
-    may_have_executed = true;
+    has_run = true;
   }));
   inside.get_future().wait();
   g.close();
-  CHECK(may_have_executed);
+  CHECK(has_run);
   closed.set_value();
 }
 

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "recovery/restore/restore.hpp"
-#include "recovery/tables/history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/maintenance/page_damage.hpp"
@@ -17,7 +17,7 @@ namespace fs = std::filesystem;
 namespace {
 
 const job_options two_cores{[](const std::string&, std::uint64_t) {}, 2};
-constexpr std::uint64_t new_history = 0xb;
+constexpr std::uint64_t new_timeline = 0xb;
 
 node_store_options options(bool read_only = false) {
   node_store_options o;
@@ -30,7 +30,7 @@ node_store_options options(bool read_only = false) {
 }
 
 // The data file of a backup.
-std::string backup_after(const std::function<void(transaction&)>& change = [](transaction&) {}) {
+std::string backup_after(const std::function<void(write_transaction&)>& change = [](write_transaction&) {}) {
   const temporary_directory d;
   const auto node = open_node_store(d.path / "node", options());
   hand h(*node);
@@ -54,26 +54,26 @@ restore_report copy(const std::string& file, const std::vector<fs::path>& to, co
   const damaged_directory backup(file);
   if (!require_readable(backup.directory.path, {})) throw needs_replay("pages");
   const auto from = open_node_store(backup.directory.path, options(true));
-  return restore_by_copy(*from, {backup.directory.path}, to, options(), system, new_history, two_cores, {});
+  return restore_by_copy(*from, {backup.directory.path}, to, options(), system, new_timeline, two_cores, {});
 }
 
 auto without_notes_of_origin(const store& s) {
   auto all = by_record(s);
-  std::erase_if(all, [](const auto& e) { return e.first.first == table::applied || e.first.second.starts_with("history/"); });
+  std::erase_if(all, [](const auto& e) { return e.first.first == table::applied || e.first.second.starts_with("timeline/"); });
   return all;
 }
 
 }  // namespace
 
 TEST_CASE("backup copy: data and report are those of a replay, and nothing ties them to the old cluster") {
-  const auto file = backup_after([](transaction& tx) {
+  const auto file = backup_after([](write_transaction& tx) {
     tx.put(table::applied, "replica", "of the old cluster");
     for (const auto* const key : {"feed/members/billing", "paused:courier", "reference/0", "stopped:cup"}) tx.put(table::meta, key, "1");
   });
   const damaged_directory backup(file);
   const auto replayed = make_memory_store();
   const auto report =
-      to_text(restore(*open_node_store(backup.directory.path, options(true)), *replayed, the_system(), new_history, {}, two_cores));
+      to_text(restore(*open_node_store(backup.directory.path, options(true)), *replayed, the_system(), new_timeline, {}, two_cores));
 
   const temporary_directory to;
   CHECK(to_text(copy(file, {})) == report);
@@ -84,7 +84,7 @@ TEST_CASE("backup copy: data and report are those of a replay, and nothing ties 
   CHECK(copied->integrity_warning().empty());
   CHECK(copied->read()->count(table::applied) == 1);
   CHECK_FALSE(is_backup(*copied->read()));
-  CHECK(history_list(*copied).of(1) == "0123456789abcdef");  // so notifications keep their ids
+  CHECK(timeline_list(*copied).of(1) == "0123456789abcdef");  // so notifications keep their ids
   CHECK(verify(*copied, the_system(), two_cores).clean());
 }
 
@@ -99,7 +99,7 @@ TEST_CASE("backup copy: given flipped bits, lost pages or a truncated file, then
   };
   const auto expected = restored(whole, temporary_directory().path);
   testing::rng random(1);
-  std::size_t refused = 0, replayed = 0, by_checksum = 0;
+  std::size_t rejected = 0, replayed = 0, by_checksum = 0;
   for (int n = 0; n < 400; ++n) {
     auto file = whole;
     const auto what = damage(file, random);
@@ -113,11 +113,11 @@ TEST_CASE("backup copy: given flipped bits, lost pages or a truncated file, then
       continue;
     } catch (const needs_replay& why) {
       ++(std::string_view(why.what()).find("checksum") == std::string_view::npos ? replayed : by_checksum);
-    } catch (const storage_error&) { ++refused; }
+    } catch (const storage_error&) { ++rejected; }
     CHECK_FALSE(fs::exists(to.path / data_file_name));
     CHECK_FALSE(fs::exists(to.path / unfinished_copy_name));
   }
-  CHECK(refused > 10);
+  CHECK(rejected > 10);
   CHECK(replayed > 10);
   CHECK(by_checksum > 5);
 }
@@ -125,14 +125,14 @@ TEST_CASE("backup copy: given flipped bits, lost pages or a truncated file, then
 TEST_CASE("backup copy: given a flipped bit in a value of any derived table, then the journal has to be replayed") {
   const auto t =
       GENERATE(table::state, table::index, table::views, table::outbox, table::timers, table::idempotency, table::deadletters, table::meta);
-  auto file = backup_after([&](transaction& tx) { tx.put(t, "zz", "a value to damage"); });
+  auto file = backup_after([&](write_transaction& tx) { tx.put(t, "zz", "a value to damage"); });
   for (std::size_t at = 0; (at = file.find("a value to damage")) != std::string::npos;) file[at] ^= 1;
   CHECK_THROWS_AS(copy(file, {}), needs_replay);
 }
 
-TEST_CASE("backup copy: given a journal that lacks its first or last block, then it is refused") {
+TEST_CASE("backup copy: given a journal that lacks its first or last block, then it is rejected") {
   const auto block = journal_key(GENERATE(1U, 361U));
-  const auto file = backup_after([&](transaction& tx) { tx.erase(table::journal, block); });
+  const auto file = backup_after([&](write_transaction& tx) { tx.erase(table::journal, block); });
   const temporary_directory to;
   CHECK_THROWS_WITH(copy(file, {to.path}), Catch::Contains("or from another backup"));
   CHECK_THROWS_WITH(open_node_store(to.path, {}), Catch::Contains("was not finished"));
@@ -160,7 +160,7 @@ TEST_CASE("backup copy: shards are not copied if one lacks the cause of another'
     put_state_position(*tx, {.copy_of = 1});
     tx->commit();
   }
-  CHECK_THROWS_WITH(restore_by_copy(data_source(shards), {}, {}, options(), the_system(), new_history, two_cores, {}),
+  CHECK_THROWS_WITH(restore_by_copy(data_source(shards), {}, {}, options(), the_system(), new_timeline, two_cores, {}),
                     Catch::Contains("at different moments"));
 }
 

@@ -43,7 +43,7 @@ shards restored(const auto& from, std::size_t count, const restore_target& upto 
   shards to(count);
   for (auto& s : to) s = make_memory_store();
   const auto planned = plan_restore(data_source(from), the_system(), upto, quiet, static_cast<shard_id>(count));
-  const auto done = restore(data_source(from), data_target(to), the_system(), the_history, upto, quiet);
+  const auto done = restore(data_source(from), data_target(to), the_system(), the_timeline, upto, quiet);
   CHECK(to_text(planned) == to_text(done));
   if (report != nullptr) *report = done;
   return to;
@@ -112,7 +112,7 @@ TEST_CASE("group offsets: given events that move to other partitions, then a gro
     if (after == before)
       CHECK_THAT(to_text(report), !Catch::Contains("billing"));
     else
-      CHECK_THAT(to_text(report), Catch::Contains("it reads " + std::to_string(after.size() - before.size()) + " events again"));
+      CHECK_THAT(to_text(report), Catch::Contains("the group will read " + std::to_string(after.size() - before.size()) + " events again"));
   }
 }
 
@@ -124,7 +124,7 @@ TEST_CASE("group offsets: given a single partition and a shard that has lost eve
   cut.cut.ends = {next_sequence(*data[0]->read()), 61};
   shards one;
   one.push_back(make_memory_store());
-  restore(cut, data_target(one), the_system(), the_history, {}, quiet);
+  restore(cut, data_target(one), the_system(), the_timeline, {}, quiet);
   const auto kept = partitions_of(one, alias).at(0);
   const auto after = unread(one, alias);
   CHECK(std::ranges::any_of(kept, [&](const auto& event) { return before.contains(event); }));
@@ -164,20 +164,21 @@ TEST_CASE("group offsets: given a backup with shards at different positions, the
   backup.cut.ends.assign(3, 118);  // before the last cup, which is in shard 1
   restore_report report;
   CHECK(unread(restored(backup, 3, {}, &report), of_cups).empty());
-  CHECK_THAT(to_text(report), Catch::Contains(" events that were recorded after the last moment at which the shards agree"));
+  CHECK_THAT(to_text(report),
+             Catch::Contains(" events that were recorded after the last moment at which the shards' copies are consistent"));
 }
 
 TEST_CASE("restore: what is not kept is listed") {
   const auto data = with_events();
-  put_note(*data.front(), forgotten_key(), number_key(1));
-  put_note(*data.front(), view_number_key(of_view(lines).id), number_key(80));
+  put_note(*data.front(), idempotency_horizon_key(), number_key(1));
+  put_note(*data.front(), view_counter_key(of_view(lines).id), number_key(80));
   put_note(*data.front(), note, feed::encode_offsets({{{"small.saucer", 0}, {1, {}}}}));
   restore_report report;
   const auto two = restored(data, 2, {}, &report);
   CHECK(report.not_kept ==
-        std::vector<std::string>{"the history: members of groups join again, and a reader that keeps its own position must start over",
+        std::vector<std::string>{"the timeline: members of groups join again, and a reader that keeps its own position must start over",
                                  "the offsets of group 'billing' in small.saucer: this system has no such topic or partition",
-                                 "the numbers of the rows of /lines",
+                                 "the ids of the rows of /lines",
                                  "the age of idempotency keys: expired ones are valid again for runtime.idempotencyHours"});
   restored(two, 1, {}, &report);
   CHECK_THAT(to_text(report), Catch::Contains("not kept: the order of existing rows"));

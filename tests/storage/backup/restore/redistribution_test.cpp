@@ -47,7 +47,7 @@ std::vector<std::unique_ptr<store>> with_cups() {
 
 std::vector<std::unique_ptr<store>> moved(const std::vector<std::unique_ptr<store>>& from, std::size_t shards) {
   auto to = some_stores(shards);
-  restore(data_source(from), data_target(to), the_system(), the_history, {}, quiet);
+  restore(data_source(from), data_target(to), the_system(), the_timeline, {}, quiet);
   for (const auto& s : to) CHECK(verify(*s, the_system(), quiet).faults == std::vector<std::string>{});
   return to;
 }
@@ -66,7 +66,7 @@ std::vector<std::string> events_of(const std::vector<std::unique_ptr<store>>& sh
   return all;
 }
 
-// The receivers of pending messages, each with its own shard and its lane's shard.
+// The receivers of pending messages, each with its own shard and its outbox queue's shard.
 std::vector<std::string> waiting_in(const std::vector<std::unique_ptr<store>>& shards) {
   std::vector<std::string> all;
   const auto types = the_system().catalog();
@@ -107,7 +107,7 @@ TEST_CASE("redistribution: moving data from one shard to three and back preserve
   }
 }
 
-TEST_CASE("redistribution: an aggregate whose number is a hash is placed by that hash") {
+TEST_CASE("redistribution: an aggregate whose id is a hash is placed by that hash") {
   constexpr std::uint64_t hash = (std::uint64_t{1} << 47U) + 2;
   auto one = some_stores(1);
   hand h(*one.front());
@@ -139,7 +139,7 @@ TEST_CASE("redistribution: pending messages are forwarded to their receivers' ne
   CHECK(waiting_in(moved(three, 1)) == std::vector<std::string>{"cup/11 in 0", "cup/3 in 0", "cup/7 in 0"});
 }
 
-TEST_CASE("redistribution: numbers from before are found where they are, and new ones say where they live") {
+TEST_CASE("redistribution: ids from before are found where they are, and new ones say where they live") {
   const auto three = moved(with_cups(), 3);
   const shard_map all([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
   for (std::uint64_t id = 1; id <= 13; ++id) {
@@ -150,22 +150,22 @@ TEST_CASE("redistribution: numbers from before are found where they are, and new
   CHECK(all.is_old(cups, 13));
   CHECK_FALSE(all.is_old(cups, 14));
   CHECK(all.of(cups, 14) == 2);
-  for (const auto& s : three) CHECK(read_number(*s->read(), table::meta, counter_key(id_of(cups))) == 13U);  // no number is reallocated
+  for (const auto& s : three) CHECK(read_number(*s->read(), table::meta, counter_key(id_of(cups))) == 13U);  // no id is reallocated
 }
 
-TEST_CASE("redistribution: a loaded shard map locates old numbers without reading a shard") {
+TEST_CASE("redistribution: a loaded shard map locates old ids without reading a shard") {
   const auto three = moved(with_cups(), 3);
   const shard_map reading([&](shard_id s) -> const store& { return *three[s]; }, 3, the_system());
-  shard_map learning([](shard_id) -> const store& { throw std::logic_error("it is on another node"); }, 3, the_system());
-  learning.learn(shard_map::list_old(*three[GENERATE(0U, 1U, 2U)]->read(), the_system()));
+  shard_map loaded_map([](shard_id) -> const store& { throw std::logic_error("it is on another node"); }, 3, the_system());
+  loaded_map.load_list(shard_map::list_old(*three[GENERATE(0U, 1U, 2U)]->read(), the_system()));
   for (const auto context : {cups, tallies})
     for (std::uint64_t id = 1; id <= 20; ++id) {
-      CHECK(learning.is_old(context, id) == reading.is_old(context, id));
-      CHECK(learning.of(context, id) == reading.of(context, id));
+      CHECK(loaded_map.is_old(context, id) == reading.is_old(context, id));
+      CHECK(loaded_map.of(context, id) == reading.of(context, id));
     }
 }
 
-TEST_CASE("redistribution: given old numbers without their list, then they are rejected until they are restored again") {
+TEST_CASE("redistribution: given old ids without their list, then they are rejected until they are restored again") {
   const auto three = moved(with_cups(), 3);
   const auto listed = shard_map::list_old(*three[0]->read(), the_system());
   {
@@ -201,16 +201,16 @@ TEST_CASE("redistribution: given aggregates that have a timer and no events, the
   CHECK(timers == 4);
 }
 
-TEST_CASE("redistribution: given some of the shards, then a restore is refused") {
+TEST_CASE("redistribution: given some of the shards, then a restore is rejected") {
   auto three = moved(with_cups(), 3);
   three.pop_back();
   CHECK_THROWS_WITH(moved(three, 1), Catch::Contains("shard-2 is missing"));
 }
 
-TEST_CASE("redistribution: given a restore to before data were divided, then no old number is allocated again") {
+TEST_CASE("redistribution: given a restore to before data were divided, then no old id is allocated again") {
   const auto three = moved(with_cups(), 3);
   const auto early = some_stores(3);
-  restore(data_source(three), data_target(early), the_system(), the_history, {9, {}}, quiet);
+  restore(data_source(three), data_target(early), the_system(), the_timeline, {9, {}}, quiet);
   for (const auto& s : early) CHECK(read_number(*s->read(), table::meta, counter_key(id_of(cups))) == 13U);
 }
 

@@ -33,7 +33,7 @@ std::uint64_t end_of(const store& from, std::int64_t ms) {
 
 }  // namespace
 
-TEST_CASE("restore target: given an offset of the journal, then it is taken, any other is refused with the range") {
+TEST_CASE("restore target: given an offset of the journal, then it is taken, any other is rejected with the range") {
   const auto disk = journal_of({10'000, 20'000, 30'000});
   for (std::uint64_t n = 1; n <= 3; ++n) CHECK(resolve_target(*disk, the_system(), {n, {}}, long_after).sequence == n);
   CHECK_FALSE(resolve_target(*disk, the_system(), {}, long_after).sequence);
@@ -41,7 +41,7 @@ TEST_CASE("restore target: given an offset of the journal, then it is taken, any
     CHECK_THROWS_WITH(resolve_target(*disk, the_system(), {n, {}}, long_after), Catch::Contains("offsets are from 1 to 3"));
 }
 
-TEST_CASE("restore target: given a number that is a time, then it is refused with the time as it is to be written") {
+TEST_CASE("restore target: given a number that is a time, then it is rejected with the time as it is to be written") {
   const auto disk = journal_of({10'000});
   for (const std::uint64_t n : {std::uint64_t{1614225600}, std::uint64_t{1614225600000}})
     CHECK_THROWS_WITH(resolve_target(*disk, the_system(), {n, {}}, long_after),
@@ -56,7 +56,7 @@ TEST_CASE("restore target: given a time, then all up to the last record that is 
   CHECK(end_of(*disk, 30'000) == 3);
 }
 
-TEST_CASE("restore target: given a time after the last record, then it is refused, also if a wrong clock dated an earlier record later") {
+TEST_CASE("restore target: given a time after the last record, then it is rejected, also if a wrong clock dated an earlier record later") {
   for (const std::int64_t first_ms : {10'000, 900'000})
     CHECK_THROWS_WITH(end_of(*journal_of({first_ms, 20'000, 30'000}), 30'001),
                       Catch::Contains("is after the last record, of 1970-01-01T00:00:30.000") && Catch::Contains("leave --to out"));
@@ -70,7 +70,7 @@ TEST_CASE("restore target: given a backup that is complete up to a time after it
   CHECK_THROWS_WITH(resolve_target(*disk, the_system(), {{}, timestamp{25'001}}, long_after, complete), Catch::Contains("after the last"));
 }
 
-TEST_CASE("restore target: given a time in the future or before the first record, then it is refused with the range") {
+TEST_CASE("restore target: given a time in the future or before the first record, then it is rejected with the range") {
   const auto disk = journal_of({10'000, 20'000});
   const auto range = Catch::Contains("the records are from 1970-01-01T00:00:10.000Z to 1970-01-01T00:00:20");
   CHECK_THROWS_WITH(end_of(*disk, 9'999), Catch::Contains("before the first record") && range);
@@ -88,7 +88,7 @@ TEST_CASE("restore target: given a first record from a clock that ran ahead, the
   CHECK(end_of(*disk, 30'000) == 4);
 }
 
-TEST_CASE("restore target: given a time that came twice, then it is refused with each of its ends, what came once is taken") {
+TEST_CASE("restore target: given a time that came twice, then it is rejected with each of its ends, what came once is taken") {
   const auto disk = journal_of({10'000, 20'000, 30'000, 12'000, 22'000, 32'000});
   CHECK_THROWS_WITH(end_of(*disk, 20'000), Catch::Contains("occurred 2 times") && Catch::Contains("2 (1970-01-01T00:00:20.000") &&
                                                Catch::Contains("4 (1970-01-01T00:00:12.000"));
@@ -104,7 +104,7 @@ TEST_CASE("restore target: given records that changed places within a second, th
   CHECK_THROWS_WITH(end_of(*apart, 10'350), Catch::Contains("occurred 2 times"));
 }
 
-TEST_CASE("restore target: given a time in a journal with a damaged record, then it is refused with the offset that can be restored") {
+TEST_CASE("restore target: given a time in a journal with a damaged record, then it is rejected with the offset that can be restored") {
   const auto disk = journal_of({10'000, 20'000, 30'000});
   const auto tx = disk->write();
   auto bytes = std::string(*tx->get(table::journal, journal_key(2)));
@@ -121,7 +121,7 @@ TEST_CASE("restore target: given a dry run, then it tells what a restore does, a
   const auto planned = plan_restore(*disk, the_system(), {2, {}}, quiet);
   CHECK(contents(*disk) == before);
   auto to = make_memory_store();
-  const auto done = restore(*disk, *to, the_system(), the_history, {2, {}}, quiet);
+  const auto done = restore(*disk, *to, the_system(), the_timeline, {2, {}}, quiet);
   CHECK(planned.records == 2);
   CHECK(planned.records_of == std::map<std::string, std::uint64_t>{{"cup", 2}});
   CHECK(to_text(planned) == to_text(done));

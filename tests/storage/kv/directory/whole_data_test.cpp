@@ -34,18 +34,18 @@ void fill(store& s, int entries, std::size_t bytes = 1000) {
   for (int i = 0; i < entries; ++i) put(s, "key " + std::to_string(i), std::string(bytes, 'x'));
 }
 
-struct refusal {
+struct open_error {
   std::optional<storage_errc> code;
   std::string text;
 };
-refusal refusal_of(const std::function<void()>& f) {
+open_error rejection_of(const std::function<void()>& f) {
   try {
     f();
     return {};
   } catch (const storage_error& e) { return {e.code(), e.what()}; }
 }
-refusal opening(const fs::path& directory, const lmdb_options& options = {}) {
-  return refusal_of([&] { open_lmdb(directory, options); });
+open_error opening(const fs::path& directory, const lmdb_options& options = {}) {
+  return rejection_of([&] { open_lmdb(directory, options); });
 }
 
 // A process that is killed while it has the store open.
@@ -78,7 +78,7 @@ lmdb_options reading() {
 
 }  // namespace
 
-TEST_CASE("whole: an empty data file, or none where there was one, is refused and not made anew") {
+TEST_CASE("whole: an empty data file, or none where there was one, is rejected and not made anew") {
   temporary_directory d;
   fill(*open_lmdb(d.path), 10);
   const auto file = d.path / "data.mdb";
@@ -117,7 +117,7 @@ TEST_CASE("whole: a directory that was begun and never had a commit is made anew
   CHECK(open_lmdb(d.path)->read()->get(table::state, "a") == "1");
 }
 
-TEST_CASE("whole: given a directory that was begun, when what is in it cannot be removed, then that is refused with a sentence") {
+TEST_CASE("whole: given a directory that was begun, when what is in it cannot be removed, then that is rejected with a sentence") {
   crema::testing::scratch_disk d;
   open_lmdb(d.root).reset();
   for (std::uint64_t more = 3; more <= 4; ++more) {  // data.mdb and lock.mdb; before them, the PID is written to the lock file
@@ -183,7 +183,7 @@ TEST_CASE("whole: a copy of an open store is in doubt, and takes nothing before 
     const auto s = open_lmdb(copied.path);
     CHECK_THAT(s->integrity_warning(), Catch::Contains("copied while a node had it open"));
     CHECK(s->read()->count(table::state) == 20);
-    CHECK(refusal_of([&] { put(*s, "more", "1"); }).code == storage_errc::corrupt);
+    CHECK(rejection_of([&] { put(*s, "more", "1"); }).code == storage_errc::corrupt);
   }
   {
     const auto s = open_lmdb(copied.path);
@@ -194,10 +194,10 @@ TEST_CASE("whole: a copy of an open store is in doubt, and takes nothing before 
   CHECK(open_lmdb(copied.path)->integrity_warning().empty());
   const auto reader = open_lmdb(copied.path, reading());
   CHECK(reader->read()->count(table::state) == 21);
-  CHECK(refusal_of([&] { put(*reader, "more", "1"); }).code == storage_errc::unsupported);
+  CHECK(rejection_of([&] { put(*reader, "more", "1"); }).code == storage_errc::unsupported);
 }
 
-TEST_CASE("whole: copies taken while the store is written to are refused or in doubt, and never empty") {
+TEST_CASE("whole: copies taken while the store is written to are rejected or in doubt, and never empty") {
   temporary_directory d;
   const auto s = open_lmdb(d.path);
   fill(*s, 300, 3000);
@@ -214,18 +214,18 @@ TEST_CASE("whole: copies taken while the store is written to are refused or in d
     CAPTURE(i);
     temporary_directory copied;
     copy_in_pieces(d.path / "data.mdb", copied.path / "data.mdb");
-    const auto why = refusal_of([&] {
+    const auto why = rejection_of([&] {
       const auto copy = open_lmdb(copied.path);
       ++opened;
       CHECK_FALSE(copy->integrity_warning().empty());
-      CHECK(refusal_of([&] { put(*copy, "a", "1"); }).code == storage_errc::corrupt);
+      CHECK(rejection_of([&] { put(*copy, "a", "1"); }).code == storage_errc::corrupt);
     });
     if (why.code) CHECK(why.code == storage_errc::corrupt);
   }
   CHECK(opened > 0);
 }
 
-TEST_CASE("whole: a closed file that was cut short is refused, a killed process's one is in doubt, and both can be read") {
+TEST_CASE("whole: a closed file that was cut short is rejected, a killed process's one is in doubt, and both can be read") {
   temporary_directory closed, killed;
   fill(*open_lmdb(closed.path), 100, 5000);
   run_and_kill([&] { fill(*open_lmdb(killed.path).release(), 100, 5000); });
@@ -245,7 +245,7 @@ TEST_CASE("whole: a closed file that was cut short is refused, a killed process'
     }
     const auto s = open_lmdb(at, reading());
     std::ptrdiff_t read = 0;
-    const auto why = refusal_of([&] {
+    const auto why = rejection_of([&] {
       const auto now = s->read();
       for (const auto c = now->open(table::state); c->next();) read += std::count(c->value().begin(), c->value().end(), 'x');
     });
@@ -321,29 +321,29 @@ TEST_CASE("whole: what is made is its owner's alone") {
 TEST_CASE("whole: a directory of one system is not one of several, nor the other way round") {
   temporary_directory single, several, beside;
   put(*open_lmdb(single.path / name_of_shard(0)), "a", "1");
-  CHECK_THAT(refusal_of([&] { multi_system_directory both(single.path); }).text, Catch::Contains("holds one system"));
-  CHECK(refusal_of([&] { require_one_system(single.path); }).text.empty());
+  CHECK_THAT(rejection_of([&] { multi_system_directory both(single.path); }).text, Catch::Contains("holds one system"));
+  CHECK(rejection_of([&] { require_one_system(single.path); }).text.empty());
   {
     multi_system_directory both(several.path);
     CHECK_FALSE(both.has("one"));
-    CHECK_THAT(refusal_of([&] { multi_system_directory again(several.path); }).text, Catch::Contains("Another process"));
+    CHECK_THAT(rejection_of([&] { multi_system_directory again(several.path); }).text, Catch::Contains("Another process"));
     CHECK(opening(several.path).code == storage_errc::locked);
     put(*open_lmdb(several.path / "one"), "a", "1");
     both.mark_created({"one"});
   }
   CHECK_THAT(opening(several.path).text, Catch::Contains("holds several systems"));
   CHECK_THAT(opening(several.path, reading()).text, Catch::Contains("holds several systems"));
-  CHECK_THAT(refusal_of([&] { require_one_system(several.path); }).text, Catch::Contains((several.path / "one").string()));
-  CHECK(refusal_of([&] { require_one_system(several.path / "one"); }).text.empty());
+  CHECK_THAT(rejection_of([&] { require_one_system(several.path); }).text, Catch::Contains((several.path / "one").string()));
+  CHECK(rejection_of([&] { require_one_system(several.path / "one"); }).text.empty());
   multi_system_directory again(several.path);
   CHECK(again.has("one"));
   CHECK_FALSE(again.has("two"));
 
   put(*open_lmdb(beside.path / "hotel"), "a", "1");  // ./data/hotel, while ./data is opened for the cafeteria
-  CHECK(refusal_of([&] { require_one_system(beside.path); }).text.empty());
+  CHECK(rejection_of([&] { require_one_system(beside.path); }).text.empty());
 }
 
-TEST_CASE("whole: a note of contents that cannot be understood is refused") {
+TEST_CASE("whole: a note of contents that cannot be understood is rejected") {
   temporary_directory d;
   put(*open_lmdb(d.path), "a", "1");
   for (const auto* text : {"", "holds one\n", "holds three\nstate whole\n", "holds one\nstate whole\ncolor blue\n", "\n"}) {
@@ -367,13 +367,13 @@ TEST_CASE("whole: a copy takes its final name when it is whole, needs no check, 
       while (!over.stop_requested() && (fs::file_size(target.path / "data.mdb.part", error) < bytes || error)) std::this_thread::yield();
       stop.request_stop();
     });
-    const auto why = refusal_of([&] { s->copy_to(target.path, stop.get_token()); });
+    const auto why = rejection_of([&] { s->copy_to(target.path, stop.get_token()); });
     CHECK(fs::is_empty(target.path) == why.code.has_value());
     return why.code == storage_errc::stopped;
   };
   std::stop_source before;
   before.request_stop();
-  CHECK(refusal_of([&] { s->copy_to(other.path / "stopped", before.get_token()); }).code == storage_errc::stopped);
+  CHECK(rejection_of([&] { s->copy_to(other.path / "stopped", before.get_token()); }).code == storage_errc::stopped);
   CHECK(fs::is_empty(other.path / "stopped"));
   bool half_way = false;
   for (int tries = 0; tries < 100 && !half_way; ++tries) half_way = stopped_at(1U << 20U);

@@ -121,7 +121,7 @@ TEST_CASE("faulty: the fault hook runs before each commit, and its result applie
   std::chrono::milliseconds slept{0};
   disk d(1, [&](std::chrono::milliseconds for_so_long) { slept += for_so_long; });
   int asked = 0;
-  d.plan->advise([&] {
+  d.plan->set_commit_hook([&] {
     ++asked;
     commit_fault f;
     if (asked == 1) f.delay = 30ms;
@@ -132,7 +132,7 @@ TEST_CASE("faulty: the fault hook runs before each commit, and its result applie
   CHECK(asked == 2);
   CHECK(slept == 30ms);
   CHECK(account(*d.inner) == "1");
-  d.plan->advise({});
+  d.plan->set_commit_hook({});
   CHECK_FALSE(run(*d.s).has_value());
   CHECK(asked == 2);
   CHECK(account(*d.inner) == "2");
@@ -142,10 +142,10 @@ TEST_CASE("faulty: the seed decides whether a torn commit survives, later writes
   std::set<std::string> found;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     disk d(seed);
-    d.plan->advise([] { return commit_fault{{}, true, 0ms}; });
+    d.plan->set_commit_hook([] { return commit_fault{{}, true, 0ms}; });
     CHECK(run(*d.s) == storage_errc::io);
     found.insert(account(*d.inner));
-    d.plan->advise({});
+    d.plan->set_commit_hook({});
     CHECK(run(*d.s) == storage_errc::io);
     d.restart();
     CHECK_FALSE(run(*d.s).has_value());
@@ -153,7 +153,7 @@ TEST_CASE("faulty: the seed decides whether a torn commit survives, later writes
   CHECK(found == std::set<std::string>{"0", "1"});
   disk d;
   int dead_lettered = 0;
-  d.plan->advise([] { return commit_fault{{}, true, 0ms}; });
+  d.plan->set_commit_hook([] { return commit_fault{{}, true, 0ms}; });
   d.plan->on_torn([&] { ++dead_lettered; });
   CHECK(run(*d.s) == storage_errc::io);  // a surviving process keeps getting errors
   CHECK(dead_lettered == 1);

@@ -28,7 +28,7 @@ namespace {
 
 const progress_handler quiet = [](const std::string&, std::uint64_t) {};
 
-enum class found : int { clean = 10, in_pages, in_verify, refused };
+enum class found : int { clean = 10, in_pages, in_verify, rejected };
 
 // Checks like `crema verify`, in a child process with a deadline.
 int look_at(const fs::path& directory) {
@@ -41,7 +41,7 @@ int look_at(const fs::path& directory) {
       to_read.read_only = true;
       const auto disk = make_packed_store(open_lmdb(directory, to_read));
       _exit(static_cast<int>(verify(*disk, the_system(), quiet).faults.empty() ? found::clean : found::in_verify));
-    } catch (const storage_error&) { _exit(static_cast<int>(found::refused)); }
+    } catch (const storage_error&) { _exit(static_cast<int>(found::rejected)); }
   }
   int status = 0;
   waitpid(child, &status, 0);
@@ -126,7 +126,7 @@ TEST_CASE("page check: given any corruption, then the check terminates in time a
     const auto end = look_at(d.path);
     INFO("seed " << base + static_cast<std::uint64_t>(round) << ": " << what << ", ended with " << end);
     CHECK(end >= static_cast<int>(found::clean));
-    CHECK(end <= static_cast<int>(found::refused));
+    CHECK(end <= static_cast<int>(found::rejected));
     noticed += end != static_cast<int>(found::clean) ? 1 : 0;
   }
   CHECK(noticed > rounds / 4);  // the rest hit pages that are not in use
@@ -177,7 +177,8 @@ TEST_CASE("page check: given a page that is in use and free, then it is noticed"
   const bool second_is_newer = number_at(transaction_at) < number_at(page_bytes + transaction_at);
   const auto root = static_cast<std::size_t>(number_at((second_is_newer ? page_bytes : 0) + root_at));
   REQUIRE(kind_of_page(f.bytes, root) == 2);  // a leaf
-  const auto fault = "Page " + std::to_string(f.first) + " of the list of free pages is in use, or free twice.";
+  const auto fault =
+      "Page " + std::to_string(f.first) + " of the list of free pages is listed as free, but is also in use or listed twice.";
   int noticed = 0;
   for (std::size_t at = root * page_bytes + 16; at + sizeof f.first <= (root + 1) * page_bytes; at += 2) {
     auto bytes = f.bytes;

@@ -144,7 +144,7 @@ TEST_CASE("scrub: given any corruption of the file, then a round finishes, and c
   std::filesystem::copy_file(the_file().directory.path / "contents", d.path / "contents");
   environment sound(d.path, {});
   auto* const reader = sound.acquire_reader();
-  const auto tree_of = [&](table t) { return sound.note_of(reader, name_of(t)); };
+  const auto tree_of = [&](table t) { return sound.main_database_entry(reader, name_of(t)); };
   scrub_position from;
   const auto whole = scrub_pages({sound.file(), page_bytes, tree_of}, from, 1 << 30U);
   CHECK(whole.damaged.empty());

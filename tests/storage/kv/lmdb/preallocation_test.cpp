@@ -30,7 +30,7 @@ void put_one(store& s, std::size_t number, std::size_t bytes = 50'000) {
   tx->commit();
 }
 
-std::optional<storage_errc> refusal_of(store& s, std::size_t number) {
+std::optional<storage_errc> rejection_of(store& s, std::size_t number) {
   try {
     put_one(s, number);
   } catch (const storage_error& e) { return e.code(); }
@@ -134,12 +134,12 @@ TEST_CASE("preallocation: as the disk fills, the store first reports no capacity
     CHECK_FALSE(s->has_capacity());
     CHECK(disk.bytes_free() >= reserve);
     const auto before = kept;
-    std::optional<storage_errc> refused;
-    while (!(refused = refusal_of(*s, kept)) && kept < 2000) ++kept;
-    CHECK(refused == storage_errc::full);
+    std::optional<storage_errc> rejected;
+    while (!(rejected = rejection_of(*s, kept)) && kept < 2000) ++kept;
+    CHECK(rejected == storage_errc::full);
     CHECK((kept - before) * 50'000 >= step / 2 * 3 / 4);  // half a step at least, with LMDB's own pages
     CHECK(disk.bytes_free() >= reserve - mib);            // allows for one of these commits
-    CHECK(refusal_of(*s, kept) == storage_errc::full);
+    CHECK(rejection_of(*s, kept) == storage_errc::full);
     CHECK(s->read()->count(table::state) == kept);
   }
   CHECK(open_lmdb(disk.path(), in_steps(step, reserve))->read()->count(table::state) == kept);
@@ -183,10 +183,10 @@ TEST_CASE("preallocation: without a reserve, the disk fills completely, which ca
   bool was_short = false;
   {
     const auto s = open_lmdb(disk.path(), in_steps(4 * mib));
-    std::optional<storage_errc> refused;
-    for (; !(refused = refusal_of(*s, kept)) && kept < 2000; ++kept) was_short = was_short || !s->has_capacity();
+    std::optional<storage_errc> rejected;
+    for (; !(rejected = rejection_of(*s, kept)) && kept < 2000; ++kept) was_short = was_short || !s->has_capacity();
     CHECK(was_short);
-    CHECK((refused == storage_errc::full || refused == storage_errc::io));  // LMDB reports a short write as an I/O error
+    CHECK((rejected == storage_errc::full || rejected == storage_errc::io));  // LMDB reports a short write as an I/O error
     CHECK(disk.bytes_free() < mib);
     CHECK(s->read()->count(table::state) == kept);
   }

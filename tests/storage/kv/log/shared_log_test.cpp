@@ -116,7 +116,7 @@ TEST_CASE("shared log: a stream that releases nothing does not keep the log from
   CHECK(n.log->resume(stuck, 1)->note == "its note");
 }
 
-TEST_CASE("shared log: data that are older than the entries in the log are refused") {
+TEST_CASE("shared log: data that are older than the entries in the log are rejected") {
   node n;
   const auto stream = n.log->add_stream(0, {});
   for (const std::uint64_t index : {1U, 2U}) n.log->append({stream.number, 1, index, "x"});
@@ -237,7 +237,7 @@ TEST_CASE("shared log: no purge takes the entries that another shard retains for
   n.log->segments()->release(sending, 1);
   const bool is_erasure = GENERATE(false, true);
   is_erasure ? commit(purge_request(1, {})) : n.log->purge_stream(leaving);
-  const auto go_on = [&] {
+  const auto proceed = [&] {
     for (int i = 0; i < 5; ++i) {
       commit(repeated_purge_request(*erasing->read()));
       erasing->trim();
@@ -245,14 +245,14 @@ TEST_CASE("shared log: no purge takes the entries that another shard retains for
       n.run();
     }
   };
-  go_on();
+  proceed();
   texts found;
   CHECK(n.log->segments()->read(sending, 1, [&](const log_entry& e) { found.emplace_back(e.payload); }));
   CHECK(found == texts{"after the snapshot"});
   CHECK(erasing->usage().purged == 0);
 
   n.log->segments()->end_retention(sending);
-  go_on();
+  proceed();
   CHECK_FALSE(n.has_on_disk("after the snapshot"));
   CHECK(erasing->usage().purged == (is_erasure ? 1 : 0));
 }

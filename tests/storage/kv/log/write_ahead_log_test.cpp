@@ -94,7 +94,7 @@ void flip(const fs::path& file, std::uint64_t bit) {
 }
 
 // Returns the error message of open_log, and checks the error code.
-std::string refusal(const bed& b, storage_errc expected = storage_errc::corrupt) {
+std::string open_error(const bed& b, storage_errc expected = storage_errc::corrupt) {
   try {
     (void)b.all();
   } catch (const storage_error& e) {
@@ -179,7 +179,7 @@ TEST_CASE("log: given any bit flipped in an entry that others follow, then it do
     for (std::uint64_t bit = 0; bit < 8 * used; bit += 3) {
       CAPTURE(found[f], bit);
       flip(found[f], bit);
-      const auto said = refusal(b);
+      const auto said = open_error(b);
       // Padding bytes before the next entry are ignored.
       if (said.empty()) REQUIRE(b.all().size() == 8);
       if (!said.empty() && bit / 8 >= segment_head_bytes)
@@ -206,11 +206,11 @@ TEST_CASE("log: given a segment that is missing, of another log, or renamed, the
   const auto kept = content(found[2]);
   SECTION("one in the middle is gone") {
     fs::remove(found[2]);
-    CHECK(refusal(b).find(found[2].filename().string() + " at offset 0, which is missing") != std::string::npos);
+    CHECK(open_error(b).find(found[2].filename().string() + " at offset 0, which is missing") != std::string::npos);
   }
   SECTION("one has another's content") {
     fs::copy_file(found[1], found[2], fs::copy_options::overwrite_existing);
-    CHECK(refusal(b).find(found[2].filename().string()) != std::string::npos);
+    CHECK(open_error(b).find(found[2].filename().string()) != std::string::npos);
   }
   SECTION("one is of another log") {
     bed other;
@@ -218,18 +218,18 @@ TEST_CASE("log: given a segment that is missing, of another log, or renamed, the
     make_log(other.directory, 100, other.options);
     (void)append_some(*other.open(), 1, 40);
     fs::copy_file(other.files()[2], found[2], fs::copy_options::overwrite_existing);
-    CHECK(refusal(b).find("belongs to a different log") != std::string::npos);
+    CHECK(open_error(b).find("belongs to a different log") != std::string::npos);
   }
   SECTION("all that have entries are gone") {
     const auto next = segment_name(found.size() + 1);
     const auto head = encode_segment_head({99, found.size() + 1});
     for (const auto& f : found) fs::remove(f);
     std::ofstream(b.directory / next, std::ios::binary) << std::string_view(head.data(), head.size()) << std::string(1000, '\0');
-    CHECK(refusal(b).find(next + " at offset 0, which has no entry") != std::string::npos);
+    CHECK(open_error(b).find(next + " at offset 0, which has no entry") != std::string::npos);
   }
   SECTION("all are gone") {
     for (const auto& f : found) fs::remove(f);
-    CHECK(refusal(b).find("no segment") != std::string::npos);
+    CHECK(open_error(b).find("no segment") != std::string::npos);
     CHECK_FALSE(id_of_log(b.directory));
   }
 }
@@ -449,15 +449,15 @@ TEST_CASE("log: given somebody who gets a copy of the state, then what is behind
   log->retain_after(0, 20, segments * b.options.segment_bytes);
   log->retain_after(0, 30, segments * b.options.segment_bytes);  // a second copy does not reduce the retention for the first
   std::uint64_t n = 20;
-  const auto go_on = [&] {
+  const auto proceed = [&] {
     (void)append_some(*log, n + 1, n + 1);
     log->release(0, ++n);
   };
-  while (log->usage().segments < segments) go_on();
+  while (log->usage().segments < segments) proceed();
   const auto [found, all] = read_from(*log, 21);
   CHECK(all);
   CHECK(found.size() == n - 20);
-  for (int i = 0; i < 20; ++i) go_on();
+  for (int i = 0; i < 20; ++i) proceed();
   CHECK(log->usage().segments <= 2);
   CHECK_FALSE(read_from(*log, 21).second);
 }
@@ -492,7 +492,7 @@ TEST_CASE("log: opening it reads nothing of what is kept, whatever has become of
   const auto log = open_behind(39).first;
   CHECK(read_from(*log, 35).first.size() == 6);
   CHECK_THROWS_WITH(read_from(*log, 1), Catch::Contains(files[1].filename().string() + " at offset "));
-  CHECK(refusal(b).find(files[1].filename().string()) != std::string::npos);  // a reader of the whole log gets an error
+  CHECK(open_error(b).find(files[1].filename().string()) != std::string::npos);  // a reader of the whole log gets an error
   fs::remove(files[0]);
   CHECK_THROWS_WITH(open_log(b.directory, b.options, [](const log_entry&) {}, {{0, 0}}), Catch::Contains("begins with entry"));
 }
@@ -591,14 +591,14 @@ TEST_CASE("log: given a stream that has a note, then an entry may take the place
   }
   CHECK(indexes() == std::vector<std::uint64_t>{1, 1, 2, 3, 2, 9, 9});
   b.open()->append({0, 5, 11, "x"});
-  CHECK(refusal(b).find("where entry 11 follows entry 9") != std::string::npos);
+  CHECK(open_error(b).find("where entry 11 follows entry 9") != std::string::npos);
 }
 
 TEST_CASE("log: given a stream without a note, when an entry takes the place of another, then the log is damaged") {
   bed b;
   (void)append_some(*b.open(), 1, 3);
   b.open()->append({0, 1, 2, "x"});
-  CHECK(refusal(b).find("where entry 2 follows entry 3") != std::string::npos);
+  CHECK(open_error(b).find("where entry 2 follows entry 3") != std::string::npos);
 }
 
 }  // namespace crema::storage::write_ahead_log_test

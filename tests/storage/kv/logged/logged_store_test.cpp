@@ -258,9 +258,9 @@ TEST_CASE("logged: given a snapshot that stays while more is flushed than it may
   CHECK(then->get(table::state, "b") == "2");
   CHECK(then->count(table::state) == 2);
   flush(600'000);
-  const auto code_of = [](const auto& look) {
+  const auto code_of = [](const auto& inspect) {
     try {
-      (void)look();
+      (void)inspect();
     } catch (const storage_error& e) { return e.code(); }
     return storage_errc::io;
   };
@@ -450,7 +450,7 @@ TEST_CASE("logged: if flushes cannot keep up, then commits wait, this is reporte
   int n = 0;
   const auto commit = [&] { put(*s, "key " + std::to_string(n++), std::string(50'000, 'v')); };
   commit();
-  b.plan->advise([&flushes, until = goes_on.get_future().share()] {
+  b.plan->set_commit_hook([&flushes, until = goes_on.get_future().share()] {
     ++flushes;
     until.wait();
     std::this_thread::sleep_for(std::chrono::milliseconds(20));  // simulates a slow disk; not a wait for a result
@@ -487,7 +487,7 @@ TEST_CASE("logged: given a flush that is not durable yet, then the log still has
   };
   commit_some();
   std::promise<void> hangs, goes_on;
-  b.plan->advise([&hangs, until = goes_on.get_future().share(), told = false]() mutable {
+  b.plan->set_commit_hook([&hangs, until = goes_on.get_future().share(), told = false]() mutable {
     if (!std::exchange(told, true)) hangs.set_value();
     until.wait();
     return commit_fault{};
@@ -554,7 +554,7 @@ TEST_CASE("logged: given the stream of a replica that was killed, then it is rep
     put_state_position(*tx, state_position::in(stream, 0));
     tx->commit();
   }
-  CHECK_THAT(why_not(b, storage_errc::unsupported), Catch::Contains("only its node appends"));
+  CHECK_THAT(why_not(b, storage_errc::unsupported), Catch::Contains("only the node that serves it may append"));
   b.options.skips_log = true;
   auto s = b.open();
   put(*s, "b", "2");

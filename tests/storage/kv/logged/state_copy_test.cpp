@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "recovery/tables/history.hpp"
+#include "recovery/tables/timeline.hpp"
 #include "storage/backup/backup_scheduler.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
@@ -99,14 +99,14 @@ struct watched_store final : object_store {
     return keys;
   }
   void remove(const std::string& key) override {
-    if (refuses_removal) throw store_refusal("denied");
+    if (rejects_removal) throw store_rejection("denied");
     below.remove(key);
   }
 
   directory_store below;
   std::set<std::string> written;
   int failures = 0, requests = 0, gets_left = -1;
-  bool refuses_removal = false;
+  bool rejects_removal = false;
   std::function<bool(const std::string&)> is_unlisted = [](const std::string&) { return false; };
 };
 
@@ -116,7 +116,7 @@ struct backed_up : bed {
     fs::create_directory(place);
     options.log.recent_commits = std::make_shared<commit_buffer>(buffer_bytes);
     live = open(data);
-    put(table::meta, "history", "0000000000000001");
+    put(table::meta, "timeline", "0000000000000001");
     lead(data);
     commit(*live, 3);
     CHECK_FALSE(send(1));
@@ -127,9 +127,9 @@ struct backed_up : bed {
     tx->put(t, key, value);
     tx->commit();
   }
-  void begin_next_history() {
+  void begin_next_timeline() {
     const auto tx = live->write();
-    begin_history(*tx, 2);
+    begin_timeline(*tx, 2);
     tx->commit();
     lead(data);
     CHECK_FALSE(send(1));
@@ -142,7 +142,7 @@ struct backed_up : bed {
   void lead(const fs::path& directory) {
     writer.emplace(backup_writer::parts{objects,
                                         "",
-                                        history_of(*live),
+                                        timeline_of(*live),
                                         0,
                                         *live,
                                         *options.log.recent_commits,
@@ -196,7 +196,7 @@ struct cloned_node : bed {
     original.start(original.data);
     options.log.recent_commits = std::make_shared<commit_buffer>(25'000);
     live = open(data);
-    writer.emplace(backup_writer::parts{original.objects, "", history_of(*live), 0, *live, *options.log.recent_commits, data, options,
+    writer.emplace(backup_writer::parts{original.objects, "", timeline_of(*live), 0, *live, *options.log.recent_commits, data, options,
                                         [&original] { return ++original.ids; }, 0xb0000});
   }
   std::unique_ptr<store> live;
@@ -231,7 +231,7 @@ TEST_CASE("continuous backup: an outage that overflows the buffer needs a new ba
   CHECK(b.is_complete());
 }
 
-TEST_CASE("continuous backup: a damaged object or a gap is refused, and the writer repairs a gap") {
+TEST_CASE("continuous backup: a damaged object or a gap is rejected, and the writer repairs a gap") {
   backed_up b;
   const auto before = bed::all_of(*b.live);
   const timestamp then{static_cast<std::int64_t>(b.now)};
@@ -262,7 +262,7 @@ TEST_CASE("continuous backup: the previous base backup serves as a fallback unti
   CHECK(b.is_complete());
 }
 
-TEST_CASE("continuous backup: a copy of the data directory that writes to the same place is refused, and mixes nothing in") {
+TEST_CASE("continuous backup: a copy of the data directory that writes to the same place is rejected, and mixes nothing in") {
   backed_up b;
   b.live.reset();
   fs::copy(b.data, b.above.path / "clone", fs::copy_options::recursive);
@@ -276,10 +276,10 @@ TEST_CASE("continuous backup: a copy of the data directory that writes to the sa
   b.start(b.above.path / "clone");
   CHECK_THROWS_WITH(b.send(1), Contains("copied or reverted"));
   CHECK_THROWS_WITH(b.writer->expire(b.now, 0s), Contains("copied or reverted"));
-  CHECK_THROWS_WITH(b.restored(), Contains("00000a0003  was refused"));
+  CHECK_THROWS_WITH(b.restored(), Contains("00000a0003  was rejected"));
   for (const auto* const clone : {"00000a0003", "00000a0004"}) b.remove_writer(clone);
   CHECK(b.restored() == original);
-  fs::remove_all(b.place / history_of(*b.live));  // like another backup.url
+  fs::remove_all(b.place / timeline_of(*b.live));  // like another backup.url
   b.start(b.above.path / "clone");
   CHECK_FALSE(b.send(1));
   b.take_base();
@@ -326,7 +326,7 @@ TEST_CASE("continuous backup: an equal last commit does not let a copy continue 
   b.send(1);
   clone.commit(*clone.live, 2);
   CHECK_THROWS_WITH(clone.writer->send_commits(b.now), Contains("copied or reverted"));
-  CHECK_THROWS_WITH(b.restored(), Contains("00000b0000  was refused"));
+  CHECK_THROWS_WITH(b.restored(), Contains("00000b0000  was rejected"));
 }
 
 TEST_CASE("continuous backup: the buffer counts the overhead of each commit") {
@@ -404,7 +404,7 @@ TEST_CASE("continuous backup: a writer notices that the store does not list what
   CHECK(b.is_complete());
 }
 
-TEST_CASE("continuous backup: a listing that is cut short is refused, and the commits are still sent") {
+TEST_CASE("continuous backup: a listing that is cut short is rejected, and the commits are still sent") {
   backed_up b;
   const auto last_listed = b.newest("commits/");
   b.send(1);
@@ -448,11 +448,11 @@ TEST_CASE("continuous backup: small batches are merged, so a restore needs few o
   CHECK(b.is_complete());
   CHECK(std::cmp_less(b.objects.requests, 2 * backup_writer::merged_batches));
 
-  b.objects.refuses_removal = true;
+  b.objects.rejects_removal = true;
   CHECK(b.writer->expire(b.now, 1h));
   CHECK(b.writer->is_append_only());
   CHECK(b.batches() > batches);
-  b.objects.refuses_removal = false;
+  b.objects.rejects_removal = false;
   CHECK(b.writer->expire(b.now, 1h));
   CHECK(b.batches() < 4 * backup_writer::merged_batches);
   CHECK(b.is_complete());
@@ -471,7 +471,7 @@ TEST_CASE("continuous backup: a download outlasts errors, or the next one resume
     int pauses = 0;
     retrying_store patient(b.objects, {2, [] { return 0; }, [&](auto, const auto&) { ++pauses; }});
     download_backup(patient, find_backup(patient).value(), b.copy, {small_store(), {}, b.above.path / "cache"});
-    CHECK_THROWS_AS(patient.get("absent"), store_refusal);
+    CHECK_THROWS_AS(patient.get("absent"), store_rejection);
     CHECK(pauses == 1);
   }
 }
@@ -489,9 +489,9 @@ TEST_CASE("continuous backup: a conflict does not hide the time before it") {
   CHECK(b.restored(then) == agreed);
 }
 
-TEST_CASE("continuous backup: a new history replaces its ancestor once it has a base backup, and removes it after the retention") {
+TEST_CASE("continuous backup: a new timeline replaces its ancestor once it has a base backup, and removes it after the retention") {
   backed_up b;
-  b.begin_next_history();
+  b.begin_next_timeline();
   b.writer->expire(b.now, 0s);
   CHECK(find_backup(b.objects)->folder() == "0000000000000001/");
   b.take_base();
@@ -505,27 +505,27 @@ TEST_CASE("continuous backup: a new history replaces its ancestor once it has a 
 
 TEST_CASE("continuous backup: an ancestor that is still written is neither replaced nor removed") {
   backed_up b;
-  b.begin_next_history();
+  b.begin_next_timeline();
   b.take_base();
   b.objects.put("0000000000000001/shard-0/" + commit_batch{.at_ms = b.now}.key(), {});
   b.writer->expire(b.now, 0s);
   CHECK(b.bases() == 1);
-  CHECK_THROWS_WITH(b.restored(), Contains("several histories"));
+  CHECK_THROWS_WITH(b.restored(), Contains("several timelines"));
 }
 
-TEST_CASE("continuous backup: when the first shard is recovered alone, another that hears of it late follows into the new history") {
+TEST_CASE("continuous backup: when the first shard is recovered alone, another that hears of it late follows into the new timeline") {
   backed_up first;
   bed second;
   const auto commits = second.options.log.recent_commits = std::make_shared<commit_buffer>(25'000);
   const auto live = second.open(second.data);
-  std::string history = "0000000000000001";
+  std::string timeline = "0000000000000001";
   const auto clock = [&] { return static_cast<std::int64_t>(++first.now); };
   backup_scheduler scheduler({first.objects,
                               24h,
                               48h,
                               second.options,
                               "",
-                              [&] { return history; },
+                              [&] { return timeline; },
                               {{*first.live, *first.options.log.recent_commits, first.data, [] { return false; }},
                                {*live, *commits, second.data, [] { return true; }}},
                               clock,
@@ -538,10 +538,10 @@ TEST_CASE("continuous backup: when the first shard is recovered alone, another t
     scheduler.follow_commits(1);
   };
   work();
-  first.begin_next_history();
+  first.begin_next_timeline();
   first.take_base();
   work();
-  history = "0000000000000002";
+  timeline = "0000000000000002";
   work();
   const auto found = find_backup(first.objects).value();
   CHECK(found.folder() == "0000000000000002/");
@@ -562,7 +562,7 @@ TEST_CASE("continuous backup: a stop ends the wait for a directory that hangs") 
     std::promise<void> released;
   };
   const auto below = std::make_shared<hanging_store>();
-  CHECK_THROWS_WITH(interruptible_store(below, below->stop.get_token()).put("a", "b"), Contains("stopped before"));
+  CHECK_THROWS_WITH(interruptible_store(below, below->stop.get_token()).put("a", "b"), Contains("stopped while it was waiting"));
   below->released.set_value();
 }
 

@@ -151,15 +151,15 @@ TEST_CASE("entry block: a part has as many entries as fit, up to the last byte, 
 TEST_CASE("entry block: malformed blocks are rejected") {
   const auto whole = encoded(model{{"key 1", "value"}, {"key 2", ""}});
   for (std::size_t n = 0; n < whole.size(); ++n) CHECK_THROWS_AS(decoded(whole.substr(0, n)), crema::decode_error);
-  const auto refused = GENERATE(std::string("\1\2\0", 3),            // shares a byte with nothing
-                                std::string("\1\0\xF8\xFF\1", 5),    // a key of more than 500 bytes
-                                std::string("\1\3", 2),              // like the entry before the first
-                                std::string("\2\0\10k\1", 5),        // like itself
-                                std::string("\2\0\10k\5", 5),        // like the one before the first
-                                std::string("\2\0\10k\41\1", 6),     // a run after a key without a number
-                                std::string("\2\0\1\2\43\1\1", 7));  // a run beyond the last entry
-  CHECK_THROWS_AS(decoded(refused), crema::decode_error);
-  CHECK_THROWS_AS(find_in_block(refused, "z"), crema::decode_error);
+  const auto rejected = GENERATE(std::string("\1\2\0", 3),            // shares a byte with nothing
+                                 std::string("\1\0\xF8\xFF\1", 5),    // a key of more than 500 bytes
+                                 std::string("\1\3", 2),              // like the entry before the first
+                                 std::string("\2\0\10k\1", 5),        // like itself
+                                 std::string("\2\0\10k\5", 5),        // like the one before the first
+                                 std::string("\2\0\10k\41\1", 6),     // a run after a key without a number
+                                 std::string("\2\0\1\2\43\1\1", 7));  // a run beyond the last entry
+  CHECK_THROWS_AS(decoded(rejected), crema::decode_error);
+  CHECK_THROWS_AS(find_in_block(rejected, "z"), crema::decode_error);
 }
 
 TEST_CASE("entry block: the last entry before a key is found in the encoded block as it would be in the entries") {

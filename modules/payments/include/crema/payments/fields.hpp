@@ -10,26 +10,33 @@
 
 namespace crema::payments {
 
-/// Expiring: the time is up, and the provider is being asked whether the customer has paid. Unmatched: a payment without an order.
+/// The status of a checkout. Expiring means that the time is up, and the provider is being asked whether the customer has paid. Unmatched
+/// marks a payment without an order.
 enum class checkout_status : std::uint8_t { opening, open, expiring, paid, expired, canceled, failed, unmatched };
 constexpr auto texts(checkout_status) {
   return one_of("Opening", "Open", "Expiring", "Paid", "Expired", "Canceled", "Failed", "Unmatched");
 }
 inline bool has_order(const status<checkout_status>& of) { return of.status != checkout_status::unmatched; }
 
-/// Requested: the call has no result yet. Unknown: it ended without one. Pending: the provider has accepted the refund.
+/// The status of one refund:
+/// - Requested: the call to the provider has no result yet.
+/// - Unknown: the call ended without a result.
+/// - Pending: the provider has accepted the refund, and has not completed it yet.
 enum class refund_status : std::uint8_t { requested, unknown, pending, succeeded, failed };
 constexpr auto texts(refund_status) { return one_of("Requested", "Unknown", "Pending", "Succeeded", "Failed"); }
 
-/// Cancel: cancel_checkout, or a payment that came too late. Request: refund_checkout. Provider: it was made there, or a restore lost it.
+/// Why a refund was made:
+/// - Cancel: by cancel_checkout, or because the payment arrived too late.
+/// - Request: by refund_checkout or refund_checkout_up_to.
+/// - Provider: the refund was made directly at the provider, or a restore has lost its request.
 enum class refund_cause : std::uint8_t { cancel, request, provider };
 constexpr auto texts(refund_cause) { return one_of("Cancel", "Request", "Provider"); }
 
-/// Test: no real money moves.
+/// Whether the provider's test keys or live keys are used. In test mode, no real money moves.
 enum class payment_mode : std::uint8_t { test, live };
 constexpr auto texts(payment_mode) { return one_of("Test", "Live"); }
 
-/// Why a customer could not pay. Unavailable: the provider has refused the merchant's request, or has opened no page.
+/// Why a customer could not pay. Unavailable: the provider has rejected the merchant's request, or has opened no page.
 enum class payment_failure : std::uint8_t { declined, amount_too_small, unavailable };
 constexpr auto texts(payment_failure) { return one_of("Declined", "AmountTooSmall", "Unavailable"); }
 
@@ -37,7 +44,7 @@ inline constexpr std::size_t reason_length_max = 500;
 
 struct mode {
   payment_mode mode{};
-  static field_list fields() { return {field<&mode::mode>("mode").described_as("Test: no real money moves.")}; }
+  static field_list fields() { return {field<&mode::mode>("mode").described_as("In Test mode, no real money moves.")}; }
 };
 struct failure {
   std::optional<payment_failure> failure{};
@@ -74,7 +81,7 @@ struct provider {
 struct reference {
   std::string reference;
   static field_list fields() {
-    return {field<&reference::reference>("reference").described_as("The checkout's name at the provider: its number and a random token.")};
+    return {field<&reference::reference>("reference").described_as("The checkout's name at the provider: its id and a random token.")};
   }
 };
 struct expires_at {
@@ -90,13 +97,13 @@ struct page_url {
 struct session_id {
   std::string session_id;
   static field_list fields() {
-    return {field<&session_id::session_id>("sessionId").described_as("Stripe's Checkout Session, Toss's paymentKey.")};
+    return {field<&session_id::session_id>("sessionId").described_as("The id of Stripe's Checkout Session, or Toss's paymentKey.")};
   }
 };
 struct payment_id {
   std::string payment_id;
   static field_list fields() {
-    return {field<&payment_id::payment_id>("paymentId").described_as("Stripe's PaymentIntent, Toss's paymentKey.")};
+    return {field<&payment_id::payment_id>("paymentId").described_as("The id of Stripe's PaymentIntent, or Toss's paymentKey.")};
   }
 };
 struct reason {
@@ -121,13 +128,15 @@ struct refund_balance {
   money returned{}, pending{}, failed{};
   static field_list fields() {
     return {field<&refund_balance::returned>("returned").described_as("Refunded by the provider, or repaid in another way."),
-            field<&refund_balance::pending>("pending").described_as("Of the refunds that have no result yet, or are held."),
-            field<&refund_balance::failed>("failed").described_as("Due until a manager sends it again or waives it.")};
+            field<&refund_balance::pending>("pending").described_as("The sum of the refunds that have no result yet, or are held."),
+            field<&refund_balance::failed>("failed").described_as(
+                "The sum of the failed refunds. It stays due until a manager sends it again or waives it.")};
   }
   friend bool operator==(const refund_balance&, const refund_balance&) = default;
 };
 
-/// In minor units of the price's currency.
+/// Two amounts of one payment that the invariant "provider-net" requires to be equal: what the system counts as received, and what the
+/// provider has collected. Both are in minor units of the price's currency.
 struct payment_balance {
   std::int64_t takings = 0, provider_net = 0;
   static field_list fields() {
@@ -137,7 +146,8 @@ struct payment_balance {
   friend bool operator==(const payment_balance&, const payment_balance&) = default;
 };
 
-/// Sale: a payment without an order. Waiver: a refund was paid in another way, so its amount stays at the provider.
+/// Why the takings (the money counted as received) were adjusted. Sale means that a manager accepted a payment without an order. Waiver
+/// means that the customer was repaid in another way, so the amount stays at the provider.
 enum class adjustment_cause : std::uint8_t { sale, refund, dispute, missing_payment, waiver };
 constexpr auto texts(adjustment_cause) { return one_of("Sale", "Refund", "Dispute", "MissingPayment", "Waiver"); }
 
@@ -146,23 +156,25 @@ struct adjustment {
   adjustment_cause cause{};
   std::int64_t loss = 0;
   static field_list fields() {
-    return {field<&adjustment::adjustment>("adjustment").described_as("Added to the takings. It may reverse an earlier one."),
+    return {field<&adjustment::adjustment>("adjustment")
+                .described_as("The amount to add to the takings. It may reverse an earlier adjustment."),
             field<&adjustment::cause>("cause"),
             field<&adjustment::loss>("loss").described_as(
-                "The part that changes no sale, because more than the price has left. The rest does.")};
+                "The part of the adjustment that reverses no sale, because the customer has received more than the price.")};
   }
 };
 
 struct refund_entry {
-  std::string key{};          ///< random; empty for a refund that was made at the provider
-  std::string provider_id{};  ///< empty until the provider has named it
+  std::string key{};          ///< a random idempotency key; empty for a refund made at the provider
+  std::string provider_id{};  ///< the provider's id of the refund; empty until the provider reports it
   std::int64_t amount = 0;    ///< in minor units of the price's currency
   refund_status status = refund_status::requested;
   refund_cause cause = refund_cause::provider;
   timestamp requested_at{};
-  std::int64_t tax_free = 0;   ///< the part of the amount that is exempt from tax
-  bool is_unsent = false;      ///< it waits for the provider's list of refunds
-  std::string stall_reason{};  ///< the provider's code for why a pending refund needs a person
+  std::int64_t tax_free = 0;  ///< the part of the amount that is exempt from tax
+  /// Whether the refund is not sent yet, because the checkout first reads the provider's list of refunds.
+  bool is_unsent = false;
+  std::string stall_reason{};  ///< the provider's code for why a pending refund is stuck until a person acts
   static field_list fields() {
     return {field<&refund_entry::key>("key"),
             field<&refund_entry::provider_id>("providerId"),

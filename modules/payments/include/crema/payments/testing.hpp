@@ -12,12 +12,16 @@
 
 namespace crema::payments {
 
-/// Reads amounts from a system's data: in minor units, by the number of the order.
+/// Reads amounts from a system's data: in minor units, by the id of the order.
 using amounts_by_order = std::function<std::map<std::uint64_t, std::int64_t>(const testing::system_data&)>;
 
-/// For a system with payments::declare(). The seeds cover both providers, and the currency is KRW. `standing` returns the price of each
-/// order that is still in effect. Each run checks that each is paid once, and that the takings and the open items add up to the provider's
-/// net. A system that keeps accounts can also give `till`: what it has taken through the provider, under 0 if there is no order.
+/// Returns the fake providers for a system that calls payments::declare(). The seed of a run chooses the provider, and the currency is KRW.
+///
+/// `standing` must return the price of each order that is still in effect. Each run checks that every such order is paid exactly once, and
+/// that the takings and the open items add up to the provider's net.
+///
+/// A system that keeps accounts can also pass `till`, which returns the amounts that the system has recorded as received through the
+/// provider. Payments without an order go under the id 0.
 testing::fake_services fake_providers(amounts_by_order standing, amounts_by_order till = {});
 
 }  // namespace crema::payments
