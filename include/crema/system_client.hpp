@@ -175,7 +175,7 @@ class system_client {
 
   template <class Row>
   static versioned_row<Row> typed(const versioned_row<value>& r) {
-    return {*r.row.as<Row>(), r.id, r.version, r.is_replayed, r.children, r.answer};
+    return {*r.row.as<Row>(), r.id, r.version, r.is_replayed, r.children, r.answer, r.may_be_stale};
   }
   template <class Row>
   static void convert(const detail::client_port::rows& found, const callback<versioned_row<Row>>& done) {

@@ -39,6 +39,18 @@ TEST_CASE("client: commands and reads give the state, by id and by key") {
   }
 }
 
+TEST_CASE("client: a row that may be stale says so after its conversion to the caller's type") {
+  struct stale_port : crema::detail::client_port {
+    void submit(crema::detail::client_request, result_handler done) override {
+      done(rows{{.row = value::of(stock{}), .may_be_stale = true}});
+    }
+    subscription_handle subscribe(std::string, std::vector<const record_type*>, event_receiver) override { return nullptr; }
+  };
+  const system_client client(std::make_shared<stale_port>());
+  CHECK(client.read<stock>(1).get()->may_be_stale);
+  CHECK(client.find<stock>("findByLeft", {0}).get()->at(0).may_be_stale);
+}
+
 TEST_CASE("client: a response names the children that its command creates, in C++ and over HTTP") {
   auto system = club::declaration({.more = [](system_builder& s, context_builder<club::visit>& visits) {
     visits.handles<club::walk_in>().on_create<club::walk_in>();
