@@ -187,9 +187,9 @@ class checked_log {
       if (expected_steps_.empty()) return std::nullopt;
     if (!next) return std::nullopt;
     const auto& [shard, raw] = *next;
-    if (raw.partition >= partitions_) reject_record(raw.sequence, "belongs to an unknown partition");
+    if (raw.partition >= partitions_) reject_record(log_.offset_of(*next), "belongs to an unknown partition");
     if (!raw.intact() || raw.previous_checksum != checksums_[shard])
-      reject_record(raw.sequence, "is damaged or does not follow the one before it");
+      reject_record(log_.offset_of(*next), "is damaged or does not follow the one before it");
     checksums_[shard] = raw.checksum;
     progress_.reach(log_.offset_of(*next));
     return next;

@@ -86,6 +86,29 @@ std::vector<std::string> waiting_in(const std::vector<std::unique_ptr<store>>& s
 
 }  // namespace
 
+TEST_CASE("redistribution: given a damaged record in one of several shards, then the restore up to the advised offset succeeds") {
+  const auto shards = moved(with_cups(), 3);
+  const auto tx = shards[1]->write();
+  auto first_block = tx->open(table::journal);
+  REQUIRE(first_block->seek({}));
+  std::string key(first_block->key()), bytes(first_block->value());
+  first_block.reset();
+  bytes.back() = static_cast<char>(bytes.back() ^ 1);
+  tx->put(table::journal, key, bytes);
+  tx->commit();
+  std::uint64_t offset = 0;
+  merged_log log{data_source(shards)};
+  while (const auto next = log.next())
+    if (!next->raw.intact()) offset = log.offset_of(*next);
+
+  const auto restore_up_to = [&](const restore_target& end) {
+    auto to = some_stores(3);
+    restore(data_source(shards), data_target(to), the_system(), the_timeline, end, quiet);
+  };
+  CHECK_THROWS_WITH(restore_up_to({}), Catch::Contains("restore up to it with --to " + std::to_string(offset - 1) + ","));
+  CHECK_NOTHROW(restore_up_to({offset - 1, {}}));
+}
+
 TEST_CASE("redistribution: moving data from one shard to three and back preserves the events and their order") {
   const auto one = with_cups();
   const auto before = events_of(one);
