@@ -188,9 +188,12 @@ TEST_CASE("scaling: given a microservice with two nodes, when the added node is 
 TEST_CASE("scaling: given a node that stops, when its messages are lost for a moment, then the cluster still forgets it") {
   constexpr std::size_t first = 1;  // node of the microservice
   const auto moments_until_loss = GENERATE(range<std::uint64_t>(1, 25));
-  CAPTURE(moments_until_loss);
+  // After another node has left, the microservice keeps only one voter. The stopping node then loses its replica, and gets a new replica
+  // id.
+  const bool follows_another_stop = GENERATE(false, true);
+  CAPTURE(moments_until_loss, follows_another_stop);
   shop s(1, "order");
-  s.add();
+  auto& other = s.add();
   auto& added = s.add();
   s.cluster().calm();
   s.converge();
@@ -203,6 +206,11 @@ TEST_CASE("scaling: given a node that stops, when its messages are lost for a mo
   };
   const auto has_replica = [&] { return std::ranges::any_of(roles_of_added(), [](const auto& role) { return role != "none"; }); };
   REQUIRE(has_replica());
+  if (follows_another_stop) {
+    other.starts_at = simulated_cluster::never;
+    simulated_cluster::stop(other);
+    s.live_until([&] { return !other.is_up(); });
+  }
 
   added.starts_at = simulated_cluster::never;
   simulated_cluster::stop(added);

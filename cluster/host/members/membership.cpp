@@ -51,6 +51,12 @@ std::string revoke_choice_of(const replica& leader, const std::string& name) {
   return read_chosen_leader(*leader.state().read()) == name ? change_named(chosen_leader_key, {}, std::nullopt) : std::string();
 }
 
+// Whether the node that is listed as `listed` has lost its replica to another node, and now announces itself as `announced`. Such a node
+// begins again with an empty replica, which has a new id.
+bool has_moved(const replica& leader, const node_row& listed, const node_row& announced) {
+  return !is_member(leader.configuration(), listed.replica) && listed.address == announced.address;
+}
+
 rejection no_such_node(const std::string& name) { return rejection::not_found("There is no node '" + name + "' in this cluster."); }
 
 std::function<void(proposal_result)> answered_by(const membership::answer& done) {
@@ -146,8 +152,7 @@ bool membership::handle_announcement(replica& leader, const announcement& a, tim
     return true;
   const auto known = nodes.find(a.name);
   const auto old = known == nodes.end() ? 0 : known->second.replica;
-  const bool has_moved = old != 0 && !is_member(leader.configuration(), old) && known->second.address == a.row.address;
-  if (old != a.row.replica && !has_moved && is_running(old, now)) return true;
+  if (old != a.row.replica && !(old != 0 && has_moved(leader, known->second, a.row)) && is_running(old, now)) return true;
   // Only members receive the shard's data. So a replica that has data but is not a member must have been removed.
   if (a.applied != 0 && !is_member(leader.configuration(), a.row.replica)) return false;
   if (known == nodes.end() || known->second != a.row) {
@@ -254,7 +259,7 @@ void membership::remove_leaving_node(replica& leader, const announcement& a, con
   const auto id = a.row.replica;
   if (id == leader.id()) return;
   if (!is_member(configuration, id)) {
-    if (const auto row = nodes.find(a.name); row != nodes.end() && row->second.replica == id)
+    if (const auto row = nodes.find(a.name); row != nodes.end() && (row->second.replica == id || has_moved(leader, row->second, a.row)))
       leader.propose(erase_node(a.name) + revoke_choice_of(leader, a.name), [](proposal_result) {});
     return;
   }
