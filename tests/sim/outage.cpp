@@ -60,7 +60,9 @@ class outage_run {
     site_->heal();
     run_until_quiescent("after the snapshot");
     keep_busy();
-    for (int left = 5; left > 0 && !is_known_since_its_start(victim); --left) keep_busy();
+    // A workload may seldom change a context, such as the hotel's rooms. Until it has, reverting the disk would lose nothing.
+    for (int left = 100; left > 0 && !is_known_since_its_start(victim); --left) keep_busy();
+    if (!is_known_since_its_start(victim)) return found_.add("the workload does not change '", microservice_name(system_, victim), "'");
     site_->kill_microservice(victim);
     const auto ids_before = known_.made;
 

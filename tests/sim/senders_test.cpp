@@ -52,7 +52,7 @@ class shop {
     site_ = l == layout::microservices ? make_cluster(plan, 0, total_shards(system_, 1), random_, found_)
             : l == layout::cluster     ? make_cluster(plan, 3, 1, random_, found_)
                                        : make_one_node(plan, false, l == layout::shards ? 2 : 1, random_, found_);
-    for (int left = 400; site_->works() || !site_->why_not_converged().empty(); pass_ms(50)) REQUIRE(--left > 0);
+    await_idle();
   }
   ~shop() {
     broken_context = {};
@@ -66,7 +66,7 @@ class shop {
     door.rejects_senders = true;
     const auto x = door.send(order_of(token_for({"customer"}, {{"sub", customer}, {"phoneNumber", phone}}), phone, 1000, ++orders_));
     for (auto left_ms = patience_ms; !x->answer; pass_ms(50)) REQUIRE((left_ms -= 50) > 0);
-    pass_ms(1000);
+    await_idle();
     return x->answer->status;
   }
 
@@ -104,6 +104,13 @@ class shop {
   }
 
  private:
+  void await_idle() {
+    for (const auto end_ms = site_->now_ms() + 20'000; site_->works() || !site_->why_not_converged().empty();) {
+      if (site_->now_ms() >= end_ms) FAIL("the system does not become idle: " << site_->why_not_converged());
+      site_->take_step(std::chrono::milliseconds(1));
+    }
+  }
+
   static std::string order_of(int sender, std::size_t number) {
     const auto phone = "0101111000" + std::to_string(sender);
     const auto& token = sender == manager ? staff_token() : token_for({"customer"}, {{"phoneNumber", phone}});
