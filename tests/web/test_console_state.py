@@ -195,6 +195,10 @@ def test_settings_are_found_by_what_they_mean(make_node, visit):
     expect(page.get_by_role("row").filter(has_text="CREMA_PAYMENT__BULKHEAD__OPEN_MS")).to_contain_text("5000 ms")
     expect(page).to_have_url(re.compile("find=circuit"))
     page.get_by_role("searchbox", name="Find a setting").fill("")
-    page.get_by_label("Only non-default values").check()
-    expect(page.get_by_role("row").filter(has_text="http.threads")).to_contain_text("--set")
-    expect(page.get_by_role("row").filter(has_text="payment.bulkhead.openMs")).to_have_count(0)
+    changed = page.get_by_role("region", name="Changed settings")
+    expect(changed.get_by_role("row").filter(has_text="http.threads")).to_contain_text("--set")
+    unchanged = page.get_by_role("region", name="Settings with their default value")
+    expect(unchanged.get_by_role("row")).to_have_count(0)  # its sections are closed
+    assert changed.bounding_box()["y"] < unchanged.bounding_box()["y"]
+    unchanged.locator("summary").filter(has_text=re.compile("^payment ")).click()
+    expect(unchanged.get_by_role("row").filter(has_text="payment.bulkhead.openMs")).to_be_visible()

@@ -24,10 +24,9 @@ const all = [
 const namesOf = (found: readonly Setting[]) => found.map(({ name }) => name);
 
 test("all words have to be there, in any place", () => {
-  assert.deepEqual(namesOf(search(all, "door HTTP", false)), ["http.listen"]);
-  assert.deepEqual(namesOf(search(all, "610 ms", false)), ["payment.bulkhead.callTimeoutMs"]);
-  assert.equal(search(all, "", false).length, 3);
-  assert.deepEqual(namesOf(search(all, "", true)), ["http.listen"]);
+  assert.deepEqual(namesOf(search(all, "door HTTP")), ["http.listen"]);
+  assert.deepEqual(namesOf(search(all, "610 ms")), ["payment.bulkhead.callTimeoutMs"]);
+  assert.equal(search(all, "").length, 3);
 });
 
 test("sections keep their order", () =>

@@ -16,11 +16,12 @@ export function valueText({ unit }: Setting, value: Setting["value"]): string {
   return unit && text !== "" ? `${text} ${unit}` : text;
 }
 
-/** Settings that contain all words. `changed`: only those whose value is not the default one. */
-export function search(all: readonly Setting[], words: string, changed: boolean): readonly Setting[] {
+const isChanged = (setting: Setting) => setting.origin !== "default";
+
+/** Returns the settings that contain all of the words. */
+export function search(all: readonly Setting[], words: string): readonly Setting[] {
   const wanted = words.toLowerCase().split(/\s+/);
   return all.filter(setting => {
-    if (changed && setting.origin === "default") return false;
     const { name, meaning, environment, value, origin } = setting;
     const text = `${name} ${meaning} ${environment} ${valueText(setting, value)} ${origin}`.toLowerCase();
     return wanted.every(word => text.includes(word));
@@ -33,7 +34,7 @@ export const bySection = (settings: readonly Setting[]) => [
 ];
 
 function Origin({ setting }: { setting: Setting }) {
-  if (setting.origin === "default") return <span class="muted">{say("default")}</span>;
+  if (!isChanged(setting)) return <span class="muted">{say("default")}</span>;
   return (
     <>
       <strong>{setting.origin}</strong>
@@ -66,38 +67,59 @@ function Row({ setting }: { setting: Setting }) {
   );
 }
 
-function Found({ all }: { all: readonly Setting[] }) {
-  const { query } = place.value;
-  const onlyChanged = query.get("changed") === "yes";
-  const found = search(all, query.get("find") ?? "", onlyChanged);
+function Table({ settings }: { settings: readonly Setting[] }) {
+  return (
+    <div class="table">
+      <table class="settings">
+        <Head of={[say("name"), say("value"), say("origin"), say("bounds"), say("meaning")]} />
+        <tbody>
+          {settings.map(setting => (
+            <Row key={setting.name} setting={setting} />
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+/** The changed settings come first. The others are hundreds, so their sections stay closed until a search has narrowed them down. */
+function Found({ all, words }: { all: readonly Setting[]; words: string }) {
+  const found = search(all, words);
+  const changed = found.filter(isChanged);
+  const unchanged = found.filter(setting => !isChanged(setting));
+  const isSearched = words.trim() !== "";
   return (
     <>
       <p class="muted" role="status">
         {say("found", { count: number(found.length), all: number(all.length) })}
       </p>
-      {found.length === 0 && <Empty>{say(onlyChanged ? "noneChanged" : "noneFound")}</Empty>}
-      {bySection(found).map(([section, settings]) => (
-        <section key={section}>
-          <h2>{section}</h2>
-          <div class="table">
-            <table class="settings">
-              <Head of={[say("name"), say("value"), say("origin"), say("bounds"), say("meaning")]} />
-              <tbody>
-                {settings.map(setting => (
-                  <Row key={setting.name} setting={setting} />
-                ))}
-              </tbody>
-            </table>
-          </div>
+      {found.length === 0 && <Empty>{say("noneFound")}</Empty>}
+      {(changed.length > 0 || !isSearched) && (
+        <section aria-label={say("changed")}>
+          <h2>{say("changed")}</h2>
+          {changed.length > 0 ? <Table settings={changed} /> : <Empty>{say("noneChanged")}</Empty>}
         </section>
-      ))}
+      )}
+      {unchanged.length > 0 && (
+        <section aria-label={say("unchanged")}>
+          <h2>{say("unchanged")}</h2>
+          {bySection(unchanged).map(([section, settings]) => (
+            <details key={section} class="setting-section" open={isSearched}>
+              <summary>
+                {section} <span class="muted">({number(settings.length)})</span>
+              </summary>
+              <Table settings={settings} />
+            </details>
+          ))}
+        </section>
+      )}
     </>
   );
 }
 
 export default function Settings() {
   const [settings, again] = useLoaded<readonly Setting[]>("/actuator/settings");
-  const { query } = place.value;
+  const words = place.value.query.get("find") ?? "";
   return (
     <>
       <h1>{title("settings")}</h1>
@@ -107,20 +129,12 @@ export default function Settings() {
           type="search"
           aria-label={say("find")}
           placeholder={say("find")}
-          value={query.get("find") ?? ""}
+          value={words}
           onInput={event => setQuery({ find: event.currentTarget.value || undefined })}
         />
-        <label class="row">
-          <input
-            type="checkbox"
-            checked={query.get("changed") === "yes"}
-            onChange={event => setQuery({ changed: event.currentTarget.checked ? "yes" : undefined })}
-          />
-          {say("changed")}
-        </label>
       </search>
       <Shown of={settings} onRetry={again}>
-        {all => <Found all={all} />}
+        {all => <Found all={all} words={words} />}
       </Shown>
     </>
   );

@@ -6,7 +6,8 @@ export const say = texts({
     "변경한 값은 다음에 시작할 때 적용됩니다. 기본값, 파일, 환경 변수, 플래그 순으로 뒤의 값이 우선합니다.",
   ],
   find: ["Find a setting", "설정 찾기"],
-  changed: ["Only non-default values", "기본값이 아닌 것만"],
+  changed: ["Changed settings", "변경된 설정"],
+  unchanged: ["Settings with their default value", "기본값인 설정"],
   found: ["{count} of {all} settings", "설정 {all}개 중 {count}개"],
   noneFound: ["No setting matches.", "검색어가 들어 있는 설정이 없습니다."],
   noneChanged: [
