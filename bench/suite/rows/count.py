@@ -76,11 +76,15 @@ def count_orders(node, place, orders, has_caches=True):
     """Counts the third order of each customer. place(count, total) places that many orders, and returns when `total` are complete."""
     place(orders, orders)
     if not has_caches:
-        place(orders, 2 * orders)
+        place(orders - 1, 2 * orders - 1)
     with counting(node) as begin:
         if has_caches:
             place(orders, 2 * orders)
             crema.wait_until(lambda: is_flushed(node), "the flush of an idle node", pause_s=0.5)
+        else:
+            # Until a restarted follower has acknowledged a new entry, Raft probes it: the leader sends the next entries again after every
+            # heartbeat. Under Callgrind that takes long, and the copies would be counted.
+            place(1, 2 * orders)
         begin()
         place(orders, 3 * orders)
     return callgrind.read(node.directory, orders)
