@@ -21,11 +21,13 @@ unset CREMA_TOKEN CREMA_URL CREMA_CONFIG  # these may point to the user's own no
 
 say() { echo "$(date +%H:%M:%S) $*" >&2; }
 
-# run_ctest DIRECTORY [ctest arguments]. Most suites wait more than they work, so two run on each processor.
+slots=$((2 * $(nproc)))  # most suites wait more than they work, so two run on each processor
+
+# run_ctest DIRECTORY [ctest arguments]
 failed=
 runner=("$source_dir/tests/progress.py" ctest --test-dir)
 run_ctest() {
-  "${runner[@]}" "$@" --output-on-failure --no-label-summary --no-tests=error -j $((2 * $(nproc))) || failed=yes
+  "${runner[@]}" "$@" --output-on-failure --no-label-summary --no-tests=error -j "$slots" || failed=yes
   grep -sh '^Left out: ' "$1/Testing/Temporary/LastTest.log" | sort -u || true  # conftest.py writes these
 }
 
@@ -107,7 +109,8 @@ if [[ -n $soak ]]; then
   "$source_dir/tools/with-progress.sh" "Building the tree of the mutants" "$source_dir/tests/mutants/run.py" --build-only
   add_run mutants 1 "$source_dir/tests/mutants/run.py"
   add_run fuzzers 1 ctest --test-dir "$build/asan" --output-on-failure --no-tests=error -R '^fuzz: '
-  add_run "instruction counts" 1 env CREMA_BIN="$build/release/crema" "$source_dir/bench/run.sh" count --check
+  # This test takes all slots, because other work on the machine raises the counts by more than their limit.
+  add_run "instruction counts" "$slots" env CREMA_BIN="$build/release/crema" "$source_dir/bench/run.sh" count --check
 fi
 
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
