@@ -44,7 +44,7 @@ class relay : public base_actor {
           send_next();
         },
         [this](const response_to<message_batch>& receipt) {
-          if (batch_.accept(receipt)) consume(receipt.what);
+          if (batch_.accept(receipt)) consume_in_flight(receipt.what);
         });
   }
 
@@ -78,7 +78,7 @@ class relay : public base_actor {
     batch_.send(to_, std::move(next));
   }
 
-  void consume(const batch_receipt& r) {
+  void consume_in_flight(const batch_receipt& r) {
     acknowledged_ = in_flight_.back().id;
     const auto consumption = shared_.records.new_record({guard_.where.context, 0, {}});
     consumption->consumed = std::exchange(in_flight_, {});

@@ -75,6 +75,7 @@ class request_endpoint {
     const auto make = [decode = std::move(decode)](std::string_view bytes) { return std::make_shared<Message>(decode(bytes)); };
     const auto run = [state = state_, &route, handler = std::move(handler)](const void* message, request_origin&& origin) {
       const auto from = origin.from;
+      static_cast<void>(route);  // otherwise Clang reports an unused capture for a message that has no response
       if constexpr (std::is_void_v<typename Message::response>)
         handler(from, *static_cast<const Message*>(message));
       else
