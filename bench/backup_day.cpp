@@ -2,8 +2,8 @@
 //
 //   backup_day SOURCE WORK
 //
-// SOURCE is the continuous backup of a standalone node. Its first 86,400 commits are sent again, one each second, to WORK/day. WORK/base
-// gets a base backup of the same data. Then it prints the requests of an idle day.
+// SOURCE is the continuous backup of a standalone node. The 86,400 commits after its first batch are sent again, one each second, to
+// WORK/day. WORK/base gets a base backup of the same data. Then the program prints the requests of an idle day.
 #include <iostream>
 
 #include "core/base/process/process.hpp"

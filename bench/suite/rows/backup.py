@@ -18,6 +18,8 @@ from suite.load import measure as run
 from suite.pairs import measure_in_turn, ratios
 from suite.servers import node
 
+DAY_S = 86_400
+
 
 def lost_seconds(bench):
     drill = crema.run("drill", "disk-loss", "--seconds", max(1, round(bench.seconds)), timeout=600)
@@ -78,8 +80,13 @@ def a_day(bench):
         (work / "source").mkdir()
         with node(work / "node", {**bench.settings, "backup.url": work / "source"}) as source:
             crema.await_backup(source)
-            while commits_of(work / "source") < 87_000:
+            # backup_day begins its day after the first batch of commits, whose size depends on the machine's speed.
+            run(source.port, "post", connections=1, seconds=1)
+            crema.await_backup(source)
+            end_of_day = commits_of(work / "source") + DAY_S
+            while commits_of(work / "source") < end_of_day:
                 run(source.port, "post", connections=1, seconds=2)
+            crema.await_backup(source)  # commits_of() also counts a batch that is still being written
         bench.progress("backup: writing a day")
         idle_requests = int(subprocess.run([bench.binary("backup_day"), work / "source", work / "places"], stdout=subprocess.PIPE, check=True).stdout)
 
