@@ -507,7 +507,8 @@ void shard::store_fact(command_request request, response_handler on_answer) {
     has_receiver = has_aggregate(m.to);
   } catch (const storage::storage_error& e) {
     telemetry::log(telemetry::level::error, "the aggregate that receives a webhook cannot be read from the store", {{"error", e.what()}});
-    return pending->answer(rejection::failed("The aggregate that receives this webhook cannot be read from the store."));
+    return pending->answer(
+        rejection::failed("The aggregate that receives this webhook cannot be read from the store. The node's log has the cause."));
   }
   m.correlation = r->correlation = has_receiver ? m.to : r->subject;
   has_receiver = has_receiver || redirect(m);
@@ -547,7 +548,10 @@ std::optional<command_response> shard::stored_response(const idempotency_key& ke
 } catch (const std::exception& e) {
   telemetry::log(telemetry::level::error, "cannot read the stored response of an idempotency key", {{"error", e.what()}});
   return command_response{
-      rejection::internal("The stored response for this Idempotency-Key cannot be read, so the request was not repeated."), {}, false};
+      rejection::internal(
+          "The stored response for this Idempotency-Key cannot be read, so the request was not repeated. The node's log has the cause."),
+      {},
+      false};
 }
 
 std::optional<rejection> shard::rejection_of_request() const {

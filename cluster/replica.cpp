@@ -360,7 +360,9 @@ std::uint64_t replica::adopt_copy(const fs::path& copy, const storage::state_pos
   const auto copied_at = storage::read_state_position(*tx);
   const auto row = tx->get(table::applied, row_key);
   if (!copied_at || !row || copied_at->index != place.index)
-    throw storage_error(storage_errc::corrupt, "The state in " + copy.string() + " does not match the snapshot that the leader offered.");
+    throw storage_error(storage_errc::corrupt,
+                        "The copy of the leader's data in " + copy.string() +
+                            " is not the snapshot that the leader offered, so it was not installed. Check this node's disk.");
   const auto cluster = decode<replica_row>(*row).cluster;
   storage::put_state_position(*tx, place);
   tx->put(table::applied, identity_key, encode(identity_));

@@ -60,7 +60,7 @@ class flattener : public nlohmann::json_sax<nlohmann::json> {
   std::vector<file_line> read(const std::filesystem::path& file) && {
     std::ifstream in(file, std::ios::binary);
     const std::string text{std::istreambuf_iterator<char>(in), {}};
-    if (!in.is_open() || in.bad()) throw config_error(file.string() + ": cannot be read");
+    if (!in.is_open() || in.bad()) throw config_error(file.string() + ": cannot be read; check the path and the file's permissions");
     if (text.size() > file_bytes_max) throw config_error(file.string() + ": is longer than " + std::to_string(file_bytes_max) + " bytes");
     const counting_iterator begin{text.data(), &line_}, end{text.data() + text.size(), &line_};
     if (nlohmann::json::sax_parse(begin, end, this, nlohmann::json::input_format_t::json, true, true)) return std::move(lines_);

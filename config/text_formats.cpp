@@ -38,7 +38,8 @@ text_formats built_in_formats() {
 
 std::function<timestamp(timestamp)> local_time_in(const std::string& name) {
   cctz::time_zone zone;
-  if (!is_time_zone(name) || !cctz::load_time_zone(name, &zone)) throw config_error("node.timeZone: unknown time zone '" + name + "'");
+  if (!is_time_zone(name) || !cctz::load_time_zone(name, &zone))
+    throw config_error("node.timeZone: unknown time zone '" + name + "'; give a name from the IANA database, such as Asia/Seoul");
   return [zone](timestamp t) -> timestamp {
     using namespace std::chrono;
     // The last offset is cached, because every decision needs the offset, usually for the same second as the previous decision.

@@ -237,7 +237,7 @@ system_declaration with_permissions(const config::values& v, system_declaration 
     throw config::config_error(
         "security.permissionsFile is set, but applies to only one system: give the name of that system instead of --all");
   std::ifstream in(file, std::ios::binary);
-  if (!in) throw config::config_error("security.permissionsFile: " + file + " cannot be read");
+  if (!in) throw config::config_error("security.permissionsFile: " + file + " cannot be read; check the path and the file's permissions");
   try {
     set_permissions(system, {std::istreambuf_iterator<char>(in), {}});
   } catch (const std::invalid_argument& e) { throw config::config_error("security.permissionsFile: " + file + ": " + e.what()); }

@@ -268,7 +268,7 @@ launch_plan with_added_nodes(launch_plan plan) {
   const auto file = plan.directory / added_nodes_file;
   if (!std::filesystem::exists(file)) return plan;
   std::ifstream in(file);
-  if (!in) throw config::config_error(file.string() + " cannot be read");
+  if (!in) throw config::config_error(file.string() + " cannot be read; check the file's permissions");
   std::ostringstream text;
   text << in.rdbuf();
   plan_added_nodes(plan, text.str(), file);

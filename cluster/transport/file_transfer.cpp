@@ -136,8 +136,8 @@ std::shared_ptr<file_pieces> open_part(const fs::path& path, std::uint64_t bytes
   storage::make_private_directories(path.parent_path());
   auto part = std::make_shared<file_pieces>(part_of(path), O_RDWR | O_CREAT);
   if (bytes > part->bytes() && bytes - part->bytes() > fs::space(path.parent_path()).available)
-    throw storage::storage_error(storage::storage_errc::full,
-                                 "There is no space for a file of " + std::to_string(bytes) + " bytes in " + path.parent_path().string());
+    throw storage::storage_error(storage::storage_errc::full, "There is no space for a file of " + std::to_string(bytes) + " bytes in " +
+                                                                  path.parent_path().string() + "; free disk space");
   return part;
 }
 
@@ -145,7 +145,9 @@ void put_in_place(file_pieces& part, const fs::path& path, std::uint64_t bytes, 
   if (part.place() != bytes || part.digest() != digest) {
     storage::remove_file(part_of(path));
     throw storage::storage_error(storage::storage_errc::corrupt,
-                                 path.filename().string() + " does not match the offered file; it may have changed during the transfer");
+                                 path.filename().string() +
+                                     " was discarded after its transfer from another node, because its size or checksum differs from the "
+                                     "sender's; if this happens again, check the disks of both nodes");
   }
   part.finish();
   storage::rename_durably(part_of(path), path);

@@ -5,6 +5,8 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "core/base/text/program_name.hpp"
+
 namespace crema {
 
 namespace {
@@ -62,7 +64,9 @@ void settle_open_items(const settlement_request& wanted, const settlement_step_r
           aggregate_ids[invariant].merge(some.get<std::set<std::uint64_t>>());
       }
     }
-    if (ids.empty() && !wanted.id.empty()) return done(rejection::not_found("There is no open item '" + wanted.id + "'."));
+    if (ids.empty() && !wanted.id.empty())
+      return done(
+          rejection::not_found("There is no open item '" + wanted.id + with_program_name("'; 'crema losses list' shows the open items.")));
     const json close{{"step", "close"},        {"ids", ids}, {"writesOff", wanted.writes_off}, {"by", wanted.by}, {"reason", wanted.reason},
                      {"mayRepeat", may_repeat}};
     const json outcome{{"settled", ids}, {"complete", is_complete}};

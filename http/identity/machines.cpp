@@ -21,7 +21,7 @@ constexpr std::string_view key_begin = "crema_", digest_begin = "sha256:";
 
 json read_entries(const std::filesystem::path& file) {
   std::ifstream in(file, std::ios::binary);
-  if (!in) throw std::invalid_argument(file.string() + " cannot be read");
+  if (!in) throw std::invalid_argument(file.string() + " cannot be read; check the path and the file's permissions");
   auto all = json_or_discarded(std::string(std::istreambuf_iterator<char>(in), {}));
   if (!all.is_object() || !all.contains("machines") || !all["machines"].is_array())
     throw std::invalid_argument(file.string() +

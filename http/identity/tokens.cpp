@@ -164,7 +164,9 @@ bool has_keys(const std::string& text) { return !token_verifier::keys_in(text).e
 
 std::shared_ptr<const token_verifier::keys> token_verifier::read_keys() const {
   std::ifstream in(settings_.keys_file, std::ios::binary);
-  if (!in) throw std::invalid_argument("security.keysFile: " + settings_.keys_file.string() + " cannot be read");
+  if (!in)
+    throw std::invalid_argument("security.keysFile: " + settings_.keys_file.string() +
+                                " cannot be read; check the path and the file's permissions");
   auto found = std::make_shared<keys>(keys_in({std::istreambuf_iterator<char>(in), {}}));
   if (found->empty())
     throw std::invalid_argument("security.keysFile names " + settings_.keys_file.string() +

@@ -183,7 +183,8 @@ backup_shards::backup_shards(const offsite::backup_settings& from, storage::node
       timeline_(storage::current_timeline(keys_)) {}
 
 shard_source& backup_shards::of(shard_id shard) {
-  if (shard >= timeline_.value().shards().size()) storage::throw_format_error("the backup has no " + storage::name_of_shard(shard));
+  if (shard >= timeline_.value().shards().size())
+    storage::throw_format_error("the backup has no " + storage::name_of_shard(shard) + "; give this system's backup with --from");
   return download(*timeline_, shard);
 }
 

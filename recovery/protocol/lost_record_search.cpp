@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/base/text/program_name.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/journal/stored_journal.hpp"
 
@@ -12,7 +13,9 @@ namespace {
 
 storage::journal_record read_existing_record(const storage::snapshot& data, std::uint64_t sequence, const type_catalog& types) {
   const auto r = storage::read_record(data, sequence, types);
-  if (!r) throw storage::storage_error(storage::storage_errc::corrupt, "record " + std::to_string(sequence) + " is missing");
+  if (!r)
+    throw storage::storage_error(storage::storage_errc::corrupt, "record " + std::to_string(sequence) +
+                                                                     with_program_name(" is missing from the journal; run: crema verify"));
   return std::move(*r);
 }
 

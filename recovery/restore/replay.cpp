@@ -89,7 +89,9 @@ replay::aggregate& replay::find(const context_declaration& context, std::uint64_
 void replay::derive(commit_item& item, const journal_record& r) {
   const auto& context = system_.contexts[r.subject.context];
   if (context.state == nullptr)
-    throw storage_error(storage_errc::corrupt, "record " + std::to_string(r.sequence) + " names a context that this system does not have");
+    throw storage_error(storage_errc::corrupt,
+                        "record " + std::to_string(r.sequence) + " of the journal belongs to the context '" + context.name +
+                            "', which has no aggregates in this program; restore with the program that wrote the data");
   auto& a = find(context, r.subject.id);
   if (a.version == 0 && !r.events.empty() && keeps_times_) a.created = r.at;
   const aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived, a.created};

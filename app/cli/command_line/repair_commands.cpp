@@ -45,7 +45,8 @@ int resolve_call(const remote& node, const call_options& o) {
   nlohmann::json wanted{{"result", "unknown"}};
   if (o.status) {
     std::ifstream file(o.body_file, std::ios::binary);
-    if (!o.body_file.empty() && !file) throw usage_error("--body-file " + o.body_file + ": cannot be read");
+    if (!o.body_file.empty() && !file)
+      throw usage_error("--body-file " + o.body_file + ": cannot be read; check the path and the file's permissions");
     wanted = {{"response", {{"status", *o.status}, {"body", std::string(std::istreambuf_iterator<char>(file), {})}}}};
   }
   return node.change(node.request("POST", "/actuator/calls/" + encoded(o.id) + "/resolve", dump_json(wanted)),

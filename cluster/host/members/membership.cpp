@@ -57,7 +57,10 @@ bool has_moved(const replica& leader, const node_row& listed, const node_row& an
   return !is_member(leader.configuration(), listed.replica) && listed.address == announced.address;
 }
 
-rejection no_such_node(const std::string& name) { return rejection::not_found("There is no node '" + name + "' in this cluster."); }
+rejection no_such_node(const std::string& name) {
+  return rejection::not_found("There is no node '" + name +
+                              with_program_name("' in this cluster; 'crema cluster status' lists the nodes."));
+}
 
 std::function<void(proposal_result)> answered_by(const membership::answer& done) {
   return [done](proposal_result r) {
@@ -304,7 +307,8 @@ result<replica_id> membership::transfer_target(const replica& leader, const std:
     return rejection::conflict("The node '" + name + with_program_name("' is drained; 'crema cluster add ") + name +
                                "' returns it to service.");
   if (!is_member(leader.configuration(), id)) return rejection::not_found("The node '" + name + "' has no replica of this shard.");
-  if (!has(leader.configuration().voters, id)) return rejection::conflict("The node '" + name + "' has not caught up yet.");
+  if (!has(leader.configuration().voters, id))
+    return rejection::conflict("The node '" + name + "' has not caught up with the shard's leader yet; try again later.");
   if (id != leader.id() && !is_running(id, now)) return rejection::conflict("The node '" + name + "' does not answer.");
   return id;
 }
