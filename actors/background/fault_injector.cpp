@@ -176,8 +176,8 @@ class fault_injector : public base_actor {
     while (!lost_.empty() && lost_.begin()->first <= now) {
       auto d = std::move(lost_.begin()->second);
       lost_.erase(lost_.begin());
-      shared_.dispatcher.reject(
-          *d.what, rejection::timed_out("The request to '" + shared_.system.contexts[d.what->to.context].name + "' was lost."));
+      shared_.dispatcher.reject(*d.what, rejection::timed_out("The request to '" + shared_.system.contexts[d.what->to.context].name +
+                                                              "' was dropped by an injected fault."));
     }
     tick();
   }

@@ -39,7 +39,7 @@ entity::progress entity::record(const delivery_ptr& d, const transaction_ptr& of
     return reply(*d, std::move(o.answer));
   }
   // A write request that happens to change nothing still stores its idempotency key. Otherwise a late copy of the request could undo a
-  // later change. If the rule returns an answer and changes nothing, the request counts as a read, and its key is not stored.
+  // later change. The exception is a request that only gets an answer from its rule: that request is a read, so its key is not stored.
   const auto key = d->idempotency();
   const bool has_effect = is_step || d->is_durable() || d->is_replay() || d->is_import() || (of && of->has_steps);
   if (!has_effect && (!key || o.answer || !state_.exists())) {

@@ -134,7 +134,7 @@ class fault_registry {
   /// Returns the faults, oldest first. The list includes the last hundred faults that have ended, until they are removed.
   std::vector<fault> all(std::int64_t now_ms);
 
-  /// Returns when the next fault expires, or nullopt if no active fault has a duration.
+  /// Returns the time at which the next fault expires, or nullopt if no active fault has a duration.
   std::optional<std::int64_t> next_end_ms() const;
   /// Marks expired faults as ended. An expired fault never fires anyway; this only makes the checks for faults cheap again once no fault is
   /// active.

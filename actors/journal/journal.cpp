@@ -196,7 +196,7 @@ process::instant journal::step() {
 }
 
 // Takes the next batch from the queue, if it is time to commit. An urgent append is committed immediately. Other appends wait for an urgent
-// append, or for their time limit. Returns when to try again.
+// append, or for their time limit. Returns the time at which to try again.
 process::instant journal::take_batch() {
   const auto now = std::chrono::steady_clock::now();
   const lock_guard lock(mutex_);

@@ -177,7 +177,9 @@ class launcher {
     if (request.is != kind::forget)
       throw std::runtime_error("The launcher runs an older version that does not support this command. Restart the launcher.");
     if (!node->is_down() || address_in_use(node->plan()))
-      throw std::runtime_error(request.name + " is running again, so it is not removed.");
+      throw std::runtime_error(
+          request.name +
+          " was not removed, because it is running, or another process uses its address. Stop that process, and repeat the command.");
     forget(node);
   }
 

@@ -42,7 +42,7 @@ class shard_machine {
   const host_settings& settings() const noexcept { return settings_; }
   /// Call once the peer transport is open. Throws as the constructor does.
   void start(instant now);
-  /// Handles the inputs and any tick that is due, and returns when the next step is due. The caller must read `now` after it has collected
+  /// Handles the inputs and any tick that is due, and returns the time of the next step. The caller must read `now` after it has collected
   /// the inputs. If this throws, the node must stop.
   instant step(std::vector<input::any> inputs, instant now);
   /// Whether the replica is waiting for a log sync. While it is, the caller must not call step(), so that a replica whose disk hangs stops

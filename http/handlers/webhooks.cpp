@@ -112,7 +112,8 @@ action webhook_handler::follow(const site& s, const request& r, const webhook_en
 action webhook_handler::plan_command(const site& s, const request& r, const webhook_entry& entry, webhook_result result) const {
   const auto* const receiver = s.facade.system().receiver_of(result.command.type());
   if (receiver == nullptr)
-    throw std::logic_error("no context handles '" + std::string(result.command.type().name) + "', the command of " + entry.declared->path);
+    throw std::logic_error("the webhook " + entry.declared->path + " produced the command '" + std::string(result.command.type().name) +
+                           "', which no context handles; add the command to a context's handles<…>()");
   const bool is_fact = result.is != webhook_result::kind::hint;
   const auto as_fact = result.is == webhook_result::kind::accepted ? counted_result::accepted : counted_result::unreadable;
   if (const auto* const f = is_fact ? nullptr : field_with_bad_text(result.command)) {

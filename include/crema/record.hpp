@@ -535,7 +535,7 @@ struct record_type : record_traits {
   bool is_flat;                                ///< true if no field is a record or a list
   bool has_former_default = false;             ///< true if any field has field_spec::has_former_default
 
-  /// Creates a record whose fields have their stored defaults, like the state of an aggregate before its first event.
+  /// Creates a record whose fields have their original defaults (see formerly_defaulted_to), like an aggregate before its first event.
   object_ptr make() const { return copy(has_former_default ? defaults.get() : nullptr); }
   /// Creates a record whose fields have the members' current defaults, like a request that sets no field.
   object_ptr make_request() const { return copy(nullptr); }

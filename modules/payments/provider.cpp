@@ -14,7 +14,7 @@ namespace crema::payments {
 namespace {
 
 [[noreturn]] void unreadable(std::string_view name, std::string_view expected) {
-  throw std::runtime_error("'" + std::string(name) + "' is not " + std::string(expected));
+  throw std::runtime_error("the provider's field '" + std::string(name) + "' is not " + std::string(expected));
 }
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }

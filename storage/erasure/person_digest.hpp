@@ -18,7 +18,7 @@ std::optional<std::uint64_t> digest_of_value(const text_formats& formats, const 
 /// Returns the digest of exactly this text, regardless of its field.
 std::uint64_t digest_of_text(std::string_view text) noexcept;
 
-/// Whether a user account is removed from all records, or only from the records that followed from commands to the person's own aggregates.
+/// Where an erasure removes the person's account: in all records, or only in records caused by commands to the person's own aggregates.
 enum class account_scope : std::uint8_t { everywhere, own_aggregates };
 /// Returns the digest of the principal's account, or nullopt if the principal is not a signed-in customer.
 std::optional<std::uint64_t> digest_of_account(const principal& who, account_scope scope = account_scope::everywhere);

@@ -35,7 +35,7 @@ class causal_merge {
   /// The sequence at which the next batch from this source must begin.
   std::uint64_t fetched(shard_id from) const { return sources_[from].fetched; }
   std::size_t buffered(shard_id from) const { return sources_[from].buffer.size(); }
-  /// Whether a record of another source cannot be released until this source delivers a batch, even an empty batch.
+  /// Whether the merge is holding back a record of another source until the source `from` delivers its next batch, which may be empty.
   bool awaits(shard_id from) const;
   /// Adds a batch: the source's records from fetched() up to `next`. Each record must have its `shard` set, and the senders of messages
   /// that arrived from other shards must be among its `causes`. If the batch reaches the end of the source's journal, `ended_in` is the

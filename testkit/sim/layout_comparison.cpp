@@ -131,7 +131,7 @@ class layout_comparer {
     return true;
   }
 
-  // Returns when the pause after a request ends. A long pause lasts until the next timer or scheduled command has fired. During an outage,
+  // Returns the end of the pause after a request. A long pause lasts until the next timer or scheduled command has fired. During an outage,
   // the pause ends before the next scheduled command, because the two runs would differ: a microservice that is down misses the command,
   // and a stopped context does not.
   timestamp end_of_pause(driven_layout& layout, bool is_long, bool has_outage) const {

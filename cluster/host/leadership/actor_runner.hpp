@@ -36,7 +36,7 @@ class actor_runner {
   };
   explicit actor_runner(ports p) : ports_(std::move(p)) {}
 
-  /// Starts or stops the actors according to `lead`, and returns when the next step is due. `failure` is the reason for which the actors
+  /// Starts or stops the actors according to `lead`, and returns the time of the next step. `failure` is the reason for which the actors
   /// have stopped by themselves, or empty if they have not.
   instant step(command_forwarder& forwarder, const leadership_state& lead, std::uint64_t leadership_version, const std::string& failure,
                instant now);
