@@ -185,8 +185,18 @@ void node::end_empty_start() try {
   may_begin_empty_ = false;
 } catch (const storage::storage_error&) {}  // the next step tries again
 
+// Whether this node reaches a node that runs the shard's microservice, or a node whose microservice is not known yet. A shard that is down
+// may then only be starting, as every shard of a new system is.
+bool node::may_be_starting(shard_id shard) {
+  const auto placement = host(shard).view().placement;
+  const auto known = host(coordination_shard).view().nodes;
+  return std::ranges::any_of(host(shard).reachable(),
+                             [&](const std::string& name) { return !known.contains(name) || placement.admits(known.at(name)); });
+}
+
 // Decides when a node that has just started becomes ready. A rolling restart relies on readiness, so the node waits until it can serve
-// every shard, and until its data are confirmed as current. It skips a shard that stays without a leader, and a microservice that is down.
+// every shard, and until its data are confirmed as current. It skips a shard that stays without a leader, and a microservice whose nodes
+// are all down.
 instant node::step_joining() {
   constexpr std::chrono::milliseconds again_after_min{2}, again_after_max{50}, election_max{3000};
   std::vector<shard_id> serving;
@@ -195,7 +205,7 @@ instant node::step_joining() {
   for (shard_id shard = 0; shard < shards_.size(); ++shard) {
     if (shards_[shard].facade().ready())
       serving.push_back(shard);
-    else if (host(shard).is_down())
+    else if (host(shard).is_down() && !may_be_starting(shard))
       ++down;
     if (!host(shard).knows_leader()) continue;
     is_missed = is_missed || !host(shard).takes_requests();

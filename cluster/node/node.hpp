@@ -50,6 +50,7 @@ class node {
   void reload_certificates();
 
  private:
+  bool may_be_starting(shard_id shard);
   instant step_joining();
   void end_empty_start();
   void load_shard_map(const std::string& listed);

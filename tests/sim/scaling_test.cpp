@@ -47,6 +47,9 @@ class shop {
  public:
   /// `added`: the microservice of the machines that add() starts.
   shop(std::uint64_t seed, const std::string& added) : random_(seed), cluster_(plan_of(seed, added), found_) { converge(); }
+  /// Returns before the nodes have started. The shards of `order` form only after `delay`, as when they first look for a backup.
+  shop(std::uint64_t seed, std::chrono::milliseconds delay)
+      : random_(seed), forms_at_(static_cast<std::uint64_t>(delay / moment)), cluster_(plan_of(seed, {}), found_) {}
   ~shop() { CHECK(found_.all() == std::vector<std::string>{}); }
 
   simulated_cluster& cluster() { return cluster_; }
@@ -103,6 +106,8 @@ class shop {
     p.microservices = {"office", "order", "", added, added};
     p.before_start = [this](simulated_cluster::machine&, cluster::node_dependencies& parts) {
       parts.cluster.remove_after = std::chrono::hours(1);
+      if (parts.cluster.microservice == "order")
+        parts.first_state = [this](shard_id) { return cluster_.now() < forms_at_ ? std::nullopt : std::optional(std::filesystem::path()); };
       if (parts.cluster.microservice != "gift") return;
       parts.shard.system = with_gifts_.get();
       parts.declaration = storage::declaration_digest(*with_gifts_);
@@ -114,12 +119,30 @@ class shop {
   violations found_;
   testing::rng random_;
   std::uint64_t requests_ = 0;
+  const std::uint64_t forms_at_ = 0;  // in ticks
   simulated_cluster cluster_;
 };
 
 constexpr std::size_t gateway = 2;
 
 }  // namespace
+
+TEST_CASE("scaling: when a new system starts, then no node is ready while it regards a microservice as down") {
+  const auto seed = GENERATE(range<std::uint64_t>(1, 6));
+  CAPTURE(seed);
+  shop s(seed, std::chrono::milliseconds(2500 + 200 * seed));
+  s.cluster().calm();
+  const auto is_ready = [](const simulated_cluster::machine& m) { return m.is_up() && m.member && m.member->facade().ready(); };
+  for (int left = 2000; !std::ranges::all_of(s.cluster().machines(), is_ready); --left) {
+    REQUIRE(left > 0);
+    s.live(1);
+    for (const auto& m : s.cluster().machines())
+      for (shard_id shard = 0; is_ready(m) && shard < s.shards(); ++shard) {
+        CAPTURE(m.name, shard);
+        REQUIRE_FALSE(m.member->host(shard).is_down());
+      }
+  }
+}
 
 TEST_CASE("scaling: an added microservice takes the reserved shards, and nodes that do not declare it go on") {
   const auto seed = GENERATE(range<std::uint64_t>(1, 7));
