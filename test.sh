@@ -55,7 +55,7 @@ test_and_exit() {
 if [[ -n $soak ]]; then skipped_label=none && unset CREMA_SKIP_NIGHTLY; else skipped_label=nightly && export CREMA_SKIP_NIGHTLY=yes; fi
 
 if [[ -z $all$soak ]]; then
-  say "Step 1 of 3: building. On two cores, the first run takes 5 to 9 minutes after ./run.sh, or up to 16 without it."
+  say "Step 1 of 3: building. On two cores, the first run takes 3 to 9 minutes after ./run.sh, or up to 16 without it."
   "$source_dir/tools/install-deps.sh" test
   "$source_dir/tools/build.sh" release default_tests
   test_and_exit "$build/release" -L default
