@@ -41,7 +41,9 @@ void backlog_operation::select(const storage::snapshot& now, const replay_check&
   // A healthy system may have millions of timers. So they are scanned only if the filter asks for timers, or names ids that were not found.
   if (change_.of == backlog::outbox && (change_.filter.kind == "timer" || !missing_.empty())) scan.timers(add_waiting);
   for (const auto& id : missing_)
-    skip({.id = id, .rejected = rejection::not_found("This entry is not in the list, or does not match the filter.")});
+    skip({.id = id,
+          .rejected = rejection::not_found(
+              "No entry with this id is in the list, or the entry does not match the filter. List the entries again.")});
 }
 
 std::optional<rejection> backlog_operation::obstacle_of(const storage::stored_message& m) const {
@@ -73,8 +75,8 @@ void backlog_operation::add(entry_id id, const storage::stored_message& m, std::
   };
   backlog_outcome::entry e{id, std::string(command_name(m.payload)), m.from.id == 0 ? "" : name(m.from), name(m.to), std::move(obstacle)};
   if (e.rejected) return skip(std::move(e));
-  // The limit does not apply to retries of waiting messages. A retried message stays in its list, so with a limit, every request would
-  // select the same messages and never reach the rest.
+  // One request normally changes at most `limit_` entries. That limit does not apply when waiting messages are retried. A retried message
+  // stays in the backlog, so with a limit, every request would select the same messages and never reach the rest.
   const bool is_limited = !waiting || change_.action == backlog_action::drop;
   attempts_.emplace(id, attempt{std::move(e), std::move(waiting)});
   if (!is_limited || attempts_.size() <= limit_) return;

@@ -43,7 +43,8 @@ struct service_settings {
   std::uint32_t rate_per_second = 0;  ///< the most attempts per second, in all shards together; 0 means no limit
   milliseconds retry_min{200}, retry_max{60000};
   milliseconds unknown_after{24 * 3600 * 1000};  ///< a call without a result this long after its last possible attempt ends as unknown
-  /// Caps the time for which any call may be sent again (its repeatable_for()); 0 means no cap.
+  /// An upper limit on the time for which a call may be sent again. It overrides a longer time that the call has declared with
+  /// repeatable_for(). 0 means no limit.
   milliseconds repeatable_for_max{0};
   /// A call that is declared with fails_fast() is accepted only if its expected wait in the queue is at most this long.
   milliseconds queue_wait_max{5000};
@@ -63,7 +64,7 @@ struct context_settings {
   milliseconds slow_min{0}, slow_max{0};  ///< a random delay in this range before each request and ask
 };
 
-/// The arguments of one call of an author's decide() function.
+/// The arguments of one call of a rule, which is a decide() function of the application.
 struct rule_call {
   const context_declaration& context;
   const value& state;
@@ -88,7 +89,7 @@ struct runtime_settings {
   std::size_t threads = 0;           ///< the number of worker threads; 0 means one per core
   milliseconds idle{30000};          ///< an aggregate unused for this long is passivated
   std::uint64_t active_max = 10000;  ///< requests are rejected if 1.5 times this many aggregates are active
-  /// Idle aggregates are passivated when more aggregates are active than this number, or than `active_max`.
+  /// Idle aggregates are passivated when the number of active aggregates exceeds `passivate_above` or `active_max`, whichever is smaller.
   std::uint64_t passivate_above = 512;
   std::uint64_t cached_max = 100000;    ///< the most cached states of aggregates that have no actor
   std::uint32_t mailbox_max = 10000;    ///< the most messages that may wait for one aggregate

@@ -436,9 +436,12 @@ void shard::ask(command_request r, response_handler on_answer) {
   submit(std::move(d), r.time_limit, std::move(on_answer));
 }
 
-// Wraps `on_answer`, so that a successful response waits until the other shards have copied the changed reference data. A response that is
-// replayed for an idempotency key waits too, because the first attempt may have ended between its commit and the copying. The wait leaves a
-// quarter of the time limit for sending the response.
+// Wraps `on_answer` for a command that changes reference data, so that a successful response waits until the other shards have copied the
+// change. The wait lasts at most reference_data::sync_time_limit. It also ends after three quarters of `time_limit`, which leaves time to
+// send the response.
+//
+// A stored response that is returned for a retry with the same idempotency key waits too. The first attempt may have been interrupted after
+// its commit, but before the other shards had copied the change.
 response_handler shard::after_copying(response_handler on_answer, milliseconds time_limit) {
   return
       [this, respond_with = std::move(on_answer), deadline_ms = given_.time->steady_ms() + time_limit.count() * 3 / 4](command_response a) {
@@ -461,8 +464,8 @@ response_handler shard::after_copying(response_handler on_answer, milliseconds t
 }
 
 // Whether a webhook can be delivered to this address. An address with a key is always valid, because the key finds or creates its
-// aggregate. An address with only an id must name an existing aggregate. The id comes from outside, and recording an unallocated id would
-// make the id counter jump to it.
+// aggregate. An address with only an id must name an existing aggregate, because the webhook's sender supplies the id and could send any
+// number. If a record were written for an id that was never allocated, the context's id counter would jump ahead to that id.
 bool shard::has_aggregate(const storage::address& a) const {
   if (!a.key.empty()) return true;
   const auto& context = system().contexts[a.context];
@@ -471,7 +474,8 @@ bool shard::has_aggregate(const storage::address& a) const {
   return context.resource && (is_in(context.resource->id) || (context.archived && is_in(storage::archive_of(context.id))));
 }
 
-// Lets the webhook's service choose another receiver for a message whose aggregate does not exist. Returns false if the service names none.
+// Handles a webhook's message whose receiving aggregate does not exist. The declaration of the external service that sent the webhook may
+// replace the message's command with a command for another aggregate. Returns false if it does not.
 bool shard::redirect(storage::stored_message& m) const {
   const auto* const sender = system().find_context(m.principal.id());
   auto command = sender != nullptr && sender->service && sender->service->redirect ? sender->service->redirect(m.payload) : value();
@@ -573,8 +577,9 @@ void shard::submit(delivery_ptr d, milliseconds time_limit, response_handler on_
   shared_->dispatcher.deliver(std::move(d));
 }
 
-// Skips the journal's sequences up to `sequence`. An empty journal never skips sequences without a commit, so that its first record can
-// have the sequence 1.
+// Makes the journal skip the sequences below `sequence`, and promises to `done` that these sequences stay unused. A small gap normally
+// needs no commit, because each new leader skips journal_gap::uncommitted_max sequences anyway. An empty journal is the exception: a new
+// leader must be able to give the first record the sequence 1. So if the journal is empty, the promise is made only with a commit.
 void shard::advance_to(std::uint64_t sequence, std::function<void(journal_gap)> done) {
   const auto running = answers_.enter();
   if (!running || !runs()) return;
@@ -823,7 +828,8 @@ void shard::remove_dead_letter(std::uint64_t id, const storage::dead_letter& let
   const auto r = std::make_shared<storage::journal_record>();
   r->at = given_.time->wall();
   r->subject = letter.message.to;
-  // A replayed call or fan-out belongs to no partition, just like the original. A replayed call keeps its original id.
+  // Calls to external services and fan-outs belong to no partition, so their record gets the partition 0. A replayed call keeps its
+  // original id.
   const bool is_call = letter.message.ref.is_call();
   r->partition = is_call || letter.message.fan_out_cursor ? 0 : letter.message.ref.where.partition;
   copy_origin(*r, letter.message);

@@ -73,7 +73,8 @@ struct shard_environment {
   std::string name{};                        ///< the name of this node, for traces
   request_layer* requests = nullptr;         ///< the request layer of this node
   std::shared_ptr<node_slots> busy_slots{};  ///< if set, the shards of this node share the slots of each bulkhead
-  /// If set, the shards of this node share the count of each fault that is injected into several shards.
+  /// An injected fault can be limited to a number of occurrences. If this member is set, and a fault is injected into several shards of
+  /// this node, the occurrences in all these shards count towards one limit.
   std::shared_ptr<fault_counts> node_fault_counts{};
   const storage::shard_map* shard_map = nullptr;
   /// Set if this node does not know yet whether the shard has lost records. The shard then checks that with the other shards before it
@@ -98,15 +99,16 @@ class shard final : public shard_facade {
   /// Checks the format of the store, recovers, and starts the actors. Throws storage::storage_error.
   void start();
   void stop();
-  /// Prepares a planned stop: from now on, no further transaction that this shard coordinates extends to another shard. If `aborts` is
-  /// true, the open transactions across shards are aborted. Call this repeatedly until it returns true. No reachable shard is then waiting
-  /// for a commit decision of this shard.
+  /// Prepares a planned stop. From now on, a transaction may send asks to other shards only if it already spans shards. If `aborts` is
+  /// true, the open transactions that are coordinated here and span shards are aborted. Call this repeatedly until it returns true. No
+  /// reachable shard is then waiting for a commit decision of this shard.
   bool end_transactions(bool aborts);
   /// Makes running backups fail promptly, without leaving files behind. Call this before a shutdown waits for the requests in flight.
   void cancel_backups() { backups_.cancel(); }
-  /// Promises that no later record gets a sequence below `sequence`. Use it only with several shards. A commit is needed only to skip more
-  /// than journal_gap::uncommitted_max sequences. `done`, if set, is called on any thread once the promise also binds every later leader.
-  /// It is not called if the node stops first.
+  /// Promises that no future record of this shard gets a sequence below `sequence`. Use this function only with several shards. The promise
+  /// needs a commit only if it skips more than journal_gap::uncommitted_max sequences, because each new leader skips that many anyway.
+  /// `done`, if set, is called on any thread once every later leader is certain to keep the promise too. `done` is not called if the node
+  /// stops first.
   void advance_to(std::uint64_t sequence, std::function<void(journal_gap)> done = {});
 
   const system_declaration& system() const noexcept override { return *given_.system; }
@@ -147,7 +149,8 @@ class shard final : public shard_facade {
 
   /// Whether the shard has started, and has neither stopped nor failed.
   bool runs() const noexcept;
-  /// Whether the shard is running, and none of the other shards that could be reached knows of records that this shard has lost.
+  /// Whether the shard is running, and has passed the check for lost data: no other shard that could be reached knows of a record that is
+  /// missing from this shard's journal.
   bool is_confirmed() const noexcept;
   /// Whether the shard is recovering from a loss of data. A recovery waits for all other shards, however long that takes.
   bool is_recovering() const noexcept;
@@ -199,7 +202,8 @@ class shard final : public shard_facade {
   mutable std::atomic<bool> recovered_{false};
   // Becomes false in stop(). It is shared with subscriptions, which may outlive the shard.
   const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);
-  // Null until end_transactions() finds that all transactions have ended.
+  // Null until end_transactions() finds that no reachable shard waits for a transaction of this shard. The flag then becomes true once the
+  // queued abort messages have been sent to the other shards.
   std::shared_ptr<std::atomic<bool>> has_sent_aborts_;
   storage::store_copier backups_;
   std::unique_ptr<view_copier> copier_;  // set if views are copied

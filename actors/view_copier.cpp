@@ -152,7 +152,7 @@ void view_copier::resume(std::string_view checkpoint) {
     const auto* const found = last_.sequence == 0 ? nullptr : finder.find(last_.sequence);
     if (last_.sequence != 0 && (found == nullptr || found->checksum != last_.checksum)) {
       to_.give_up();
-      throw copy_failed("the copy belongs to a different journal; starting a new copy");
+      throw copy_failed("the views in the database were copied from a different journal; starting a new copy");
     }
     next_event_ = in.varint();
     for (auto& v : views_) v.records.resume(in.bytes());
@@ -199,8 +199,8 @@ void view_copier::show(const storage::view_group& view, const storage::journal_r
   throw storage::view_failure(*view.views().front(), r.sequence, e);
 }
 
-// Copies the next records of a global view, and returns true if more records remain. A record that this node's replica of another shard
-// does not have yet is copied in a later pass.
+// Copies the next records of a global view (a view that spans shards), and returns true if more records remain. The records of other shards
+// are read from this node's replicas of those shards. If such a replica does not have a record yet, a later call copies that record.
 bool view_copier::copy_global(copied_global_view& view, const std::stop_token& stop) {
   std::vector<storage::record_ptr> some;
   storage::applied_order stored;

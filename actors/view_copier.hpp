@@ -66,7 +66,7 @@ class view_copier {
     bool has_failed = false, is_complete = false;
     std::vector<std::uint64_t> positions{};  ///< by shard: the copy reflects all records before this sequence
   };
-  /// How far the external database was up to date when the copier last reached the end of the journal.
+  /// The journal positions that had been copied to the external database when the copier last reached the end of the journal.
   struct copied_positions {
     std::uint64_t own = 0;                             ///< the position in this shard's journal; 0 until the end was first reached
     std::vector<std::vector<std::uint64_t>> global{};  ///< the positions of each global view

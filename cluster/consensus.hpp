@@ -159,8 +159,8 @@ class consensus {
   consensus(const consensus_options& options, const stored_replica& stored);
 
   void tick();
-  /// Advances time by `ticks` without sending a heartbeat or starting an election. Afterwards, Raft's election timer, which counts the
-  /// ticks since the last contact with the leader (on a leader, with a majority), is at most `silence_max`.
+  /// Advances time by `ticks` without sending a heartbeat or starting an election. Raft's election timer advances too, but is capped at
+  /// `silence_max`. That timer counts the ticks since the last contact with the leader or, on a leader, with a majority.
   void skip_ticks(std::uint32_t ticks, std::uint32_t silence_max);
   /// If `yes`, this replica waits longer before it starts an election, so that another replica is likely to win. It still starts an
   /// election after several timeouts, because it may have the longest log and be the only replica that can win.

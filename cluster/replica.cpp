@@ -80,8 +80,8 @@ std::optional<found_replica> find_replica(const replica_dependencies& parts, sto
   return found;
 }
 
-// Applies the log entries that an offline command, which opens the data without Raft, has left unapplied. Throws storage_error if that log
-// is missing.
+// An offline command opens the data without Raft. If the state was not closed cleanly afterwards, this function applies the remaining log
+// entries and closes the state. Throws storage_error if the log is missing.
 void close_state_without_replica(const replica_dependencies& parts, std::shared_ptr<storage::store> state) {
   if (const auto place = storage::read_state_position(*state->read()); place && !place->closed)
     storage::make_logged_store(std::move(state), storage::log_directory_of(parts.directory), parts.storage).reset();
@@ -108,8 +108,11 @@ bool begin_stream_of_only_member(const replica_dependencies& parts, const std::s
   return true;
 }
 
-// Derives the term and the index from the current time, so that they exceed those of the lost replicas: a cluster has less than one
-// election per millisecond, and less than one entry per microsecond. The fixed margins protect against a wrong clock.
+// Commits `tx`, which makes this replica the only member of a cluster whose replicas were all lost.
+//
+// The new term and index must exceed those of the lost replicas, so they are derived from the time. The term is at least the time in
+// milliseconds, and the index is at least the time in microseconds. No cluster holds elections or appends entries that fast. In case the
+// clock is wrong, the new values also exceed the stored term and index by at least `terms_skipped` and `entries_skipped`.
 void commit_successor(const replica_dependencies& parts, storage::write_transaction& tx, const replica_row& before) {
   constexpr std::uint64_t terms_skipped = 1000, entries_skipped = 1'000'000;
   const auto now_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(parts.started_at.ms, 0));
@@ -235,9 +238,9 @@ void replica::retain_after(std::uint64_t index) {
   if (!retention_) retention_.emplace();
 }
 
-// Decides when the log entries that were kept for the receiver of a snapshot may be trimmed again. The receiver gets as much time to
-// install the snapshot as it took to copy and send it. The entries are released earlier if all members have caught up, because they delay
-// the removal of erased data from disk.
+// Log entries are retained for the receiver of a snapshot. This function decides when they may be trimmed again. The receiver gets as much
+// time to install the snapshot as it took to copy and send the snapshot. The entries are released earlier if all members have caught up,
+// because retained entries delay the removal of erased data from disk.
 void replica::age_retention() {
   constexpr std::uint64_t election_timeouts_min = 120;
   auto& r = *retention_;
@@ -295,9 +298,9 @@ std::uint16_t replica::leave_log() noexcept {
   return place_.stream;
 }
 
-// Starts one unit of Raft's work. The messages in `w.send` travel while this node syncs its log. They may announce commits, so the
-// committed entries are applied first. Otherwise a read on a follower could see a change that a later lease read on the leader does not
-// see.
+// Starts one unit of Raft's work. The messages in `w.send` are sent without waiting for the log's sync. They may tell followers of new
+// commits, so the committed entries are applied before the messages are sent. Otherwise a read on a follower could see a change, while a
+// later read on the leader, served under its lease, would miss that change.
 void replica::begin(work w) {
   assert_that(!w.new_ballot || w.new_ballot->term > last_ballot_.term ||
                   (w.new_ballot->term == last_ballot_.term && (last_ballot_.vote == 0 || w.new_ballot->vote == last_ballot_.vote)),
@@ -478,8 +481,9 @@ bool replica::log_continues_from(std::uint64_t index) const {
   } catch (const there&) { return true; }
 }
 
-// A damaged leader normally sends no snapshots, so that the damage does not spread. But if nothing has been committed for a long time, the
-// majority depends on a follower that needs a snapshot. A damaged snapshot is then better than a shard that cannot commit.
+// A damaged leader normally sends no snapshots, so that the damage does not spread. The exception is a shard that has committed nothing for
+// a long time. This suggests that the shard has no majority without the follower that needs the snapshot. A damaged snapshot is then better
+// than a shard that cannot commit.
 bool replica::withholds_snapshots() const {
   constexpr std::uint64_t election_timeouts = 20;
   return is_damaged() && ticks_since_commit_ < election_timeouts * parts_.consensus.election_ticks;

@@ -56,7 +56,8 @@ struct node_settings {
   std::vector<std::string> join;  ///< peer addresses of other nodes
   /// A node that is not in `join` is removed after it has been unreachable for this long. A value of 0 disables removal.
   std::chrono::milliseconds remove_after{0};
-  /// The time limit of a query to another node that has a replica of the shard. It must cover a failover and the response.
+  /// The time limit of a query to another node that has a replica of the shard. The limit must be long enough for a failover and the
+  /// response after it.
   std::chrono::milliseconds query_time_limit{3000};
   transport_settings peer_connections;
   node_health_limits node_health = {};

@@ -63,7 +63,9 @@ class binder {
   void also(T& member, const std::string& name) const {
     if (registry_ == nullptr) return assign(member, values_->get(name), *values_->declared().find(name));
     const auto& d = *registry_->find(name);
-    if (setting_of(member, d) != d.default_value) throw std::logic_error("two members that " + name + " fills have different defaults");
+    if (setting_of(member, d) != d.default_value)
+      throw std::logic_error("the setting " + name +
+                             " is bound to two members that have different defaults; give both members the same default");
   }
 
   /// Adds a check of a combination of settings, which runs after all values are loaded.
@@ -87,7 +89,7 @@ class binder {
     if (d.unit == "ms") return 1ms;
     if (d.unit == "s") return 1s;
     if (d.unit == "hours") return 1h;
-    throw std::logic_error("the setting " + d.name + " fills a duration, but is not in a unit of time");
+    throw std::logic_error("the setting " + d.name + " is bound to a duration, but its unit is not a unit of time");
   }
 
   template <class T>

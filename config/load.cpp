@@ -328,7 +328,7 @@ class loader {
     }
     const bool meant = name.find("__") != std::string::npos;
     const auto near = result_.declared().nearest(dotted);
-    // Compared without underscores, to detect CREMA_HTTP_LISTEN for CREMA_HTTP__LISTEN.
+    // Compare the names without their underscores, to recognize CREMA_HTTP_LISTEN as a misspelling of CREMA_HTTP__LISTEN.
     auto squeezed = environment_name(near), written = name;
     std::erase(squeezed, '_');
     std::erase(written, '_');

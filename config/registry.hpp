@@ -27,7 +27,7 @@ class values;
 
 enum class kind : std::uint8_t { boolean, integer, decimal, text, list, choice };
 
-/// The alternatives are in the order of `kind`. A choice is stored as a string.
+/// The value of a setting. The variant's types are in the order of the enumeration `kind`. A value of kind::choice is stored as a string.
 using setting = std::variant<bool, std::int64_t, double, std::string, std::vector<std::string>>;
 
 /// Whether the nodes of a cluster compare a setting with each other, and what a difference means. Every difference in a compared setting is
@@ -47,8 +47,8 @@ enum class agreement : std::uint8_t {
 /// The description of one setting.
 struct declaration {
   using predicate = std::function<bool(std::string_view)>;
-  /// A standard environment variable, such as OTEL_SERVICE_NAME, that also provides the setting. `more` is a suffix that is appended to the
-  /// variable's value.
+  /// A standard environment variable, such as OTEL_SERVICE_NAME, that also provides the setting. `name` is the variable's name. The setting
+  /// gets the variable's value with the suffix `more` appended.
   struct standard_variable {
     std::string name, more;
   };
@@ -193,7 +193,7 @@ class values {
   template <class T>
   const T& get_as(std::string_view name) const {
     if (const auto* v = std::get_if<T>(&get(name))) return *v;
-    throw std::logic_error("the setting has a different type: " + std::string(name));
+    throw std::logic_error("a setting was read as a different type than it was declared with: " + std::string(name));
   }
 
   std::shared_ptr<const registry> registry_;

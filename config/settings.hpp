@@ -39,7 +39,7 @@ node_settings settings_of(const values& v);
 /// Returns the shared settings, and also fills `runtime.contexts`, `runtime.system` and `endpoints` for one system. `system_prefix` must be
 /// the prefix that was given to add_system().
 node_settings settings_of(const values& v, const system_declaration& system, const std::string& system_prefix = {});
-/// Throws config_error if an external service that is in use rejects the system's settings.
+/// Runs the settings check that each external service declares, if the system uses that service. Throws config_error if a check fails.
 void check_services(const system_declaration& system, const system_settings& settings, const std::string& system_prefix = {});
 
 /// Whether any way to authenticate is configured.
@@ -57,8 +57,9 @@ check ca_file_needs_https(std::string ca_file, std::string url);
 void bind_settings(const binder& bind, node_settings& n);
 void bind_system(const binder& bind, const system_declaration& system, const std::string& system_prefix, node_settings& n);
 
-/// Returns the number of shards of each microservice (cluster.shards). `microservices` is the number of microservices, including the
-/// reserved shard ranges. Throws config_error if their shards together would exceed the maximum number of shards.
+/// Returns the number of shards of each microservice (cluster.shards). `microservices` is the number of microservices, plus the number of
+/// shard ranges that are reserved for future microservices. Throws config_error if their shards together would exceed the maximum number of
+/// shards.
 shard_id shards_of_microservice(const values& v, shard_id microservices);
 
 }  // namespace crema::config

@@ -10,7 +10,8 @@
 
 namespace crema::config {
 
-/// The name that stands for all settings that enable authentication, both in the comparison and in cluster.allowOpen. FROZEN
+/// Nodes compare all settings that enable authentication as if they were one setting with this name. The name is also used in
+/// cluster.allowOpen. It is FROZEN (must never change).
 inline constexpr const char* sign_in_name = "sign-in";
 
 /// Returns the values that this node compares with other nodes. `declared` is the system as its code declares it, and `served` is the same
@@ -18,7 +19,8 @@ inline constexpr const char* sign_in_name = "sign-in";
 std::vector<cluster::shared_setting> shared_settings_of(const values& v, const system_declaration& declared,
                                                         const system_declaration& served);
 
-/// Returns an error message if cluster.allowOpen names a setting that cannot give clients more access.
+/// Validates cluster.allowOpen. That list may name only settings that can give clients more access, such as "sign-in". Returns an error
+/// message if the list has any other name.
 std::optional<std::string> check_allow_open(const values& v);
 
 }  // namespace crema::config

@@ -42,7 +42,8 @@ std::function<timestamp(timestamp)> local_time_in(const std::string& name) {
     throw config_error("node.timeZone: unknown time zone '" + name + "'; give a name from the IANA database, such as Asia/Seoul");
   return [zone](timestamp t) -> timestamp {
     using namespace std::chrono;
-    // The last offset is cached, because every decision needs the offset, usually for the same second as the previous decision.
+    // Cache the last UTC offset. The local time is computed for every decision of an aggregate, usually within the same second as the
+    // previous time.
     thread_local std::optional<std::pair<cctz::time_zone, sys_seconds>> asked;
     thread_local int offset = 0;
     if (const std::pair now(zone, floor<seconds>(sys_time<milliseconds>(milliseconds(t.ms)))); now != asked) {

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # LMDB (the Python package lmdb 1.4.1, with LMDB 0.9.29) fills its pages when keys come in ascending order, also without MDB_APPEND. One
 # single key that sorts behind them ends that: it stays in the last page, each split is then one into halves, and the same rows take twice
-# the pages. That is every table in which several collections grow behind prefixes. Writing four of nine rows in a second pass mends most,
-# but only for small rows. storage/kv/lmdb/page_tail.hpp takes the key out of the page instead.
+# the pages. That is every table in which several collections grow behind prefixes. Writing four of nine rows in a second pass avoids
+# most of this, but only for small rows. storage/kv/lmdb/page_tail.hpp takes the key out of the page instead.
 #
 # Needs Python 3 with venv, and pages of 4 KiB. Exits with 1 when this has changed. Seen on 2026-12-25 with Python 3.11, as leaf pages:
 seen='LMDB 0 9 29

@@ -88,7 +88,8 @@ void io_loop::start() {
   thread_ = std::thread([this] { run(); });
 }
 
-// Wake-ups of other threads are batched. They are sent after the loop has run all handlers that were ready at the same time.
+// Runs the event loop. If a handler wakes another thread, the wake-up is deferred until the loop has run all handlers that were ready at
+// the same time. The wake-ups are then sent as one batch.
 void io_loop::run() {
   const process::watched_thread watched("http");
   const process::wake_batch round([this] { net::post(ioc_, &process::wake_batch::flush); });
@@ -317,7 +318,8 @@ void engine::close_listener() {
   boost::system::error_code ec;
   if (!inherited_) {
     // Closing the listener would reset the connections in its backlog, so accept them first. The loop is bounded, because new connections
-    // may keep arriving. The backlog of an inherited socket is left for the successor process.
+    // may keep arriving. This is skipped for a socket that was inherited from the parent process: its backlog is left for the next server
+    // process.
     acceptor_->non_blocking(true, ec);
     for (int queued = 0; queued < net::socket_base::max_listen_connections; ++queued) {
       auto& loop = next_loop();

@@ -1,7 +1,8 @@
 // The HTTP server for one or several systems: listener, sessions and router behind one handle. Start here.
 //
 // The listener accepts connections. A session (http/connection/session.hpp) serves one connection on its assigned thread. The router
-// (http/handlers/router.hpp) turns a request into a response, an ask or a stream. I/O threads never block.
+// (http/handlers/router.hpp) turns a request into a response, a stream, or an ask (a message to the system whose reply becomes the
+// response). I/O threads never block.
 //
 // Thread-safety: call start(), drain() and stop() from the thread that owns the server. drain() may also be called from a signal-handling
 // thread. The system facades and the metrics must stay alive until stop() returns. Results that arrive after stop() are dropped safely.
@@ -24,8 +25,9 @@ namespace crema::http {
 
 class server {
  public:
-  /// Throws std::invalid_argument for an invalid setting or prefix, or an unreadable certificate.
-  /// `to_issuer`: the connection to the issuer, which must outlive the server. Without it, there is no sign-in at the issuer.
+  /// Throws std::invalid_argument for an invalid setting or prefix, or an unreadable certificate. `to_issuer` is the connection to the
+  /// token issuer (the OpenID Connect provider), and must outlive the server. Without that connection, browsers cannot sign in through the
+  /// issuer.
   server(server_settings settings, const std::vector<mounted>& systems, telemetry::metrics& metrics, issuer_transport to_issuer = {});
   ~server();  ///< calls stop()
   server(const server&) = delete;
@@ -48,7 +50,8 @@ class server {
   /// Replaces the management token. Thread-safe.
   void set_management_token(const std::string& token);
 
-  /// Reloads certificates and token keys. Throws std::invalid_argument naming the setting, whose old value stays in use. Thread-safe.
+  /// Reloads certificates and token keys. If a file is invalid, its old contents stay in use, and this throws a std::invalid_argument that
+  /// names the file's setting. Thread-safe.
   void reload_files();
 
   /// Reloads the token signing keys and the list of machine clients, but not the TLS certificates. Throws std::invalid_argument if a file

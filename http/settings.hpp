@@ -117,7 +117,7 @@ struct server_settings {
   std::function<void(const std::string& prefix, const std::string& directory, std::function<void(std::optional<rejection>)> done)>
       take_backup;
 
-  // From the program's modules.
+  // The following members are supplied by the optional modules that are linked into the program.
   std::string module_names;  ///< the modules' names, separated by spaces; the web UI shows only their pages
   std::vector<std::shared_ptr<const api_extension>> extensions;
   std::shared_ptr<const anonymous_access> anonymous;  ///< if null, no request is treated as anonymous

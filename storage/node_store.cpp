@@ -25,7 +25,8 @@ logged_options log_options_of(const node_store_options& options) {
   o.log.read_only = options.state.read_only;
   o.log.on_purge_error = o.purge.on_error;
   o.log.reserve_bytes = options.state.reserve_bytes;
-  // This threshold is high enough that retained segments never occupy disk space that a flush or work in progress needs.
+  // The log retains old segments for lagging followers, and deletes them when the free disk space falls below this threshold. The threshold
+  // is high enough that those segments never occupy space that a flush or work in progress needs.
   o.log.retention_free_bytes_min = options.state.reserve_bytes + options.state.preallocate_bytes + 3 * o.memory_bytes_max;
   o.open_copy = [of = options.state](const std::filesystem::path& copy) mutable {
     of.preallocate_bytes = 0;

@@ -49,7 +49,7 @@ void visit_changes(std::string_view encoded, Visit visit) {
   for (wire::reader in(encoded); !in.done();) {
     const auto first = in.byte();
     const auto t = static_cast<std::uint8_t>(first & ~erased_flag);
-    if (t >= table_count) throw decode_error("a change names table " + std::to_string(t) + ", which does not exist");
+    if (t >= table_count) throw decode_error("a logged change names table " + std::to_string(t) + ", which does not exist");
     change c{static_cast<table>(t), in.bytes(), std::nullopt};
     if ((first & erased_flag) == 0) c.value = in.bytes();
     visit(c);

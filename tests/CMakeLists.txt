@@ -229,7 +229,7 @@ list(TRANSFORM default_api REPLACE ".+" "tests/contract/test_\\0.py")
 list(TRANSFORM default_operations REPLACE ".+" "tests/contract/test_\\0.py")
 set(default_drills
   tests/drills/test_cluster_drills.py::test_a_dead_leader_is_replaced_and_comes_back
-  tests/drills/test_cluster_drills.py::test_two_of_three_go_on_after_a_power_cut_of_all
+  tests/drills/test_cluster_drills.py::test_two_of_three_continue_after_a_power_cut_of_all
   tests/drills/test_drill_command.py::test_passes[rolling-cafeteria]
   tests/drills/test_shards_drills.py::test_a_backup_of_busy_shards_is_consistent)
 set(default_crash tests/crash/test_crash.py)

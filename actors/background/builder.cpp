@@ -53,8 +53,8 @@ class builder : public base_actor {
     const bool is_idle = jobs_.empty();  // if there are jobs, a step is already running or scheduled
     for (const auto& state : unfinished) {
       if (std::ranges::any_of(jobs_, [&](const job& j) { return j.build->state().of == state.of; })) continue;
-      // Report progress now, which restarts the deadline that the health check applies to this build. An erasure may begin a build long
-      // after the node has started.
+      // The health check expects each build to report progress within a deadline. Report progress now, so that the deadline counts from the
+      // start of this build. That can be long after the start of the node, for example if an erasure has requested the build.
       report_progress(state);
       jobs_.push_back(
           {std::make_unique<storage::build>(state, catalog_, shared_.store, shared_.types), state.phase == storage::build_phase::removing});

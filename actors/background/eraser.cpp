@@ -28,9 +28,9 @@ constexpr milliseconds report_obstacle_from{500};
 // The largest redaction that a cluster commits, in bytes. This is half of what a peer connection buffers.
 constexpr std::size_t replicated_redaction_max = 32U << 20U;
 
-// A scan needs more than `quiet_passes_max` passes only if new records keep adding data of the person. The eraser then rejects requests
-// that name the person. It does so until the retry delay reaches `reject_requests_until`, and then admits such requests again for
-// `admit_requests_for`.
+// A scan for a person's data needs more than `quiet_passes_max` passes only if new records keep adding such data. To let the scan finish,
+// the eraser then rejects requests that name the person. If the erasure stays blocked until the eraser's retry delay has grown to
+// `reject_requests_until`, the eraser admits these requests again, for the time `admit_requests_for`.
 constexpr int quiet_passes_max = 6;
 constexpr milliseconds reject_requests_until{1000}, admit_requests_for{60'000};
 
@@ -107,9 +107,9 @@ eraser::job& eraser::job_of(const storage::erasure& state) {
   return jobs_.try_emplace(state.id, job{state, {shared_.network, owner_}}).first->second;
 }
 
-// Sends the erasure's state to the other shards. Call it only while that state is durable. Every shard is sent a change immediately. A
-// shard that has not completed its part is also polled, so that the request layer can report when the erasure is waiting for a shard that
-// does not respond.
+// Sends the erasure's state to the other shards. Call this function only while that state is durable. If the state has changed, it is sent
+// to every shard at once. Otherwise the eraser polls each shard that has not completed its part of the erasure. Polling also reveals a
+// shard that is down, because the reports for operators list the shards that leave a request unanswered.
 void eraser::exchange_copies(job& j) {
   const bool has_changed = std::exchange(j.has_changed, false);
   for (shard_id to = 0; to < j.state.shards.size(); ++to) {
@@ -140,8 +140,8 @@ void eraser::search(job& j) {
   finish_phase(j);
 }
 
-// Collects the data that is linked to the person being erased. Records that are written meanwhile may link more data. The redaction finds
-// such data later, and passes it on to the erasure's recheck phase.
+// Collects the data that is linked to the person being erased. Records that are written meanwhile may link more data to the person. That
+// data is found later, when the records are rewritten (redacted), and is passed on to the erasure's recheck phase.
 void eraser::follow(job& j) {
   if (!j.data) j.data.emplace(shared_.system, j.state);
   if (!j.data->advance(*shared_.store.read(), shared_.types) && j.data->passes() <= quiet_passes_max) return;
@@ -236,7 +236,8 @@ bool eraser::cancel_timers(const std::vector<storage::stored_message>& timers) {
   return !timers.empty();
 }
 
-// The announcements are appended before the redaction. So a crash can repeat an announcement, but cannot lose one.
+// Appends an `announce_erasure` message to each aggregate in `plan.forgotten`. These messages are appended before the records are
+// rewritten, so a crash can repeat an announcement, but cannot lose one.
 void eraser::notify_consumers(const storage::redaction& plan) {
   for (const auto& [forgotten_id, aggregate] : plan.forgotten) {
     const auto r = shared_.records.new_record(aggregate);
@@ -270,7 +271,8 @@ std::optional<std::string> eraser::resolve_obstacles(const storage::redaction& p
     return "The person has too many records to erase in one commit of a cluster. Take a backup and restore it; the restore completes the "
            "erasure.";
   if (!plan.changes_chain_end) return std::nullopt;
-  // The journal's writer continues from the last record's checksum, so add a record that the redaction does not change.
+  // The plan would change the journal's last record. That is not allowed, because the journal's writer continues from that record's
+  // checksum. So append an empty record, which the next plan will not change.
   append({.record = shared_.records.new_record({})});
   return "";
 }
@@ -302,7 +304,8 @@ void eraser::purge(job& j) {
   if (j.purge == 0) {
     if (!has_rebuilt_global_views(j, *now)) return;
     if (const auto build = waits_for_build(*now); !build.empty()) return retry_later(j, build);
-    // The purge number is at least the current time, so that a store that was rolled back does not use the same number twice.
+    // A purge removes the remains of erased data from the files on disk, and each purge has a number. The number is at least the current
+    // time, so that a store that was rolled back does not use the same number twice.
     j.purge = std::max(storage::requested_purge(*now) + 1, static_cast<std::uint64_t>(shared_.time.wall().ms));
     request.derived.changes.raw(storage::purge_request(j.purge, storage::to_erasure_list(storage::read_erasures(*now))));
     return append(std::move(request));

@@ -91,8 +91,8 @@ class fan_out_sender : public base_actor {
     if (context_.service) {
       resume_on(fan_out.payload, request);
     } else if (fan_out.fan_out_cursor->size() == storage::fan_out_hash_bytes && sequence >= decided_before_) {
-      // Do not send the first commands of a fan-out until this shard has applied the commit decision of the transaction that caused the
-      // fan-out.
+      // The transaction that caused this fan-out may still have intents in this context. Send the first commands only after the intents
+      // from before the fan-out have committed or aborted, and the records of those outcomes are durable.
       const auto decided = shared_.transactions.decided_before(context_.index);
       if (sequence >= decided) return poll_later();
       decided_before_ = decided;

@@ -46,8 +46,8 @@ class fault_injector : public base_actor {
                   });
   }
 
-  // Stops routing messages through this actor. A delayed delivery is redelivered when it is destroyed, so the deliveries of each pair of
-  // sender and receiver are destroyed in order.
+  // Stops routing messages through this actor, and drops the delayed deliveries. The destructor of a delivery sends the delivery again. To
+  // keep the order between each sender and receiver, their deliveries are destroyed oldest first.
   void on_exit() override {
     shared_.directory.fault_injector.set({});
     for (auto& [key, at] : lines_) {
@@ -147,8 +147,8 @@ class fault_injector : public base_actor {
     lines_.erase(at);
   }
 
-  // Passes a message on to its receiver. Until the message is in the receiver's mailbox, `d` keeps later messages routed through this
-  // actor, so that none of them can overtake it.
+  // Passes a message on to its receiver. As long as `d` exists, later messages are also routed through this actor. `d` is destroyed only
+  // after the message is in the receiver's mailbox, so no later message can overtake it.
   void pass(intercepted_delivery d) { shared_.dispatcher.hand_over(std::move(d.what)); }
 
   void pass_twice(intercepted_delivery d) {

@@ -65,8 +65,8 @@ class global_projector : public base_actor {
   struct source {
     // The source has more records to fetch, or has announced an event since the last request.
     bool has_more = true;
-    // Whether the view depended on this source shard when the open request was made. Only the waits for such shards are reported to
-    // operators.
+    // Whether the view depended on this source shard (see is_needed()) when the pending request to that shard was sent. An unanswered
+    // request is reported to operators only if this is true.
     bool is_needed = false;
     // The journals are fetched and merged in numbered rounds. This is the round in which the latest request to this shard was made.
     std::uint64_t round = 0;
@@ -293,8 +293,8 @@ class global_projector : public base_actor {
       telemetry::log(telemetry::level::error, "a view could not be updated", {{"name", view_.resource.collection}, {"error", e.what()}});
   }
 
-  // Whether the shard can record events that the view projects. A shard that cannot is read only so that the view applies causes before
-  // their effects.
+  // Whether the shard can record events that the view projects. The view may also read the journals of shards that cannot. It needs those
+  // journals only to order the events, so that it applies causes before their effects.
   bool may_record_events(shard_id shard) const {
     return std::ranges::any_of(view_.projections, [&](const auto& projection) {
       const auto* const recorder = shared_.system.recorder_of(*projection.event);
@@ -318,8 +318,9 @@ class global_projector : public base_actor {
     shared_.status.set(std::move(status));
   }
 
-  // Reports the view's progress to its background job. Under load, the view is never at the end of all journals at once. So it remembers
-  // where the journals ended at one moment (`goal_`), and reports success up to that moment once it has passed those positions.
+  // Reports the view's progress to its background job. Under load, the view is never at the end of all journals at once. So this function
+  // stores in `goal_` where the journals end now. Once the view has passed those positions, the function reports that the view is up to
+  // date as of the time when `goal_` was stored.
   void note_progress(const std::vector<std::uint64_t>& positions) {
     if (!goal_.empty() && !std::ranges::equal(positions, goal_, std::greater_equal())) return;
     if (!goal_.empty()) shared_.jobs.succeed(job_name_, goal_ms_);

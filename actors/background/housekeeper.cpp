@@ -125,7 +125,8 @@ class housekeeper : public base_actor {
     is_removing_keys_ = shared_.journal.append_and_notify(std::move(request), this, some) != nullptr;
   }
 
-  // Returns the sequence of the entry's record if the key has expired. An unreadable entry is kept and skipped.
+  // Checks the idempotency key at the cursor. If the key has expired, returns the journal sequence that is stored with the key's response.
+  // Returns nullopt if the key has not expired. Also returns nullopt if its entry cannot be read, so that such a key is kept.
   std::optional<std::uint64_t> expired_sequence(const storage::cursor& at) const {
     try {
       const auto entry = storage::decode_idempotency(at.value());

@@ -37,7 +37,8 @@ struct waiting_settlement {
 struct amounts_source {
   std::optional<incoming<amounts_notice>> notice;  // the source's notice that has not been answered yet
   bool is_announced = false;                       // a notice has arrived since the last request to the source
-  // This build could not decode the source shard's last response, so that shard is only polled.
+  // True if this version of the program could not decode the source shard's last response. The source is then only polled at intervals,
+  // instead of being asked again at once.
   bool is_unreadable = false;
 };
 
@@ -113,8 +114,8 @@ class invariant_checker : public base_actor {
         notices_.send(to, *notice, job_names::invariants);
   }
 
-  // Fetches the amounts that other shards have recorded for this shard's invariants. If a shard has announced new amounts, it gets its
-  // reply once they are counted.
+  // Fetches the amounts that other shards have recorded for this shard's invariants. Another shard announces new amounts with an
+  // amounts_notice. This function responds to that notice once the announced amounts have been counted.
   void fetch_as_needed() {
     for (shard_id from = 0; from < shared_.invariants.peers(); ++from) {
       const auto next = shared_.invariants.next_exchange(from);
@@ -175,8 +176,8 @@ class invariant_checker : public base_actor {
   }
 
   void write_off(const std::vector<invariant_sums::id_difference>& accepted, const settle_ids& asked) {
-    // Store a new checkpoint of the sums before the write-off. An older checkpoint may have only a combined sum for a group of ids, and no
-    // sum for each id.
+    // A write-off accepts the difference between an invariant's two sums for one aggregate id, so it needs the sums of that id. Store a new
+    // checkpoint first, because an older checkpoint may have only a combined sum for a group of ids.
     if (!accepted.empty()) write_checkpoint();
     append_request request{.on_durable = {[done = asked.done] { done({}); }}};
     for (const auto& d : accepted)

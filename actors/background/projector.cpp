@@ -116,7 +116,8 @@ class projector : public base_actor {
 
   void receive(committed_batch_ptr batch) {
     log_.offer(std::move(batch));
-    // If the projector is behind, its next step is already scheduled, and the mailbox must be emptied before that step.
+    // If the projector is behind, only queue the batch. A call of work() is already scheduled, and the batches that wait in the mailbox
+    // must be queued before that call.
     if (views_ && !behind_) work();
   }
 
@@ -214,8 +215,9 @@ class projector : public base_actor {
     if (!shared_.journal.append_and_notify({.guard = guard_, .derived = std::move(*item), .deferrable = true}, this, written{})) quit();
   }
 
-  // Publishes the position up to which the views are committed. No record is applied while a write is in progress. So the current position
-  // is either the position of the last write, or no row has changed since that write.
+  // Publishes the journal position up to which the views are committed. The projector's current position is safe to publish, because the
+  // projector applies no record while a write is in progress. Either the last write ended at this position, or no row has changed since
+  // that write.
   void publish_committed_position() {
     for (const auto* const view : followed_) shared_.status.committed_view_positions[view->index] = log_.position();
   }

@@ -36,7 +36,7 @@ std::string schedule_setting(const system_declaration& system, const runtime_set
   return std::get<std::string>(std::ranges::find(system.settings, name, &setting_declaration::name)->default_value);
 }
 
-// A schedule with its settings applied.
+// A schedule, together with the cron expression and the time zone that the settings give it.
 struct timetable {
   timetable(const schedule_declaration& schedule, const system_declaration& system, const runtime_settings& settings)
       : declared(&schedule), zone(settings.time_zone) {
@@ -109,8 +109,9 @@ class schedule_service : public base_actor {
     if (!all_.empty() || !after_restore_.empty()) send_after(this, milliseconds(wait_ms), check_clock{});
   }
 
-  // Fires the schedules that run once after a restore, such as a reconciliation with an external service. They fire only when the clock has
-  // reached the time of the restore. A reconciliation that began earlier would not count, so the calls to the service would stay paused.
+  // Fires the schedules that run once after a restore, such as a reconciliation with an external service. A restore pauses the calls to
+  // such a service, and only a reconciliation that began after the restore ends the pause. The schedules therefore fire only once the clock
+  // has reached the time of the restore.
   void fire_after_restore(timestamp now) {
     if (now < restored_.at && !is_too_far_ahead(restored_.at, now)) return;
     for (const auto& times : std::exchange(after_restore_, {})) send(times, {std::max(now, restored_.at), {}, restored_.reaches, true});

@@ -21,7 +21,7 @@ std::uint64_t state_scrubber::step() {
   return bytes;
 }
 
-// Returns whether the context has more to check in this round.
+// Checks the next few states of one context. Returns true if the current pass over all states has more to check in this context.
 bool state_scrubber::step(const context_declaration& context, job& j, std::uint64_t& bytes) try {
   constexpr std::uint64_t records_per_step = 128;
   const auto now = store_.read();

@@ -86,7 +86,7 @@ class timer_service : public base_actor {
     bool has_senders = false;  // other shards can send messages to this context
     // Ordered by due time, on the current wall clock.
     std::map<std::pair<std::int64_t, storage::message_id>, timer> due{};
-    // All messages that other shards had stored by this wall clock time have arrived.
+    // Timers that are due by this wall clock time may fire, because all messages that other shards had stored by then have arrived.
     std::int64_t cleared_until_ms = 0;
     // The earliest time at which to ask again whether the due timers may fire, on the steady clock.
     std::int64_t next_request_ms = 0;
@@ -199,7 +199,7 @@ class timer_service : public base_actor {
     r->fired.emplace_back(m.due_ms, m.ref.id);
     r->messages.push_back(m);
     r->messages.back().due_ms = 0;
-    // The message starts a new trace. The record keeps the previous trace, which links the two traces.
+    // The timer's message starts a new trace. The record stays in the trace that set the timer, so the record links the two traces.
     r->messages.back().trace = shared_.spans.begin_trace(m);
     r->messages.back().principal = r->principal = principal(principal_kind::timer, m.timer_name);
     const auto written =

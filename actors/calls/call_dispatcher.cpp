@@ -35,8 +35,8 @@ using result_kind = call_result::kind;
 constexpr std::size_t calls_chunk = 1000;
 // If more calls than this are waiting, they are dropped from memory and read from the outbox later.
 constexpr std::size_t waiting_max = 10000;
-// The dispatcher gives up on a call, with the result "unknown", only after this many attempts. Otherwise a single failure could end a call
-// that had used up its time in the queue.
+// The dispatcher gives up on a call, with the result "unknown", only if the call is past its time limit and has had at least this many
+// attempts. Without this minimum, a call that had spent all of its time waiting in the queue would be given up at its first failure.
 constexpr std::uint32_t tries_before_unknown = 5;
 constexpr milliseconds setting_check_interval{1000};
 
@@ -223,8 +223,8 @@ class call_dispatcher : public base_actor {
     publish_status();
   }
 
-  // Takes the next call to send, oldest first. If the circuit is not closed, first attempts come before retries, because only a first
-  // attempt can serve as a probe.
+  // Takes the next call to send, oldest first. While the circuit breaker is open or half open, first attempts come before retries. Only a
+  // first attempt can test whether the service has recovered, because the circuit breaker ignores the failure of a retry.
   bool take_one() {
     if (breaker_.state() != circuit_state::closed && (take_released() || take_next())) return true;
     return take_retry() || take_released() || take_next();
@@ -279,8 +279,9 @@ class call_dispatcher : public base_actor {
     shared_.failed.forget(ref);
   }
 
-  // Waits until the call with this sequence is durable, because only durable calls are sent. For a call to an external service, the commit
-  // is marked as urgent, since a customer may be waiting. For a notification, the commit may be deferred.
+  // Waits until the record with this sequence is durable, because a call is sent only after its record is durable. For a call to an
+  // external service, the journal is asked to commit at once, since a customer may be waiting. For a notification, the commit may be
+  // deferred.
   void wait_for_disk(std::uint64_t sequence) {
     if (std::exchange(waits_for_disk_, true)) return;
     if (context_.service) return shared_.journal.after_durable(this, on_disk_now{}, guard_);
@@ -379,8 +380,8 @@ class call_dispatcher : public base_actor {
             c.is_repeatable,      !is_untried(c) || c.state->may_have_executed};
   }
 
-  // Whether this dispatcher is certain to have made all attempts of the call. That is false if an earlier process, leader or dispatcher may
-  // have attempted it, or if the call is a replay of an earlier record.
+  // Whether the call was certainly never attempted before this dispatcher got it. That is not certain if an earlier process, leader or
+  // dispatcher may have had the call, or if the call is a replay of an earlier record.
   bool is_untried(const call_attempt& c) const { return c.state->ref.id.sequence >= untried_from_ && c.message->first_id.sequence == 0; }
 
   milliseconds repeatable_for(const call_attempt& c) const {
@@ -394,8 +395,9 @@ class call_dispatcher : public base_actor {
     if (call.only_reads) return milliseconds::max();
     const auto left = repeatable_for(c) - age_of(c);
     if (left.count() > 0) return left;
-    // A call that was never sent can be sent once, however old it is, unless it declares a lookup (a query for the call's outcome).
-    // Business rules rely on the lookup's answer, and that answer is final only if no attempt is made after the time limit.
+    // The time in which the call may be repeated has passed. A call that was never sent may still be sent once, unless it declares a lookup
+    // (a query that asks the service for the call's outcome). Business rules rely on the lookup's answer, and a late attempt could make
+    // that answer wrong.
     const bool is_current_notification = c.is_notification() && age_of(c) < shared_.settings.notify_age_max;
     const bool may_send_once = call.repeatable_for.count() == 0 || !call.make_lookup || is_current_notification;
     return may_send_once && is_untried(c) && !c.state->may_have_executed ? milliseconds::max() : left;
@@ -461,8 +463,10 @@ class call_dispatcher : public base_actor {
   }
 
   // Runs `read`, an application function that interprets the service's response. If `read` throws, the outcome is still unknown, so the
-  // call is retried. `status` is part of the key by which a crashing or hanging function is remembered, so a response with another HTTP
-  // status is still passed to `read`.
+  // call is retried.
+  //
+  // If `read` crashes or hangs, the node remembers the input, so as not to run `read` on it again. The HTTP `status` is part of what is
+  // remembered, so a later response with another status is still passed to `read`.
   template <class Read>
   call_result result_or_retry(const call_attempt& c, unsigned status, const Read& read) const try {
     const auto m = c.message;  // a copy, because `c` may be in a queue that on_exit() clears
@@ -674,7 +678,7 @@ class call_dispatcher : public base_actor {
     if (wanted.response && context_.service->call_of(c.message->payload.type()) != nullptr) {
       v = interpret_response(c, {wanted.response});
       if (v.is != result_kind::succeeded && v.is != result_kind::failed)
-        return rejection::invalid("response", "Field 'response' does not settle the call: " + v.reason);
+        return rejection::invalid("response", "Field 'response' does not show whether the call succeeded or failed: " + v.reason);
     }
     c.state->is_resolved = true;
     record_result(c, std::move(v), [done = wanted.done, &failed = shared_.failed, ref] {
@@ -731,8 +735,9 @@ class call_dispatcher : public base_actor {
   // Whether a new call would wait, for a slot or for the rate limit.
   bool is_saturated() const { return in_flight_.size() >= slots_ || !ready_.empty(); }
 
-  // Computes how many calls to the service may be pending. A call that is in the journal is never dropped, so the limit is enforced
-  // earlier: a client request is rejected if it would add a call that is declared with fails_fast().
+  // Computes how many calls to the service may be pending. A call that is already in the journal is never dropped, so the limit is enforced
+  // before a call is recorded. At the limit, a client's request is rejected if it would make a call that is declared with fails_fast().
+  // Other calls are still accepted.
   void limit_queue() {
     const auto now_us = shared_.time.steady_us();
     if (const auto rejected = status_.bulkhead.rejected.load(); std::exchange(rejected_before_, rejected) != rejected && is_saturated())

@@ -22,14 +22,14 @@ class call_queue {
  public:
   /// Returns the state of the call, and creates that state if the call is new.
   pending_call& operator[](const storage::outbox_ref& ref) { return calls_.try_emplace(ref, ref).first->second; }
-  /// Whether the call has been taken from the inbox.
+  /// Whether enter() has been called for this call.
   bool has_entered(const storage::outbox_ref& ref) const {
     const auto at = calls_.find(ref);
     return at != calls_.end() && at->second.phase() != call_phase::received;
   }
 
-  /// Takes a call from the inbox. Returns true if the call may be sent next, and false if it must wait behind an earlier call of its
-  /// ordered group.
+  /// Adds a newly received call to its group, whose calls are sent in order. Returns true if the call may be sent next, and false if it
+  /// must wait behind an earlier call of the group.
   bool enter(pending_call& c, message_groups::name group) {
     c.group = group;
     c.move_to(groups_.enter(group, c.ref) ? call_phase::eligible : call_phase::blocked);

@@ -17,7 +17,7 @@
 
 namespace crema::actors {
 
-/// A batch has no lock. Only the actor that currently has the batch's delivery, or the reply to it, may access the batch.
+/// No mutex protects a batch. It may be accessed only by the actor that currently has the batch's delivery, or the reply to that delivery.
 struct ask_batch {
   /// The maximum number of entries that are decided in one batch; further entries stay undecided. The limit exists because no other actor
   /// can use the thread while a batch is being decided.

@@ -102,8 +102,9 @@ struct context_status {
   std::uint64_t allocate_id(const context_declaration& of, const runtime_settings& s, std::string_view key = {},
                             const storage::journal_record* of_parent = nullptr) {
     const auto in = of.microservice.within(s.place);
-    // A parent in another microservice allocates the ids of its children in the parent's shard. To keep the two shards from allocating the
-    // same id, children get every second id, and aggregates that a request creates get the remaining ids.
+    // If the parent context is in another microservice, two shards allocate ids for this context. The parent's shard allocates the ids of
+    // the children that a parent creates, and this context's shard allocates the other ids. The two shards use alternate ids, so that they
+    // never allocate the same id.
     const bool takes_turns = of.parent && of.microservice.count > 1;
     const auto after = [&](std::uint64_t last) {
       const auto next = next_id_in_shard(last, in);

@@ -69,8 +69,8 @@ struct delivery {
     /// If an injected fault has duplicated the ask, both copies share this flag, and the first copy to arrive sets it.
     std::shared_ptr<std::atomic<bool>> has_arrived = {};
     std::shared_ptr<const decision_path> asker = {};
-    /// True once the receiver has made asks of its own for this ask. This ask must then not be handled again in the same attempt of the
-    /// transaction, because those participants would take their steps twice.
+    /// True once the receiver, while handling this ask, has asked further aggregates. The ask must then not be handled again in the same
+    /// attempt of the transaction, because those aggregates would take their steps twice.
     bool has_asked = false;
     /// Set if the delivery carries a batch of asks. `to` and `payload` are then copied from one entry of the batch.
     std::shared_ptr<ask_batch> batch = {};
@@ -160,7 +160,8 @@ struct delivery {
   std::int64_t sent_us = 0;      ///< when the delivery was first sent, on the steady clock
   /// The response must wait until the record with this sequence is durable.
   std::uint64_t depends_on = 0;
-  /// The records that the participants' replies depend on. They are stored in this delivery's record as its causes.
+  /// The journal records on which the replies of the participants depend. The record that this delivery produces lists these records as its
+  /// causes.
   std::vector<storage::record_ref> causes;
   transaction_age age;
   /// If true, the rule and the rules of its participants lock the reference data that they look up, instead of reading a snapshot.
@@ -171,7 +172,7 @@ struct delivery {
   std::int64_t began_us = 0;              ///< when the handling began, on the steady clock
   /// True if an injected fault may have duplicated the delivery, so that the receiver must check for duplicates.
   bool may_be_duplicate = false;
-  /// The waiting client, if it is known. It is set on a request and on the first round of the request's asks.
+  /// The waiting client, if it is known. It is set on a request, and on the asks that the request's rule makes before it has got any reply.
   std::shared_ptr<const caller> client;
   /// True if a delay or a failure of this delivery has been recorded as a trace span (a mark, see mark_kind). The delivery's other spans
   /// are then kept too, even if the trace is not sampled.

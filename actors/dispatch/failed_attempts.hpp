@@ -20,7 +20,7 @@ class failed_attempts {
   struct entry {
     std::uint32_t tries = 0;
     std::string last_error;
-    /// On the steady clock. It is 0 if the next attempt is imminent or under way.
+    /// The time of the next attempt, on the steady clock. It is 0 if the next attempt is imminent or under way.
     std::int64_t next_attempt_ms = 0;
   };
 

@@ -20,8 +20,8 @@
 
 namespace crema::actors {
 
-/// Decodes a value of the outbox table or the timers table. Throws decode_error if the value is malformed, or if it is an open record (an
-/// intent or a commit decision) instead of a message.
+/// Decodes a message from the outbox table or the timers table. Throws decode_error if the value is malformed. The outbox table also stores
+/// intents and commit decisions; these are not messages, and cause a decode_error too.
 storage::stored_message decode_waiting(std::string_view stored, const type_catalog& types);
 
 class inbox {

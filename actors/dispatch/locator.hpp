@@ -20,7 +20,8 @@ struct locator {
   storage::outbox_queue queue_of(const storage::address& a) const noexcept {
     return {a.context, storage::partition_of(a, settings.partitions, settings.place.shards)};
   }
-  /// The outbox queue in this shard that stores a message for a receiver in `shard`.
+  /// Returns the outbox queue in which this shard stores a message to the aggregate `a`. `shard` is the shard of that aggregate, and may be
+  /// this shard or another shard.
   storage::outbox_queue queue_to(const storage::address& a, shard_id shard) const noexcept {
     return shard == settings.place.shard ? queue_of(a) : storage::queue_to_shard(a.context, shard);
   }

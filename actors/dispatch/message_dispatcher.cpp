@@ -80,7 +80,7 @@ void message_dispatcher::count_stored() {
 const context_declaration* message_dispatcher::without_capacity(const storage::stored_message& m) const noexcept {
   const auto waiting = waiting_in(m.ref.where).load(std::memory_order_relaxed);
   if (waiting >= static_cast<std::int64_t>(shared_.settings.outbox_max)) return &shared_.system.contexts[m.to.context];
-  // `m` is a call to an external service, or goes to another shard.
+  // If `m` is a call to an external service, a fan-out, or a message to another shard, only its own outbox queue is checked.
   if (m.ref.where.partition >= storage::first_relay_partition) return nullptr;
   for (const auto context : downstream_contexts_[m.to.context])
     if (!has_capacity(context)) return &shared_.system.contexts[context];
@@ -130,8 +130,8 @@ bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
   if (!d->is_durable()) {
     if (const auto hit = shared_.faults.at_mailbox(d->to.context, d->to.id, shared_.time.steady_ms())) {
       shared_.spans.mark(mark_kind::fault, *d, note_of(*hit));
-      reject(*d,
-             rejection::overloaded("Too many requests wait for " + shared_.system.contexts[d->to.context].name + " (runtime.mailboxMax)."));
+      reject(*d, rejection::overloaded("Too many requests wait for " + shared_.system.contexts[d->to.context].name +
+                                       " (runtime.mailboxMax). Try again later."));
       return true;
     }
   }
@@ -233,8 +233,8 @@ void message_dispatcher::reject_when_durable(delivery& d, rejection why) {
     // leader.
     why = node_is_stopping();
   if (d.depends_on < shared_.journal.durable() && (ends || !confirms)) return request.on_answer({std::move(why), {}, false});
-  // This placeholder holds the client's callback until the journal is durable. If the journal drops the placeholder, its destructor tells
-  // the client that the node is stopping.
+  // The rejection is sent only once all earlier appends are durable. Until then, a new delivery object holds the client's callback. If the
+  // journal drops that delivery instead, the delivery's destructor tells the client that the node is stopping.
   auto waiting = std::make_shared<delivery>(*this, delivery::request{.on_answer = std::move(request.on_answer)});
   waiting->to = d.to;
   append_request barrier;

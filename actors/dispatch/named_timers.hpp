@@ -39,9 +39,11 @@ class named_timers {
   /// Registers a stored named timer when the shard starts. The timer is in the timers table or, if it has already fired, in the outbox.
   void add_stored(const storage::stored_message& m);
 
-  /// Like journal::append_all(), for records that may set, cancel or consume a named timer. Before the records are appended, this removes
-  /// the cancellation requests from their messages, and also each timer that a later message replaces. It lists the stored timers that a
-  /// record replaces or cancels in the record's `cancelled`.
+  /// Like journal::append_all(), for records that may set, cancel or consume a named timer. The records are changed before they are
+  /// appended:
+  /// - If several of their messages name the same timer, only the last of these messages is kept.
+  /// - A stored timer that a message replaces or cancels is added to the record's `cancelled`.
+  /// - A message that only cancels a timer is then removed.
   bool append_all(std::span<append_request* const> requests);
   /// Like append_all(), for one record. Returns the record, or null if the journal rejects it.
   storage::record_ptr append(append_request request) { return append_all(std::array{&request}) ? request.record : nullptr; }

@@ -9,8 +9,9 @@ namespace crema::actors {
 /// Counts the client requests that have no response yet, and limits how many of them may run at once. Thread-safe.
 ///
 /// Two-phase locking thrashes if too many transactions compete for the same aggregates (Thomasian, 1993): waiting transactions hold locks,
-/// for which further transactions wait in turn. The limit therefore falls with each deadlock and each wait for a waiting transaction, and
-/// rises slowly with each response, like TCP's congestion window. A simple queue at one popular aggregate does not lower the limit.
+/// for which further transactions wait in turn. The limit therefore adapts, like TCP's congestion window. It falls at each deadlock, and
+/// whenever a transaction begins to wait for a transaction that is itself waiting. It rises slowly with each response. A simple queue at
+/// one popular aggregate does not lower the limit.
 class request_counts {
  public:
   /// `running_max` is the most requests that may ever run at once. The actual limit falls below it while transactions contend for locks.

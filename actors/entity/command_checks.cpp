@@ -30,8 +30,8 @@ std::optional<rejection> command_checks::precondition(const delivery& d) const {
                                       ". Either the key in the command is empty, or the declaration's keyed_by does not list the command.");
   if (!d.is<delivery::request>()) return std::nullopt;
   const auto& request = d.as<delivery::request>();
-  // Ownership is checked first, because the later checks would reveal the state to a stranger. An owner claim says that a field of the
-  // state must identify the client. Every claim must match, because each claim has granted the client a role.
+  // Ownership is checked first, because the later checks would reveal the state to a client that does not own the aggregate. An owner claim
+  // says that a field of the state must identify the client. Every claim must match, because each claim has granted the client a role.
   //
   // An archived aggregate still belongs to its owner until its owner field is cleared, because creating the aggregate again continues from
   // its old state.
@@ -67,8 +67,9 @@ std::optional<rejection> command_checks::check_decision(const delivery& d, const
   // An ask or a message must not create an aggregate under an unallocated id, because a later request would be given the same id.
   if (!d.is<delivery::request>()) {
     const auto has_effect = [&] { return !o.events.empty() || !o.asks.empty() || o.has_effects(); };
-    // A parent in another shard may have allocated this child's id, so this shard's id counter does not show whether the id is valid. The
-    // id is trusted only in the command that creates the child, and in the child's own timers and call results.
+    // The aggregates of this context can be children of another aggregate, and the parent's shard may have allocated the child's id. This
+    // shard's id counter then does not show whether the id is valid. So if the child does not exist yet, only the command that creates it
+    // may have an effect. The child's own timers and the results of its own calls skip this check.
     if (context_.parent && (d.from.id != id_ || (d.from.context != context_.index && !shared_.system.contexts[d.from.context].service))) {
       const bool creates = context_.creates_child(d.payload.type());
       if (creates && state_.version > 0)
@@ -122,7 +123,7 @@ std::optional<rejection> command_checks::check_capacity(const delivery& d, const
       return rejection::overloaded("'" + shared_.system.contexts[m.to.context].name +
                                    "' has too many timers waiting (runtime.timersMax). Try again after some of them have fired.");
     if (const auto* full = m.payload ? shared_.dispatcher.without_capacity(m) : nullptr)
-      return rejection::overloaded("Too many messages wait for '" + full->name + "' (runtime.outboxMax).");
+      return rejection::overloaded("Too many messages wait for '" + full->name + "' (runtime.outboxMax). Try again later.");
     if (auto why = m.call ? shared_.dispatcher.rejection_of_call(m) : std::nullopt) return why;
   }
   return std::nullopt;

@@ -142,8 +142,8 @@ void entity::begin(delivery_ptr d) {
   was_late_ = d->deadline_ms != 0 && began_us_ / 1000 >= d->deadline_ms;
   if (!was_late_) d->start_own_time(began_us_);
   d->causes.clear();  // drops the causes of an earlier attempt
-  // This shard's copy of the reference data may not yet contain the change that caused this message. The lookups therefore lock and read
-  // the current rows.
+  // The command that led to this message may also have changed reference data, and this shard's copy of that data may not have the change
+  // yet. So the rule's lookups must lock and read the current rows, instead of reading the copy.
   if (d->is_durable() && shared_.references->may_be_changed_from(d->correlation.context)) d->locks_lookups = true;
   record_wait(*d);
   load_and_decide(std::move(d));

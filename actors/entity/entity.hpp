@@ -37,7 +37,8 @@ namespace crema::actors {
 
 /// The data of an active aggregate that is kept in memory.
 struct loaded_aggregate {
-  /// If the aggregate has a lock, the lock holds the authoritative state, and this member is only a copy for the current decision.
+  /// The aggregate's state. If the aggregate has a `lock` (an entry in the lock table), that entry holds the authoritative state, and this
+  /// member is only a copy for the current decision.
   aggregate_state state;
   lock_ptr lock;
   bool was_reactivated = false;  ///< true if the aggregate already had a state row when it was activated
@@ -120,8 +121,8 @@ class entity : public base_actor {
   struct load_more {};  // triggers the next step of a state rebuild
   struct check_deadlines {};
   struct resume {  // continues a delivery after suspend()
-    // Identifies the suspended decision, by the value that the counter asks_ had at the suspension. If it is 0, a delayed delivery is
-    // continued instead of a decision.
+    // Identifies the suspended decision: suspend() increments the counter `asks_`, and stores the new value here. The value is 0 if only a
+    // delivery was set aside, without a decision in progress.
     std::uint64_t decision = 0;
   };
 

@@ -15,7 +15,9 @@ void entity::send_asks(delivery_ptr& d, decision_ptr& decision, lookup_results&&
   for (const auto& request : o.asks) {
     const auto command = request.command.type().name;
     const auto* receiver = shared_.system.receiver_of(request.command.type());
-    if (receiver == nullptr) throw std::logic_error("no context handles " + std::string(command));
+    if (receiver == nullptr)
+      throw std::logic_error("no context handles " + std::string(command) +
+                             ", which a rule asks for; add the command to a context's handles<…>()");
     if (!own.may_ask(request.command.type()))
       throw std::logic_error("the declaration of '" + own.name + "' does not allow its rules to ask for this command: add .asks<" +
                              std::string(command) + ">()");
@@ -64,10 +66,11 @@ void entity::send_asks(delivery_ptr& d, decision_ptr& decision, lookup_results&&
   await_replies(d, decision);
 }
 
-// Whether the asks of this round to one context may be sent as a batch. `first` is the receiver of the first ask.
+// Whether the asks that the rule has just made to one context may be sent as a batch. `first` is the receiver of the first of these asks.
 bool entity::may_batch(const storage::address& first) const {
   const auto& context = shared_.contexts[first.context];
-  // A batch starts no actors. A new aggregate is likely to get further messages soon, so send an ordinary ask, which starts its actor.
+  // A batch is decided without starting the actors of its receivers. A new aggregate is likely to get further messages soon, so send it an
+  // ordinary ask, which starts its actor.
   if (first.key.empty() && !context.recorded.may_contain(first.id)) return false;
   // A batch bypasses the mailboxes, and an ask must not overtake a durable message that waits there.
   if (context.outbox.load() > 0) return false;
@@ -233,7 +236,8 @@ void entity::fail_decision(decision_ptr failed, rejection why) {
   else if (transaction.must_repeat)
     return repeat(std::move(d), *failed);
   // If a participant fails, for example with a timeout, a durable message is redelivered, and becomes a dead letter after too many failed
-  // attempts. An attempt is not counted if the participant was only unavailable: stopped, overloaded or locked by another transaction.
+  // attempts. An attempt is not counted if the participant was only unavailable: stopped, overloaded, fenced or locked by another
+  // transaction.
   const bool is_redelivered = d->is_durable() && is_operational_error(why.kind);
   if (!is_redelivered && failed->coordinator_of != nullptr && failed->present == open_decision::round::rule &&
       !failed->if_rejected.empty()) {

@@ -13,8 +13,9 @@ void entity::decide_batch(delivery_ptr d) {
   auto& batch = *d->as<delivery::ask>().batch;
   batch.has_reached_entity = true;
   const auto context = d->to.context;
-  // An erasure first suspends its aggregates, and then evicts them from the cache. The count of evictions is read before the check for a
-  // suspension, so an erasure that begins after the check is detected by a changed count.
+  // An erasure must not go unnoticed while the batch runs. An erasure first suspends its aggregates, and then evicts them from the cache.
+  // So read the count of evictions first, and check for a suspension second. If an erasure begins after that check, its evictions change
+  // the count.
   const auto evictions = shared_.transactions.evictions();
   if (!shared_.dispatcher.is_closing() && !shared_.directory.suspension.get() && thread_share_.acquire(d->sender, context)) {
     // The aggregates with an undecided entry. Their later entries are skipped too, so that the asks to one aggregate keep their order.

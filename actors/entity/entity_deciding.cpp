@@ -81,7 +81,8 @@ bool entity::attempt(delivery_ptr& d, decision_ptr& decision, blocked_attempt& b
 }
 
 // Whether the command may run while other transactions have intents on this aggregate. A named timer may not, because one of those intents
-// may cancel the timer.
+// may cancel the timer. A command whose rule has looked up reference data may not either, because running that rule again on the same
+// state could give a different result.
 bool entity::may_overlap(const delivery& d) const {
   return declaration().may_overlap(d.payload.type()) && !d.is_named_timer() && !d.has_looked_up;
 }
@@ -167,18 +168,18 @@ result<outcome> entity::run_rule(const delivery& d, const open_decision* decisio
   }
   if (!inputs.replies.empty()) return steps().decide(state_, d.payload, inputs, own_span_);
   if (auto why = checks().precondition(d)) return std::move(*why);
-  // An erasure announces itself to the aggregate that it has given a new key. If a crash interrupted the erasure before that, no aggregate
-  // has the key, and there is nothing to do.
+  // An erasure gives an aggregate a new key, and sends `announce_erasure` to that new key. The message is stored before the key is changed.
+  // If a crash came in between, no aggregate has the new key, and there is nothing to do.
   if (state_.version == 0 && d.payload.as<announce_erasure>() != nullptr) return nothing();
   auto decided = steps().decide(state_, d.payload, inputs, own_span_);
   if (auto why = decided ? checks().check_decision(d, *decided) : std::nullopt) return std::move(*why);
   return decided;
 }
 
-// A command that may overlap with other transactions has been decided on the committed state. This function decides it again on the pending
-// state, which includes the intents of those transactions.
-// - An ask keeps the second decision, because its intent will follow the other intents.
-// - Any other command keeps the first decision, because it is recorded at once.
+// Some commands may run while other transactions have intents on the aggregate. Such a command has already been decided on the committed
+// state. This function decides the command a second time, on the pending state, which includes those intents.
+// - An ask keeps the second decision, because the ask's own intent will follow the other intents.
+// - Any other command keeps the first decision, because the command is recorded at once.
 // Both decisions are checked against the read locks, because either result may become the committed state.
 void entity::decide_on_pending_state(const delivery& d, result<outcome>& decided, lock_check& check, const given& inputs,
                                      const reference_data::reading& references) {
@@ -204,9 +205,9 @@ read_lock entity::read_of(const delivery& d, const result<outcome>& decided, tim
           d.principal};
 }
 
-// If two transactions read reference data from a snapshot and also change reference data, each could miss the other's change (write skew).
-// Whether a transaction does both is known only at its end. In that case this function returns true, and the coordinator runs the
-// transaction again with locking lookups.
+// Returns true if the transaction has both read reference data from a snapshot and changed reference data. Two such transactions could each
+// miss the other's change (write skew), so the coordinator must run the transaction again, with lookups that take locks. Only the
+// coordinator can make this check, at the end of the transaction.
 bool entity::must_lock_lookups(delivery& d, const open_decision* decision, const result<outcome>& decided, const lookup_results& lookups) {
   if (d.transaction() && lookups.snapshot) d.transaction()->reference_use |= remote_work::reads_snapshot;
   if (d.transaction() || d.locks_lookups || !decided) return false;
@@ -229,8 +230,9 @@ entity::progress entity::await_reference_data(delivery_ptr& d, decision_ptr& dec
   return progress::done;
 }
 
-// The collection is read from the store, so the reply waits until the collection's last change is durable. Meanwhile, the lock on the
-// collection prevents further changes.
+// Replies to a command that has locked the context's collection (its aggregates in this shard), with the contents of that collection. The
+// contents are read from the store, so the reply waits until the collection's last change is durable. Meanwhile, the lock on the collection
+// prevents further changes.
 entity::progress entity::reply_with_collection(delivery_ptr& d) {
   const auto last_change = shared_.transactions.last_change_of(declaration().index);
   if (last_change < shared_.journal.durable())

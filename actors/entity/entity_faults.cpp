@@ -33,7 +33,8 @@ bool entity::intercept_by_fault(delivery_ptr& d) {
     }
     case fault_kind::segfault:
     case fault_kind::crash:
-      // The supervisor must learn of the termination before the delivery returns to it.
+      // Destroying the delivery sends it back to the supervisor. The supervisor must know by then that this entity has terminated, so tell
+      // the supervisor first.
       ending_ = true;
       send_to(supervisor_, entity_ended{identity_.id, identity_.incarnation});
       quit(caf::exit_reason::kill);

@@ -39,7 +39,7 @@ entity::progress entity::record(const delivery_ptr& d, const transaction_ptr& of
     return reply(*d, std::move(o.answer));
   }
   // A write request that happens to change nothing still stores its idempotency key. Otherwise a late copy of the request could undo a
-  // later change. The exception is a request that only gets an answer from its rule: that request is a read, so its key is not stored.
+  // later change. The key is not stored if the rule changed nothing and returned an answer, because such a request is a read.
   const auto key = d->idempotency();
   const bool has_effect = is_step || d->is_durable() || d->is_replay() || d->is_import() || (of && of->has_steps);
   if (!has_effect && (!key || o.answer || !state_.exists())) {
@@ -74,8 +74,8 @@ entity::progress entity::record(const delivery_ptr& d, const transaction_ptr& of
     return shared_.transactions.add(*of, std::move(pending), seen, this) ? reply(*d, std::move(answer)) : progress::outdated;
   }
 
-  // The append must not be deferred if a client may be waiting for it. That is so if the step records the result of an external call, or if
-  // the aggregate is in a state that its declaration calls pending (unfinished).
+  // The append must not be deferred if a client may be waiting for it. A client may be waiting if the step records the result of an
+  // external call, or if the aggregate's work is unfinished according to its declaration (`is_pending`).
   const bool may_be_awaited = d->is_external_fact() || (d->is_durable() && steps().satisfies(declaration().is_pending, state_.fields));
   step.request.guard = identity_.guard;
   step.request.deferrable = d->is_durable() && (!may_be_awaited || wakes_pending_aggregate(*step.request.record));
@@ -118,9 +118,9 @@ void entity::respond_when_durable(append_request& request, const delivery_ptr& d
   });
 }
 
-// Whether the record sends a message to an aggregate with the same id in another context, and clients may wait for that context's
-// aggregates to finish (`is_pending`). The receiver's record will then be committed without delay, so this record can be deferred and share
-// that commit.
+// Whether the record `r` sends a message to an aggregate that a client may be waiting for. Such a receiver has the same id as this
+// aggregate, and belongs to another context that declares `is_pending` (a test for unfinished work). The receiver's record will be
+// committed without delay, so `r` can be deferred and share that commit.
 bool entity::wakes_pending_aggregate(const storage::journal_record& r) const {
   return std::ranges::any_of(r.messages, [&](const auto& m) {
     return m.to.id == identity_.id && m.to.context != declaration().index && shared_.system.contexts[m.to.context].is_pending;

@@ -98,7 +98,7 @@ rejection entity::rejection_for(lock_reason why, const blocker_list& blockers) c
   if (why == lock_reason::deadline) return rejection::timed_out("The deadline passed before '" + name + "' could handle the request.");
   const auto aggregate = name + " " + std::to_string(identity_.id);
   const auto in_doubt = std::ranges::find_if(*blockers, &transaction::is_in_doubt);
-  if (in_doubt == blockers->end()) return rejection::overloaded("Too many requests wait for " + aggregate + ".");
+  if (in_doubt == blockers->end()) return rejection::overloaded("Too many requests wait for " + aggregate + ". Try again later.");
   const auto shard = capitalized(describe_shard(shared_.system, {(*in_doubt)->id.shard, shared_.settings.place.shards}));
   return rejection::overloaded(shard + " does not answer, and one of its transactions has locked " + aggregate + ".");
 }
@@ -138,8 +138,9 @@ bool entity::ensure_lock() {
   return false;
 }
 
-// Takes the latch (the exclusive right to add intents and read locks) of the aggregate's lock, even if another entity holds it. An entity
-// that decides a batch of asks skips this, because it may only take a free latch, and has done so in decide_entry().
+// Takes the latch of the aggregate's lock. The latch is the exclusive right to add intents and read locks. The aggregate's own entity takes
+// the latch even if another entity holds it. For an entity that decides a batch of asks, this function does nothing: such an entity may
+// only take a free latch, and has already done so in decide_entry().
 void entity::take_latch() noexcept {
   if (lock_ && entry_ == nullptr) (latched_ = lock_.get())->latch.take(this);
 }

@@ -58,7 +58,7 @@ class mailbox {
     // If even the oldest delivery has hardly waited, the steps are very short, so accept the new delivery without predicting its wait. One
     // step that the operating system preempted would distort the prediction.
     if (now_us - at(0, seen.unfinished).sent_us < queue_->interval_us / 20) return true;
-    // Assume that a step that is already overdue will be late by the same amount again.
+    // If the running step has already taken longer than predicted, assume that it will need that extra time once more.
     const auto needed_us = admission.needed_us(now_us);
     const auto overdue_us = seen.step_began_us == 0 ? 0 : std::max<std::int64_t>(0, now_us - seen.step_began_us - needed_us);
     const auto waiting = seen.unfinished - 1;

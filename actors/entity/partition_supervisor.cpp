@@ -82,8 +82,9 @@ class active_entities {
   std::uint64_t id_of(const storage::address& to) {
     if (to.key.empty()) return to.id;
     if (const auto known = ids_by_key_.find(to.key); known != ids_by_key_.end()) return known->second;
-    // Check the locks before the index. The lock of a new aggregate exists until the index contains its key, or until its transaction
-    // aborts, so in this order the key cannot be missed.
+    // Look for the key among the locks first, and in the index second. A new aggregate keeps its lock until the index contains its key, or
+    // until its transaction aborts. In the opposite order, the key could move from the locks to the index between the two checks, and be
+    // missed.
     if (const auto lock = shared_.entities.transactions.find_lock(to)) return ids_by_key_[to.key] = lock->subject.id;
     if (const auto stored = stored_id_of_key(shared_.store, context_, to.key)) return *stored;
     return ids_by_key_[to.key] = shared_.contexts[context_.index].allocate_id(context_, shared_.settings, to.key);
@@ -124,8 +125,9 @@ class active_entities {
       if (s.waiting) s.waiting->remove_if(visit);
   }
 
-  /// Notes that the aggregate's actor has terminated; restart() starts a new actor. Returns how many times in succession the next message
-  /// has failed, which determines the backoff. That count is 0 if the failed message has become a dead letter.
+  /// Notes that the aggregate's actor has terminated; restart() starts a new actor. Returns how many times in succession the aggregate's
+  /// actor has failed without finishing a delivery, which determines the backoff. That count is reset to 0 if the failed message has become
+  /// a dead letter.
   std::uint32_t mark_failed(std::uint64_t id, bool is_dead_lettered) {
     const auto p = slots_.at(id);
     if (p->by.gauge && p->by.gauge->finished.load() > p->finished_at_start) p->failures = 0;
@@ -290,14 +292,15 @@ class active_entities {
   std::optional<rejection> overload_rejection(slot& s, const delivery& d) const {
     const auto unfinished = s.unfinished();
     if (unfinished == 0 || s.deliveries.continues_newest_transaction(d)) return std::nullopt;
-    const auto too_many = [&](const char* end) {
-      return rejection::overloaded("Too many requests wait for " + context_.name + " " + std::to_string(s.id) + end);
+    const auto too_many = [&](const char* limit) {
+      return rejection::overloaded("Too many requests wait for " + context_.name + " " + std::to_string(s.id) + limit +
+                                   ". Try again later.");
     };
-    if (unfinished > shared_.settings.mailbox_max) return too_many(" (runtime.mailboxMax).");
+    if (unfinished > shared_.settings.mailbox_max) return too_many(" (runtime.mailboxMax)");
     if (s.state == slot_state::restarting || d.deadline_ms == 0) return std::nullopt;
     auto& gauge = *s.by.gauge;
     const mailbox::progress seen{unfinished, gauge.step_began_us.load(), gauge.last_step_us.exchange(-1)};
-    return s.deliveries.has_room(seen, shared_.time.steady_us(), d.deadline_ms * 1000) ? std::nullopt : std::optional(too_many("."));
+    return s.deliveries.has_room(seen, shared_.time.steady_us(), d.deadline_ms * 1000) ? std::nullopt : std::optional(too_many(""));
   }
 
   actor_survey::actor describe(const slot& s, std::size_t messages_max) const {
@@ -566,8 +569,8 @@ class partition_supervisor : public base_actor {
     try {
       id = entities_.id_of(d->to);
     } catch (const std::exception& e) {
-      // Treating the error as "not found" would create a second aggregate for the key. A retry would fail in the same way, so the delivery
-      // becomes a dead letter at once.
+      // The lookup of the aggregate's key has failed. Treating that error as "not found" could create a second aggregate for the key. A
+      // retry would fail in the same way, so the delivery becomes a dead letter at once.
       ++d->attempts;
       return dead_letter(*d, std::string("cannot look up the aggregate by its key: ") + e.what());
     }
@@ -578,8 +581,8 @@ class partition_supervisor : public base_actor {
       return shared_.dispatcher.reject(*d, rejection::overloaded("Too many aggregates are active (runtime.activeMax). Try again later."));
     d->to.id = id;
     d->epoch = guard_.epoch;
-    // The dispatcher sets a delivery aside if it returns unhandled too often. That must not happen to a durable message that has reached
-    // its partition, because later messages would overtake it. Its count of returns is therefore kept low.
+    // `returns` counts how often the delivery has come back unhandled, and the dispatcher sets the delivery aside if the count gets too
+    // high. Later messages would then overtake it. So the count is kept low for a durable message that has reached its partition.
     if (d->is_durable()) d->returns = std::min<std::uint8_t>(d->returns, 1);
     entities_.deliver(std::move(d));
   }

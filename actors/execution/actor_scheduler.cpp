@@ -48,7 +48,8 @@ void actor_scheduler::start() {
   utility_actors_[printer_id] = abstract_coordinator::system().spawn<caf_printer, caf::hidden + caf::lazy_init>();
 }
 
-// All visible actors have terminated, but a thread may still be destroying one, or its messages.
+// When this is called, all actors except CAF's hidden helper actors have terminated. A thread may still be destroying an actor or its
+// messages, so wait for the threads.
 void actor_scheduler::stop() {
   const auto await_jobs = [this] {
     threads_.housekeeper.await_jobs_of(&abstract_coordinator::system());

@@ -15,8 +15,8 @@ caf::actor_system& system_of_job(void* actor) noexcept {
   return *caf::actor_control_block::from(static_cast<caf::scheduled_actor*>(static_cast<caf::resumable*>(actor)))->home_system;
 }
 
-// Journals and Raft replicas use less than half of the processor time that a typical request needs, so they get half of the cores. A shard
-// has one journal and one replica, so more threads than shards would be useless.
+// Creates the threads that run the journals and the Raft replicas. Their work is less than half of the processor time of a typical request,
+// so there is one thread for every two cores. A shard has one journal and one replica, so more threads than shards would be useless.
 std::shared_ptr<process::loop_pool> make_journal_threads(shard_id shards) {
   const auto threads = std::clamp<std::size_t>(process::available_cores() / 2, 1, shards);
   return std::make_shared<process::loop_pool>(process::loop_pool::options{.name = "journal", .threads = threads, .batches_wake_ups = true});

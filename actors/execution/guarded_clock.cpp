@@ -12,7 +12,8 @@ namespace crema::actors {
 
 namespace {
 
-// A drift below this value does not update the stored offset, so that threads rarely contend for that write.
+// The clock stores the offset between the wall clock and the steady clock. The offset is updated only when it has drifted by more than this
+// value, so that threads rarely contend for that write.
 constexpr std::int64_t slewed_ms = 100;
 
 }  // namespace

@@ -103,7 +103,8 @@ result<fault_target> parse_child(std::string_view text, const context_declaratio
   return bad("target", "names no part of '" + c.name + "'; it has: " + known + ".");
 }
 
-// Checks the fields that the kind requires besides its target.
+// Checks the fields of a request to add a fault, such as `rate` and `delayMaxMs`. The kind of the fault determines which fields are
+// required and which are not allowed. The fault's target is not checked here.
 std::optional<rejection> check_kind_fields(const fault_request& a) {
   const bool has_chance = a.kind != fault_kind::stall && !is_state(a.kind);
   const bool needs_delay = a.kind == fault_kind::slow || a.kind == fault_kind::block || a.kind == fault_kind::delay;
@@ -314,7 +315,7 @@ void fault_registry::recount(std::int64_t now_ms) {
   active_route_faults_ = route_faults;
 }
 
-// Counts a firing, then unlocks and calls the observer. `e` may be invalid afterwards.
+// Counts that the fault has fired, releases `lock`, and then calls the observer. `e` may be invalid afterwards.
 void fault_registry::fire(entry& e, std::int64_t now_ms, unique_lock& lock) {
   ++e.of.fired;
   if (e.of.asked.count > 0 && e.of.fired >= static_cast<std::uint64_t>(e.of.asked.count)) e.of.over = true;

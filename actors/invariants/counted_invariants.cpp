@@ -46,8 +46,8 @@ void counted_invariants::resume() {
   const lock_guard lock(mutex_);
   catch_up();
   log_.seek(log_.position());
-  // If this shard has lost records, other shards may already have counted the amounts in those records. So notify every shard. Each shard
-  // then fetches from this shard, and the response reveals the loss.
+  // If this shard has lost records, other shards may already have counted the amounts in those records. So act as if there were new amounts
+  // for every other shard. Each of them is then notified and fetches from this shard, and the response tells it about the loss.
   for (const auto resumed_at = storage::end_of_lost_records(*store_.read()); auto& p : peers_)
     if (&p != &peers_[shard_]) p.amounts_end = std::max(p.amounts_end, resumed_at);
 }
@@ -210,7 +210,9 @@ std::optional<journal_piece> counted_invariants::serve(shard_id to, const journa
   log.skip_damage([](const std::exception&) {});
   auto left = counted_records_per_turn;
   const bool has_ended = log.scan(*now, [&](const storage::raw_record& raw) REQUIRES(mutex_) {
-    // A response must not end inside a range of sequences whose records were lost; see journal_server::read().
+    // After a loss of data, this shard's journal may have reused some sequences of the lost records. The response must not end among these
+    // sequences. Otherwise the requesting shard's next position would suggest that it had read lost records, and that shard would have to
+    // start counting from the beginning.
     if (left == 0 && !storage::has_read_lost_records(*now, raw.sequence)) return false;
     left -= std::min<std::size_t>(left, 1);
     if (!has_same_invariants || has_amount_for(to, raw)) piece.add(raw.sequence, raw.partition, raw.body);
@@ -228,8 +230,8 @@ counted_invariants::view counted_invariants::snapshot_sums(timestamp now, std::c
   catch_up();
   timestamp violated_before{now.ms - std::chrono::milliseconds(pending).count()};
   if (began_.ms == 0 || began_.ms >= violated_before.ms) violated_before = {};
-  // A shard that does not respond may hold amounts that are not counted here. Ignore that shard if the two sums of every invariant are
-  // already equal.
+  // `has_all` says whether all amounts from other shards have been counted. A shard that does not respond may have further amounts. That
+  // possibility is ignored if the two sums of every invariant are already equal.
   const bool has_all = std::ranges::none_of(peers_, &peer::has_more) && (sums_.satisfied() || !has_silent_peer);
   const bool has_given_all = std::ranges::all_of(peers_, [](const peer& p) { return p.confirmed >= p.amounts_end; });
   view v{log_.position(), at_, {}};
@@ -247,7 +249,8 @@ bool counted_invariants::has_caught_up(std::vector<std::uint64_t>& targets) {
   if (log_.is_behind()) return false;
   for (auto i = targets.size(); i < peers_.size(); ++i) targets.push_back(peers_[i].amounts_end);
   for (std::size_t i = 0; i < peers_.size(); ++i)
-    // Wait for no more than the current end of this shard's amounts, because start_over() may have reset that end since the target was set.
+    // `amounts_end` is the journal position up to which this shard has amounts for the peer. start_over() may have reset that position
+    // since it was stored in `targets`, so wait only for the lower of the two values.
     if (peers_[i].has_more || peers_[i].confirmed < std::min(targets[i], peers_[i].amounts_end)) return false;
   return true;
 }

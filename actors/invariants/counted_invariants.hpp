@@ -43,8 +43,8 @@ class counted_invariants {
   bool read_journal(timestamp now);
   /// Counts a new commit. Returns true if this is the first commit since the last call of changes().
   bool add(const committed_batch_ptr& batch);
-  /// Returns a counter that increases whenever the sums advance in a way that a restart would have to repeat. The caller uses it to decide
-  /// when to store a checkpoint.
+  /// Returns a counter that grows as this shard's records and other shards' amounts are counted. A restart must repeat all counting since
+  /// the last checkpoint, so the caller uses this counter to decide when to store a new checkpoint.
   std::uint64_t changes();
 
   /// What this shard has to exchange with one other shard.
@@ -84,15 +84,19 @@ class counted_invariants {
   view snapshot_sums(timestamp now, std::chrono::seconds pending, std::size_t listed_max = 0);
   storage::stored_invariants checkpoint();
 
-  /// Whether this shard's invariants are up to date: it has counted all amounts that it knows of, and the other shards have counted the
-  /// amounts that it has sent them. Poll it with one `targets` vector, which starts empty. The first call stores the positions to reach
-  /// there, so that constant load cannot delay the answer forever.
+  /// Whether this shard's invariants are up to date: this shard has counted all amounts that it knows of, and the other shards have counted
+  /// the amounts that this shard has recorded for them.
+  ///
+  /// To poll, pass the same `targets` vector to each call, starting with an empty vector. The function stores in `targets` the positions
+  /// that the other shards must reach. These positions then stay fixed, so that constant load cannot delay the answer forever.
   bool has_caught_up(std::vector<std::uint64_t>& targets);
   /// Whether the amounts of this shard's records before `sequence` are counted, here and in the other shards.
   bool has_counted(std::uint64_t sequence);
-  /// Returns the entries of `ids` for which the difference between the invariant's two sums has changed since an operator last wrote it
-  /// off. If `accepts` is true, the current differences are written off. Returns nullopt if an id has no sum of its own, only a share in a
-  /// group's sum; read_journal() must then count the invariants again.
+  /// Returns the entries of `ids` for which the difference between the invariant's two sums is not the difference that an operator has
+  /// written off. If `accepts` is true, the current differences are then written off.
+  ///
+  /// The amounts of several ids may have been combined into one sum. If that is so for an id in `ids`, this function resets all sums and
+  /// returns nullopt. The caller must then count the journal again with read_journal().
   std::optional<std::vector<invariant_sums::id_difference>> compare(std::vector<invariant_sums::id_difference> ids, bool accepts);
 
  private:

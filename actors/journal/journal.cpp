@@ -11,8 +11,8 @@ namespace crema::actors {
 
 namespace {
 
-// If the queue is longer than this, a batch takes only half of the queue, but at least this many steps. If all callers shared one commit,
-// they would stay in lockstep, leaving the CPU idle during the commit and the disk idle after it.
+// If more than this number of appends are queued, one commit takes only half of the queue, but at least this number. The queue is split
+// because callers that all share one commit stay in lockstep: the CPU is idle during the commit, and the disk is idle after it.
 constexpr std::size_t batch_split_min = 200;
 
 }  // namespace
@@ -303,8 +303,8 @@ void journal::fail(const std::exception& why) {
     telemetry::log(telemetry::level::error, "the journal could not be written; the node stops and recovers from disk",
                    {{"reason", why.what()}});
   commit_->tx.reset();
-  // Destroying the failed batch tells its callers that the outcome is unknown. The batch is destroyed only when this function returns, and
-  // on_failure_ may end the process before then.
+  // Destroying the failed batch tells its callers that the outcome is unknown. Keep the batch in a local variable, so that the callers are
+  // told only after on_failure_ has run. If on_failure_ ends the process, they get no response.
   const auto unknown = std::move(commit_->of);
   drop_queue();
   if (on_failure_) on_failure_(why.what());

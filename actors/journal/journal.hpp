@@ -48,7 +48,8 @@ using durable_callback = std::function<void()>;
 struct append_request {
   std::optional<fence> guard = {};
   std::shared_ptr<storage::journal_record> record = {};  ///< null if the request writes no record
-  /// Changes of rows, indexes and metadata; the journal adds the record and its body.
+  /// The changes to rows, indexes and metadata that this request commits. Do not put the record itself here: the journal adds the record
+  /// and its body.
   storage::commit_item derived = {};
   std::vector<durable_callback> on_durable = {};  ///< called on the journal's thread once the request is durable; must not block
   std::uint64_t not_before = 0;                   ///< the minimum sequence of the record
@@ -192,7 +193,7 @@ class journal {
   std::chrono::steady_clock::time_point defer_until_ GUARDED_BY(mutex_);
   boost::unordered_flat_map<storage::outbox_queue, std::uint64_t> epochs_ GUARDED_BY(mutex_);
   std::uint64_t next_sequence_ GUARDED_BY(mutex_), floor_ GUARDED_BY(mutex_) = 0;
-  // No queued record has a lower sequence; valid only while no queued append is urgent.
+  // A lower bound of the sequences of the queued records. The value is valid only while no queued append is urgent.
   std::uint64_t first_queued_ GUARDED_BY(mutex_) = next_sequence_;
   std::vector<durable_waiter> durable_waiters_ GUARDED_BY(mutex_);
   bool stopping_ GUARDED_BY(mutex_) = false, is_drained_ GUARDED_BY(mutex_) = false;

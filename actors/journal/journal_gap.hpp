@@ -7,8 +7,8 @@ namespace crema::actors {
 /// A leader's promise that no record of its shard has, or will ever have, a sequence in [first, end), and that all records before `first`
 /// are committed (docs/adr/0151).
 struct journal_gap {
-  /// The most sequences that a leader may promise to leave unused, without committing that promise. To keep such promises, each new leader
-  /// begins this many sequences after the last record. FROZEN: all versions must use the same value.
+  /// A leader may promise to leave up to this many sequences unused without storing the promise in a commit. The next leader does not know
+  /// of such a promise, so each new leader skips this many sequences after the last record. FROZEN: all versions must use the same value.
   static constexpr std::uint64_t uncommitted_max = 4096;
 
   std::uint64_t first = 0, end = 0;

@@ -14,7 +14,8 @@ namespace crema::actors {
 namespace {
 
 constexpr std::size_t parts_of_range = 100;
-// An extra sample at each end, so that the samples span the whole range.
+// The measured range of ages is divided into `parts_of_range` intervals. One extra sample is kept at each end, so that the samples span the
+// whole range.
 constexpr std::size_t samples_max = parts_of_range + 2;
 
 }  // namespace

@@ -24,8 +24,8 @@ class admission : public base_actor {
     return handle([this](queued_request& r) { receive(std::move(r)); }, [this](requests_answered) { start_requests(0); },
                   [this](check_again) {
                     will_check_ = false;
-                    // A test in virtual time has no worker pool. Its timers fire only when all actors are idle, so a missing pool counts as
-                    // idle.
+                    // A test in virtual time has no worker pool. In such a test, this timer fires only when all actors are idle, so the
+                    // workers count as idle if there is no pool.
                     const auto* const pool = actor_scheduler::pool_of(home_system());
                     const bool is_idle =
                         (pool == nullptr || pool->runs_only_caller()) && shared_.journal.depth() < shared_.settings.queue_above;

@@ -37,7 +37,8 @@ bool circuit_breaker::admit(std::int64_t now_ms) {
 
 void circuit_breaker::report(std::int64_t now_ms, call_health result, std::int64_t duration_ms, std::optional<call_details> of) {
   if (state_ == circuit_state::open) return;  // this call was admitted before the circuit opened
-  // A call that was admitted before the circuit became half open is not a probe.
+  // A half-open circuit judges the participant only by its trial calls (probes). A call that was admitted before the circuit became half
+  // open is not a probe, so its outcome is ignored.
   if (state_ == circuit_state::half_open && (of ? of->admitted_ms : now_ms - duration_ms) < half_opened_ms_) return;
   const bool failed = result == call_health::failure;
   const bool slow = duration_ms >= settings_.slow_call.count();
@@ -112,8 +113,9 @@ void circuit_breaker::drop_older_than(std::int64_t ms) {
 
 bool circuit_breaker::exceeds_threshold(std::int64_t now_ms) const noexcept {
   if (settings_.consecutive_errors > 0 && consecutive_errors_ >= settings_.consecutive_errors) return true;
-  // If a participant hangs, only as many calls fail per timeout as it has slots. Its earlier successes would keep the failure rate low for
-  // a long time, so a series of failures without any success also opens the circuit.
+  // A participant that hangs causes few failures: each of its slots yields only one failure per call timeout. The earlier successes in the
+  // window would keep the failure rate low for a long time. So the circuit also opens after a series of failures, if no call has succeeded
+  // for the length of a call timeout.
   if (consecutive_errors_ >= settings_.window_calls_min && now_ms - last_success_ms_ >= settings_.call_timeout.count()) return true;
   if (counts_.calls < settings_.window_calls_min) return false;
   return counts_.failed * 100 >= settings_.failure_rate_percent * counts_.calls ||

@@ -69,8 +69,8 @@ outbox_end timer_gate::answer(shard_id requester, const outbox_inquiry& question
   return {};
 }
 
-// Whether timers should stop waiting for the shard `sender`. A shard that is known to be down is normally not waited for. Right after this
-// shard's own start, it is waited for, because the whole cluster may be starting.
+// Whether timers should stop waiting for the shard `sender`. They stop if `sender` has not responded for `sender_timeout`, or is known to
+// be down. Being down does not count during the first `sender_timeout` after this shard's start, because the whole cluster may be starting.
 bool timer_gate::is_unreachable(shard_id sender) const {
   const auto silent = unresponsive_for_.find(sender);
   return (silent != unresponsive_for_.end() && silent->second >= sender_timeout) ||

@@ -16,8 +16,10 @@ namespace crema::actors {
 
 namespace {
 
-// Replicates reference data between shards. It sends requests to each other shard until that shard has answered the latest round and has
-// the current rows of every shard. It then sends nothing until something changes. Rows are sent only once they are durable in this shard.
+// Replicates reference data between shards. The copier works in numbered rounds. A new round begins when this shard's rows change, or when
+// this shard needs fresh responses from the other shards. The copier sends requests to each other shard until that shard has answered a
+// request of the latest round, and has the current rows of every shard. The copier then sends nothing until something changes. Rows are
+// sent only once they are durable in this shard.
 class reference_copier : public base_actor {
  public:
   reference_copier(caf::actor_config& cfg, const reference_copier_dependencies& shared) : base_actor(cfg), shared_(shared) {}
@@ -94,7 +96,7 @@ class reference_copier : public base_actor {
 
   void accept_requests() {
     if (parts_.empty()) return;
-    // Take the requests first, so that the rows that are read next include the changes that these requests wait for.
+    // Take the sync requests before reading the changed rows. The rows then include every change that one of these requests waits for.
     auto requests = shared_.references.take_requests();
     update_own_part({});
     if (std::ranges::count(requests, goal::all_shards, &reference_data::sync_request::goal) > 0) ++round_;
@@ -113,8 +115,9 @@ class reference_copier : public base_actor {
     write(own_, *changed);
     ++round_;
     if (seen <= before) return;
-    // Make the pending sync requests wait for the new version. Otherwise the outdated version `seen`, which a peer has, could be mistaken
-    // for a confirmation.
+    // A sync request (reference_data::sync()) completes once the other shards have at least the version `w.own` of this shard's rows. But
+    // another shard already has the higher version `seen`, whose rows are outdated, and that version must not satisfy the request. So make
+    // the pending requests wait for the version that was just created.
     for (auto& w : waiting_) w.own = parts_[own_].version();
   }
 
@@ -127,8 +130,8 @@ class reference_copier : public base_actor {
     if (!changed) return void(diverged_.insert(owner));
     diverged_.erase(owner);
     write(owner, *changed);
-    // Publish without waiting for the write. The owner has already committed the change, and the record of any decision that uses it comes
-    // after this write in the journal.
+    // Let rules read the changed rows now, without waiting until the copy is durable. This is safe because the owning shard has already
+    // committed the change. Also, a decision that uses these rows is recorded in the journal after the write above.
     shared_.references.set_copy(owner, *changed);
   }
 
@@ -216,7 +219,8 @@ class reference_copier : public base_actor {
   }
 
   // Whether enough shards have responded for this shard's reference data to count as up to date. After a short wait, a majority is enough,
-  // because any two majorities have a shard in common, and each shard passes on the rows of all shards.
+  // because any two majorities have a shard in common, and each shard passes on the rows of all shards. Without a majority, the
+  // shard stops waiting after `sync_time_limit`.
   bool has_enough_responses() const {
     const auto heard = 1 + static_cast<shard_id>(std::ranges::count_if(peers_, [](const peer& p) { return p.answered > 0; }));
     const milliseconds waited(shared_.time.steady_ms() - loaded_ms_);
@@ -238,8 +242,9 @@ class reference_copier : public base_actor {
     return true;
   }
 
-  // Sends a request to each peer that is behind. A request in flight is not replaced, because frequent changes would then invalidate every
-  // response. A peer that is still behind after it has answered every request is polled.
+  // Sends a request to each peer that is behind. A request in flight is not replaced, because that would discard its response; under
+  // frequent changes, no response would ever count. If this shard has nothing new for a peer that is behind, the request is a poll, which
+  // is sent only after a pause.
   void ask_peers() {
     for (auto& p : peers_) {
       if (!is_behind(p)) {

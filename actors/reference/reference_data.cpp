@@ -156,10 +156,11 @@ void reference_data::refresh() {
   }
 }
 
-// Reads this shard's changed reference rows from the store into memory. Each step announces the row that it changes before it is appended,
-// so this reads either all changes of a transaction or none.
+// Reads this shard's changed reference rows from the store into memory. Before a step is appended, the step registers its row with
+// announce_change(). All rows of a committed transaction are therefore registered, and this function reads either all changes of a
+// transaction or none.
 //
-// An announcement is removed if its step had already committed or been discarded when the store's snapshot was taken.
+// A row stays registered until its step has committed or been discarded, and the row has been read once more after that.
 std::optional<storage::reference_delta> reference_data::revise_own_part(bool reads_all) {
   std::unique_ptr<storage::snapshot> now;
   std::vector<storage::reference_address> wanted;
@@ -188,7 +189,8 @@ void reference_data::publish(shard_id owner, const storage::reference_delta& cha
 }
 
 const reference_snapshot& reference_data::reading::snapshot() {
-  // Check before taking the snapshot, because the copier may catch up in between.
+  // Check whether this shard's copy of the reference data has caught up before taking the snapshot. In the opposite order, the copy could
+  // catch up between the two actions, and an outdated snapshot would be accepted.
   if (!needs_ && !results_.snapshot && !all_.has_caught_up()) needs_ = need{};
   auto& rows = needs_ && !results_.snapshot ? provisional_ : results_.snapshot;
   if (!rows) rows = all_.current();
@@ -226,8 +228,9 @@ bool reference_data::reading::locks_all_shards(const context_declaration& contex
   return true;
 }
 
-// Notes that the rule has used a lookup. Changing the running step's label here does not race with the watchdog thread, which does not read
-// the label during a lookup (an engine_call).
+// Notes that the rule has used a lookup. The rule now depends on stored data, which another client may have written. The client that sent
+// the command must therefore not be blamed if the step crashes, so that client is removed from the description of the running step. The
+// watchdog thread also reads that description, but never during a lookup (an engine_call), so there is no data race.
 void reference_data::reading::note_use() {
   was_used_ = true;
   if (process::step::current != nullptr) process::step::current->sender = {};
@@ -268,8 +271,9 @@ std::string reference_data::reading::random_token() {
   return all_.settings_.random_token();
 }
 
-// Whether any aggregate of this type exists. Finding one aggregate proves that without a lock, unless aggregates can be archived. Proving
-// that none exists needs a lock in every shard.
+// Whether any aggregate with this type of state exists. If this shard has such an aggregate, the answer needs no lock, because the
+// aggregate cannot disappear. The exception is a context that can archive its aggregates, which must be locked in this shard. The answer
+// that no aggregate exists needs a lock in every shard.
 bool reference_data::reading::has_any(const record_type& state) {
   const process::engine_call from_step;
   note_use();

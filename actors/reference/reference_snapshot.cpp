@@ -57,8 +57,9 @@ void reference_snapshot::collection::erase_all_of(const map_edit& edit, shard_id
     if (const auto& listed = rows_by_id::value_at(by_id_.contents(), position); listed.owner == owner) erase(edit, listed.row.id);
 }
 
-// Removes a replaced or erased row from the counts and from the key index. The old key is removed only if it still refers to this row:
-// after an erasure has changed an aggregate's key, an earlier entry of the same delta may have given the old key to another aggregate.
+// Removes a replaced or erased row from the counts and from the key index. The row's old key is removed from the index only if the key
+// still refers to this row. It may not: an erasure can change an aggregate's key, and an earlier entry of the same delta may then have
+// given the old key to another aggregate.
 void reference_snapshot::collection::forget(const map_edit& edit, const listed_row& old, std::string_view next_key) {
   if (old.is_outdated) --outdated_;
   if (!old.row.state) --unreadable_;

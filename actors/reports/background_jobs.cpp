@@ -133,7 +133,8 @@ std::optional<background_job> work_of(const services& shared, const storage::sna
   const auto prefix = storage::collection_prefix(context.resource->id);
   const auto at = now.open(storage::table::state);
   const bool has_begun = at->seek(prefix) && at->key().starts_with(prefix);
-  // The job has no work yet, or its aggregate is in another shard.
+  // This shard has no aggregate of the job's context, and no message for that context. Either the job has no work yet, or the job's
+  // aggregate is in another shard.
   if (!has_begun && shared.contexts[context.index].outbox <= 0) return std::nullopt;
   work_progress progress;
   if (has_begun)
@@ -141,7 +142,7 @@ std::optional<background_job> work_of(const services& shared, const storage::sna
   auto& [until, due_at, error] = progress;
   background_job d{schedule.name, {}, {}, error.empty() ? error_of_a_call(shared, now, context) : error};
   if (until) d.age = std::max(0ms, age_of(shared, *until));
-  // A job that has never succeeded is measured from the node's start.
+  // If the job has never succeeded, use the time of the node's start in place of the time of its last success.
   if (!until && !due_at) until = timestamp{shared.time.wall().ms + noted(shared, schedule.name, 0ms).time_left->count()};
   if (const auto next = until ? next_due_time(schedule, shared.system, shared.settings, *until) : std::nullopt) {
     const timestamp by_schedule{next->ms + scheduled_work_time_max.count()};

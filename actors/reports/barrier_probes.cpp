@@ -77,8 +77,8 @@ barrier_report probe_followers(services& shared, const storage::snapshot& now, c
   const auto builds = storage::unfinished_builds(now);
   for (const auto& b : builds) {
     if (b.phase == storage::build_phase::removing) continue;
-    // A stored failure may be from before the view's projection was corrected. So the build counts as blocked only if it has also failed on
-    // this leader.
+    // The failure that is stored with the build may be obsolete, because the view's projection may have been corrected since. So the build
+    // counts as blocked only if it has also failed under the shard's current leader.
     auto error = b.failed ? shared.jobs.report(job_names::view(b.name), shared.time.steady_ms(), {}).last_error : std::string();
     const bool is_blocked = !error.empty();
     report.pending.insert({"build", b.name, is_blocked ? "failed" : "in progress", std::move(error), is_blocked});

@@ -38,7 +38,7 @@ telemetry::background_job erasures_job(const storage::snapshot& stored, timestam
 
 nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e, std::set<std::string> waits) {
   waits.merge(obstacles_of(e));
-  // A set, because several shards may list the same aggregate with different dates.
+  // `e.aggregates` may contain the same aggregate several times, each with a different date. The set counts each aggregate only once.
   std::set<std::pair<stored_id, std::uint64_t>> aggregates;
   for (const auto& a : e.aggregates) aggregates.emplace(a.context, a.id);
   nlohmann::json report{{"id", e.id},

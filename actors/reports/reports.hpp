@@ -47,7 +47,7 @@ inline std::string aggregate_name(std::string_view context, std::uint64_t id) {
   return id == 0 ? std::string(context) : std::string(context) + "/" + std::to_string(id);
 }
 
-/// Whether reports list the context. They do if the context is in use, or has something to report, such as dead letters.
+/// Whether reports list the context. A context is listed if it is in use, or if it has something to report, such as dead letters.
 bool is_shown(const services& shared, const context_declaration& context);
 /// Describes the missing setting that prevents calls to the service. Returns an empty string if no setting is missing, or if the service is
 /// unused and has no calls.
@@ -108,23 +108,23 @@ barrier_report probe_followers(services& shared, const storage::snapshot& now, c
 std::optional<std::string> why_not_replayable(const services& shared, std::uint64_t id, const storage::dead_letter& letter);
 inline constexpr const char* key_answered = "the caller has retried the request, and its Idempotency-Key already has a response.";
 
-/// Reports recent spans; trace_ring::recent explains `trace_id`. Returns null for an unknown trace. In a cluster, `node` names the node
-/// that recorded the spans.
+/// Reports the most recent spans. If `trace_id` is not empty, reports only the spans of that trace, or returns null if the trace is
+/// unknown. In a cluster, `node` names the node that recorded the spans.
 nlohmann::json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, const std::string& node = {});
-/// Reads the steps of an aggregate's causal tree from the journal. This is separate from draft_causal_tree(), so that no snapshot stays
-/// open while spans are looked up.
+/// Reads an aggregate's causal tree (the steps, arranged by which step caused which) from the journal. This function is separate from
+/// draft_causal_tree(), so that no snapshot stays open while spans are looked up.
 std::optional<storage::causal_forest> read_causes(const services& shared, const storage::snapshot& now, std::uint16_t context,
                                                   std::uint64_t id);
-/// Creates the draft of a causal tree. The draft adds the waits, failures and rejected requests from the recorded spans to the journal's
-/// steps. It may outlive `shared`.
+/// Creates an object that completes the causal tree that read_causes() has read. The object adds what only the tracing spans show: waits,
+/// failures and rejected requests. The object may outlive `shared`.
 std::unique_ptr<causal_tree_draft> draft_causal_tree(const services& shared, storage::causal_forest forest, std::uint16_t context,
                                                      std::uint64_t id);
 
 /// Returns a sentence such as "Shard 1 does not answer."
 std::string describe_unresponsive_shard(const services& shared, shard_id silent);
 
-/// Reports one erasure. `waits` has sentences that explain what delays the erasure, in addition to the obstacles that its shards have
-/// stored.
+/// Reports one erasure of personal data. The report lists what delays the erasure: the reasons that the shards have stored in `e`, and the
+/// additional sentences in `waits`.
 nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e, std::set<std::string> waits = {});
 /// Reports all erasures of personal data as one background job. The job's age is the time since the most urgent unfinished erasure was
 /// requested.

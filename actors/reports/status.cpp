@@ -45,8 +45,8 @@ void add_strategy(supervision_tree& to, const std::vector<std::int64_t>& failure
   to.restarts_in_period = std::count_if(failures_ms.begin(), failures_ms.end(), recent);
 }
 
-// Returns the children of a context's supervisor. The actors' paths are flat, so this function nests the partitions under their parent, the
-// bulkhead.
+// Returns the children of a context's supervisor, as a tree. A partition's path, such as "payment/partition-3", does not show that its
+// parent is the bulkhead, so this function places the partitions under the bulkhead.
 //
 // A shard also runs helper actors, such as relays, for the contexts of other microservices. These helpers are listed only if they have
 // failed. Listing healthy helpers would make a context look healthy while its own process is down.
@@ -384,7 +384,8 @@ json invariants_report(services& shared) {
     violated = violated || counted.sums.violated + counted.sums.groups_violated > 0;
   }
   const auto committed = shared.journal.durable();
-  // Without invariants there is nothing to count, so the checker is never behind.
+  // If the system has no invariants, the invariant checker has no events to process. It is then reported as having reached the end of the
+  // journal.
   const auto position = shared.system.invariants.empty() ? std::max(committed, seen.position) : seen.position;
   report.status = status_of(satisfied, violated);
   report.up_to = position - 1;

@@ -29,8 +29,8 @@ using span_id = std::array<std::uint8_t, 8>;
 
 // Two times that are at most this far apart count as the same moment, because the journal stores only whole milliseconds.
 constexpr std::int64_t same_moment_us = 2000;
-// How many entries are listed of a call's attempts, of a step's rejected asks, and of an aggregate's rejected requests. The latest entries
-// are kept.
+// The maximum length of three lists in the report: the attempts of a call, the rejected asks of a step, and the rejected requests of an
+// aggregate. A longer list keeps only its latest entries.
 constexpr std::size_t recent_max = 20;
 
 std::int64_t end_of(const span& s) { return s.start_us + s.duration_us; }
@@ -70,7 +70,7 @@ void for_each_time(json& steps, const Visit& visit) {
 
 void sort_by_end(std::vector<span>& spans) { std::ranges::stable_sort(spans, {}, end_of); }
 
-// The rejected requests and asks to the aggregate of the query, oldest first.
+// Returns the spans that record a rejected request or ask to the aggregate that `of` names, oldest first.
 std::vector<span> rejections_in(std::span<const span_excerpt> excerpts, const telemetry::span_query& of) {
   std::vector<span> all;
   for (const auto& e : excerpts)
@@ -86,8 +86,9 @@ struct tree_setting {
   milliseconds ask_time_limit;
 };
 
-// Converts the journal's steps to JSON, and adds what the nodes still have in memory: sub-millisecond times, marks, and the steps that left
-// no record. Timestamps are microseconds of the wall clock, until make_times_relative() converts them.
+// Converts the journal's steps to JSON, and adds details from the tracing spans that the nodes still have in memory: sub-millisecond times,
+// waits and failures, and the steps that left no journal record. Timestamps are microseconds of the wall clock, until make_times_relative()
+// converts them.
 class tree_writer {
  public:
   tree_writer(const tree_setting& shared, std::span<const span_excerpt> excerpts) : shared_(shared), excerpts_(excerpts) {
@@ -108,7 +109,8 @@ class tree_writer {
     auto found = rejections_in(excerpts_, asked);
     std::erase_if(found, [&](const span& s) { return shown_.contains(s.context.span_id); });
     complete = complete && found.size() <= recent_max;
-    // Leave out rejections whose traces were not fetched, because they are too old or newer than the query.
+    // Leave out each rejection whose trace was not fetched. Such a rejection is either too old to be listed, or happened after the traces
+    // to fetch were chosen.
     std::erase_if(found, [&](const span& s) { return !asked.traces.contains(s.context.trace_id); });
     json all = json::array();
     for (const auto& rejection_mark : std::span(found).last(std::min(found.size(), recent_max))) {
@@ -136,8 +138,10 @@ class tree_writer {
     return at == all.end() ? nullptr : &*at;
   }
 
-  // Returns the periods in which a node led the shard and still has all marks (spans of waits and failures) of the step. Only nodes that
-  // have responded count. The marks of a request begin at most one request timeout before its end.
+  // Returns the periods of the shard's leadership for which all marks of the step `of` are available. A mark is a span that records a wait
+  // or a failure, and is kept only in the memory of the node that led the shard at the time. A period is therefore returned only if its
+  // node has responded, and has not dropped any of these marks. The marks are needed from one `ask_time_limit` before the step's time,
+  // because a request can have begun that much earlier.
   std::vector<telemetry::leader_period> known_periods(shard_id shard, const origin& of) const {
     std::vector<telemetry::leader_period> known;
     for (const auto& e : excerpts_)
@@ -146,7 +150,8 @@ class tree_writer {
     return known;
   }
 
-  // Whether the known periods include every leader that the shard had from the sequence `first` to the sequence `last`.
+  // Whether the step's spans of waits and failures are available from every node that led the shard while its journal advanced from the
+  // sequence `first` to the sequence `last`.
   bool covers(shard_id shard, std::uint64_t first, std::uint64_t last, const origin& of) const {
     auto known = known_periods(shard, of);
     std::ranges::sort(known, {}, &telemetry::leader_period::first_sequence);
@@ -158,7 +163,8 @@ class tree_writer {
   bool has_all_marks(const causal_step& s, const origin& of) const {
     constexpr auto until_now = std::numeric_limits<std::uint64_t>::max() - 1;
     if (!s.record) return !s.stored_at || covers(s.shard, *s.stored_at, until_now, of);
-    // The participants are checked by their references, because a participant whose shard is down is missing from the steps.
+    // Find the participants through the references in the coordinator's record. `s.steps` cannot be used, because it lacks each participant
+    // whose shard is down.
     const auto is_covered = [&](const storage::record_ref& r) { return covers(r.shard, r.sequence, r.sequence, of); };
     return covers(s.shard, s.stored_at.value_or(s.record->sequence), s.record->sequence, of) &&
            std::ranges::all_of(s.record->participant_steps, is_covered);
@@ -225,7 +231,8 @@ class tree_writer {
     } else if (!s.sender && !is_dead) {  // a dead letter's record has its sender's span
       key.sender.span_id = {};           // the sender's span is unknown, so match no span
     }
-    // A dead letter and its replay have the same sender, so their spans are told apart by time.
+    // The failed delivery of a dead letter and its later replay have the same parent span, so only the time tells their spans apart. Spans
+    // that begin after the dead letter was recorded belong to the replay.
     const auto until_us = is_dead && !s.steps.empty() ? s.record->at.ms * 1000 + same_moment_us : std::numeric_limits<std::int64_t>::max();
     add_marks(j, key.sender, [&](const span& mark) { return key.has(mark) && mark.start_us <= until_us; });
     return key;
@@ -238,7 +245,8 @@ class tree_writer {
       if (s.kind == "commit" && s.parent == handled.context.span_id) j["committedMs"] = end_of(s);
       if (key.has(s)) queued_us = std::min(queued_us, s.start_us);
     }
-    // The span of the wait begins again when a message is read from disk. In that case, the time in the journal is more accurate.
+    // If a message was read back from disk, its spans show only the part of its wait since that read. So if the spans begin later than the
+    // time at which the journal says that the message was queued, keep the journal's time.
     if (!step.queued || queued_us - step.queued->ms * 1000 <= same_moment_us) j["queuedMs"] = queued_us;
     j["handledMs"] = end_of(handled);
     if (!handled.note.empty()) j["notes"].push_back(handled.note);
@@ -307,7 +315,8 @@ class tree_writer {
     if (const auto failed = std::ranges::count_if(spans_of(key.sender), has_failed); failed > 0) j["failedTries"] = failed;
   }
 
-  // Lists the call's last attempts, from the spans that the nodes still have for its time in the outbox.
+  // Lists the last attempts of a call to an external service. They are taken from the spans that the nodes still have in memory. Only the
+  // spans that began while the call was in the outbox count.
   void add_call(json& j, const storage::stored_message& call, const causal_step& step) {
     j["key"] = call.call->key;
     json tries = json::array();

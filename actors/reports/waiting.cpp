@@ -44,8 +44,8 @@ void choose(std::vector<waiting>& all) {
   if (all.size() > listed_max) all.resize(listed_max);
 }
 
-// Returns the key within which messages are delivered in order: the receiving aggregate, the recipient of a notification, or the aggregate
-// that calls a service.
+// Returns a key such that messages with the same key are delivered in order. The key names the receiving aggregate. For a notification, it
+// names the recipient instead, and for a call to an external service, it names the calling aggregate.
 std::string receiver_of(const storage::stored_message& m) {
   const auto* n = m.payload.as<notification>();
   if (n != nullptr ? n->to.empty() : m.call != nullptr)
@@ -86,8 +86,8 @@ class lister {
     std::int64_t more = 0;
   };
 
-  // Selects the entries to list. Counters already have the size of each context's backlog, so only the head of each outbox queue is read. A
-  // filter by anything other than the context needs a full scan.
+  // Selects the entries to list, and counts the other matching entries. If the filter names at most a context, existing counters give the
+  // total, so only the head of each outbox queue is read. Any other filter needs a full scan.
   selection select(backlog of, const backlog_filter& filter) const {
     const bool scans_all = filter != backlog_filter{filter.context};
     const backlog_scan scan(shared_, now_, filter);
@@ -248,8 +248,9 @@ json calls_report(const services& shared, const storage::snapshot& now, const ba
 
 namespace {
 
-// Whether the dead letter's idempotency key now belongs to another shard. This happens if two requests had the same key, and a restore with
-// a new number of shards has separated them. The key stays with the later request.
+// Whether the dead letter's idempotency key now belongs to another shard. This happens if the dead letter's request and a later request had
+// the same key, and a restore with a new number of shards has put them into different shards. The key then belongs to the shard of the
+// later request.
 bool has_lost_its_key(const services& shared, const storage::dead_letter& letter) {
   const auto& context = shared.system.contexts[letter.message.to.context];
   if (shared.settings.place.shards == 1 || !letter.creates || context.key_of || (context.placement_hash && !context.parent)) return false;

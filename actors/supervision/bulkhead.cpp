@@ -68,7 +68,8 @@ class bulkhead : public supervisor {
     }
     for (std::size_t p = 0; p < children().size(); ++p) {
       stop(p);
-      // With a new epoch, the journal rejects appends from the partition's remaining actors.
+      // Change the partition's fencing token (its epoch), so that the journal rejects appends from the partition's actors that are still
+      // running.
       shared_.journal.set_epoch(queue_of(p), shared_.random.next());
     }
     supervisor::on_exit();
@@ -84,8 +85,9 @@ class bulkhead : public supervisor {
     std::uint64_t ask = 0;  // the number by which the asking actor identifies the ask
     std::uint64_t aggregate = 0, origin = 0;
     std::int64_t began_us = 0;
-    // When the call is checked next. At first, this is the deadline of the asking actor. After that actor has been sent a timeout, it is
-    // the end of the participant's own time limit.
+    // The time at which the call is next checked for a timeout. At first, this is the deadline of the asking actor. After the asking actor
+    // has been told of a timeout, the participant may still be working. This member is then the time at which the participant will have
+    // used up its own time limit.
     std::int64_t deadline_ms = 0;
     std::shared_ptr<const std::atomic<std::int64_t>> own_time_since_us;
     process::sender_id sender;
@@ -157,8 +159,9 @@ class bulkhead : public supervisor {
 
   // Admission
 
-  // How many slots this shard may use: the node's limit, minus the slots that the node's other shards are using. The result is at least 1.
-  // A bulkhead without any call would never be woken by a reply, so its queue would never move.
+  // How many slots this shard may use: the node's limit, minus the slots that the node's other shards are using. The result is at least 1,
+  // so that the queue cannot stall. The bulkhead starts the next queued ask when one of its own calls gets a reply, so it must be able to
+  // have one call in progress.
   std::size_t slots_max() const {
     const auto elsewhere = busy_slots_ ? (*busy_slots_)[context_index_].load(std::memory_order_relaxed) - reported_slots_ : 0;
     return settings_.concurrent_max - std::min(elsewhere, settings_.concurrent_max - 1);
@@ -178,7 +181,8 @@ class bulkhead : public supervisor {
     admit({std::move(d), now_us}, now_us);
   }
 
-  // A batch is never queued. Unless it can start at once, it is returned undecided, and its asks are then queued or rejected one by one.
+  // Whether a batch of asks can start at once. A batch is never queued: if it cannot start, it is returned to its sender without being run.
+  // The asks of that batch are then queued or rejected one by one.
   bool takes_batches() const {
     return breaker_.state() == circuit_state::closed && slots_.size() < slots_max() && restarts_.empty() &&
            shared_.contexts[context_.index].partitions_closed == 0;
@@ -387,7 +391,8 @@ class bulkhead : public supervisor {
     const auto at = slots_.find(c.aggregate);
     auto& s = at->second;
     if (is_sample) admission_.on_finished(now_us, now_us - s.since_us);
-    // Restart the slot's timer, unless the call was rejected before the aggregate worked on it.
+    // The next call in this slot is timed from now. The exception is a call that was rejected before the aggregate worked on it: the end of
+    // such a call leaves `since_us` unchanged.
     if (is_sample || c.reported_health || own_time_ms(c, now_us)) s.since_us = now_us;
     if (c.reported_health == call_health::failure && --s.overdue == 0) --overdue_slots_;
     if (--s.calls == 0) slots_.erase(at);
@@ -454,7 +459,7 @@ class bulkhead : public supervisor {
 
   rejection no_slot_for(const queued_ask& q) const {
     return waits_for_own_transaction(q) ? transaction_does_not_fit()
-                                        : rejection::overloaded("Too many requests wait for '" + context_.name + "'.");
+                                        : rejection::overloaded("Too many requests wait for '" + context_.name + "'. Try again later.");
   }
   rejection transaction_does_not_fit() const {
     return rejection::timed_out("This transaction by itself sends more asks to the context '" + context_.name +
@@ -525,8 +530,8 @@ class bulkhead : public supervisor {
   admission_control admission_{participant_time_.count() * 1000, settings_.queued_max};
   // The asks that continue earlier work of their transaction, which are served first, and the asks that begin new work.
   ask_queue continued_, new_;
-  // A small hash table of the tags of the transactions that were admitted most recently. If an entry is overwritten, the only effect is
-  // that the further asks of that transaction must pass admission again.
+  // A small hash table of the most recently admitted transactions, each identified by its transaction_tag(). If a collision overwrites an
+  // entry, the only effect is that the further asks of that transaction must pass admission control again.
   std::array<std::uint64_t, 251> admitted_{};
   std::uint64_t last_started_transaction_ = 0;  // the transaction_tag() of the last call that was started
 

@@ -28,8 +28,9 @@ struct drop_after_barrier {
 };
 struct check_started {};
 constexpr milliseconds start_check_interval{2};
-// The journal has one fencing epoch for each partition number. The projector of a view that spans shards has no real partition, so it uses
-// this number plus the view's index. The number is never stored.
+// The journal keeps one fencing token (an epoch) for each partition number. The projector of a view that spans shards also needs a token,
+// but belongs to no partition. It therefore uses this constant plus the view's index as its partition number. That partition number is
+// never written to disk.
 constexpr std::uint16_t first_global_view_partition = 0xE000;
 
 // One context's part of the supervision tree: its bulkhead with the partitions, its projector, its call dispatcher, its fan-out sender and
@@ -104,8 +105,9 @@ class context_supervisor : public supervisor {
     return all;
   }
 
-  // Gives the child's partition a new epoch, so that the journal rejects appends from the child's remaining actors. Deliveries in flight
-  // come back: requests and asks are then rejected, and durable messages wait on disk.
+  // Changes the child's fencing token (the epoch of its partition), so that the journal rejects appends from the child's actors that are
+  // still running. Messages that were on their way to the child are not lost: requests and asks are rejected, and durable messages wait on
+  // disk.
   void fence_off(std::size_t i) {
     unregister(i);
     if (parts_[i].is != role::bulkhead) shared_.journal.set_epoch({context_.index, parts_[i].partition}, shared_.random.next());

@@ -11,11 +11,12 @@
 
 namespace crema::actors {
 
-/// A decision that waits for the replies of its participants. It holds the update lock of its aggregate, so the state cannot change
-/// meanwhile. Destroying the coordinator's open decision aborts the transaction, unless the transaction has committed. Only the aggregate's
-/// entity uses this object.
+/// A command in progress whose rule has asked other aggregates (participants), and is waiting for their replies. The command holds the
+/// update lock of its aggregate, so the aggregate's state cannot change meanwhile. If the aggregate is the transaction's coordinator,
+/// destroying this object aborts the transaction, unless the transaction has committed. Only the aggregate's entity uses this object.
 struct open_decision {
-  /// The purpose of the current round of asks.
+  /// A command makes its asks in rounds: it sends a group of asks, and waits for their replies before it sends the next group. This enum
+  /// says why the asks of a round are made.
   enum class round : std::uint8_t {
     rule,        ///< the application's rule made the asks, and gets their replies
     lookup,      ///< one ask that locks and reads a collection, because the rule has looked something up in it
@@ -51,7 +52,8 @@ struct open_decision {
   lookup_results lookups;
   std::vector<value> if_rejected;
   std::vector<value> replies;  ///< the replies from all rounds of the rule
-  /// The asks of the current round. If the rule made them, their replies go to the last elements of `replies`.
+  /// The asks of the current round. If the application's rule made these asks (round::rule), their replies are stored in the last elements
+  /// of `replies`.
   std::vector<pending_ask> pending_asks;
   /// The number of the first ask of the current round. The asks of a round have consecutive numbers.
   std::uint64_t first_ask = 0;

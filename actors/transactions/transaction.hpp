@@ -34,9 +34,9 @@ struct transaction : std::enable_shared_from_this<transaction> {
   const transaction_age age;
   const storage::address coordinator;  ///< the coordinator's context and id; its key is left empty
   const std::int64_t since_ms;         ///< when the transaction reached this shard, on the steady clock
-  /// A number that changes if a participant's shard loses this object and its shared locks, for example in a failover. A later ask of the
-  /// transaction then creates a new object with another number. The coordinator compares the numbers before it commits, and so notices that
-  /// locks were lost.
+  /// Lets the coordinator detect that a participant's shard has lost the transaction's shared locks, for example in a failover. That shard
+  /// then loses this object too, and a later ask of the transaction creates a new object with a different number. Before the coordinator
+  /// commits, it checks that the number is still the same as when the locks were taken.
   const std::int64_t participation;
   std::atomic<phase> state{phase::open};
   /// If true and this attempt fails, the coordinator runs the transaction again, and the client sees no error.
@@ -66,7 +66,8 @@ struct transaction : std::enable_shared_from_this<transaction> {
   std::uint64_t shards = 0;
 
   // These members serve lock waits and the search for deadlocks.
-  /// The entities to notify when this transaction ends: those at which it waits for a lock, and those at which other commands wait for it.
+  /// The entities to notify when this transaction ends. An entity is listed if this transaction waits for a lock there, or if another
+  /// command there waits for this transaction.
   std::vector<caf::actor> watchers;
   std::vector<std::weak_ptr<const lock_wait>> waits;
   std::uint64_t last_search = 0;

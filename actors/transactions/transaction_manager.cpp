@@ -165,9 +165,12 @@ void transaction_manager::attach(transaction& to, intent&& step) {
   to.has_steps = true;
 }
 
-// Prepares a step again, because the aggregate's state has changed since the step was decided. If `command` is set, the command is declared
-// to commute with others (`overlaps`), and its rule runs again. If the rule now rejects the command, or decides something of another kind,
-// that declaration was wrong, and the step keeps its original events.
+// Prepares a step again, because the aggregate's state has changed since the step was decided. If `command` is empty, the step's original
+// events are applied to the new state.
+//
+// `command` is set if the application has declared (with `overlaps`) that the command commutes with other commands. Its rule then runs
+// again on the new state. If the rule now rejects the command, or decides something of another kind, that declaration was wrong, and the
+// step keeps its original events.
 transaction_manager::repeated_step transaction_manager::repeat(const storage::journal_record& r, std::size_t effects, const value& command,
                                                                const aggregate_state& before) const {
   const auto& context = shared_.system.contexts[r.subject.context];
@@ -189,8 +192,9 @@ transaction_manager::repeated_step transaction_manager::repeat(const storage::jo
   return {prepare(r.events, last_messages(r, effects)), true};
 }
 
-// Prepares the transaction's intents again where necessary, so that each step starts from the state that will precede it in this commit.
-// Returns false if the transaction has ended meanwhile, or must not commit.
+// An intent was computed from a certain state of its aggregate, and that state may have changed since. This function computes each such
+// intent again, from the state that will precede the intent in this commit. Returns false if the transaction has ended meanwhile, or must
+// not commit.
 bool transaction_manager::rebase_intents(transaction& c, unique_lock& held, bool is_committed) {
   for (auto at = c.intents.begin(); c.is_open() && at != c.intents.end();) {
     const auto lock = at->lock;
@@ -352,8 +356,9 @@ void transaction_manager::abort_locked(transaction& c) {
   }
   if (c.must_repeat || c.failure) c.watchers.push_back(c.coordinator_entity);
   release(c, transaction::phase::aborted);
-  // While this shard stops, the abort is sent to all shards. A participant may have asked a further shard that is unknown here, and that
-  // shard could no longer inquire once this shard has stopped.
+  // While this shard stops, the abort is sent to all shards, not only to the shards in `c.shards`. A participant may have sent an ask to a
+  // third shard, of which the coordinator does not know. Once this shard has stopped, the third shard could no longer ask for the
+  // transaction's outcome.
   if (is_coordinated_here(c)) notify(is_winding_down_ && c.shards != 0 ? ~std::uint64_t{0} : c.shards, {ask_message::kind::abort, c.id});
   shared_transactions_.erase(c.id);
 }
@@ -448,7 +453,8 @@ transaction_ptr transaction_manager::join(const storage::transaction_id& id, tra
   auto at = shared_transactions_.find(id);
   if (at == shared_transactions_.end() && id.shard != shared_.settings.place.shard)
     at = shared_transactions_.emplace(id, new_transaction(id, age, coordinator, participation)).first;
-  // The stored age differs from `age` if the transaction was recovered after a restart. It has then lost its shared locks, so it must not
+  // Each ask carries the age of its transaction, but that age is not stored on disk. So if this shard knows the transaction with a
+  // different age, this shard has recovered the transaction after a restart. The transaction has then lost its shared locks, and must not
   // continue.
   if (at == shared_transactions_.end() || at->second->age != age) return nullptr;
   ++at->second->open_asks;
@@ -485,8 +491,9 @@ std::optional<transaction_manager::stored_steps> transaction_manager::leave(tran
   return result;
 }
 
-// The coordinator has acquired all its locks, so the shared locks are no longer needed. If the transaction also has intents here, the
-// shared locks are kept until the commit decision, which will arrive soon.
+// The coordinator validates a transaction only after the transaction has acquired all its locks. So the shared locks in this shard are no
+// longer needed, and can be released. If the transaction also has intents here, the shared locks are kept until the commit decision, which
+// will arrive soon.
 bool transaction_manager::validate(const storage::transaction_id& id, std::int64_t participation) {
   const lock_guard held(mutex_);
   auto* const c = find_shared(id);

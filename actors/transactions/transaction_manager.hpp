@@ -77,14 +77,16 @@ class transaction_manager {
 
   /// Returns the aggregate's lock, or null if it has no lock. If the address has a key, the lock is found by the key instead of the id.
   lock_ptr find_lock(const storage::address& a);
-  /// Whether any context declares asks to this context. If so, each aggregate of this context has a lock whenever its state is in memory.
-  /// An aggregate without a lock then has its latest state in the store, so any entity may load it from there to decide a batch of asks.
+  /// Whether any context declares that it sends asks to the context `context`. If so, each aggregate of `context` has a lock whenever its
+  /// state is in memory. So if such an aggregate has no lock, the store has its latest state, and any entity may load that state to decide
+  /// a batch of asks.
   bool is_asked(std::uint16_t context) const noexcept { return collections_[context].is_asked; }
   /// Returns the aggregate's lock, and creates it if it does not exist. A new lock gets the state `committed`, which may be empty. Returns
   /// null if the partition that `guard` names has been restarted since, so that the caller is obsolete.
   lock_ptr make_lock(const storage::address& a, const aggregate_state& committed, const fence& guard);
-  /// Like make_lock(), for an entity that decides a batch of asks. Pass the value that evictions() had before the aggregate's id was looked
-  /// up. Returns null if that value has changed, because an erasure may then have given the aggregate's key to another id.
+  /// Like make_lock(), for an entity that decides a batch of asks. The caller reads evictions() before it looks up the aggregate's id by
+  /// its key, and passes that value as `evictions`. Returns null if evictions() has changed since. An erasure of personal data may then
+  /// have given the key to another id, so the id that the caller found may be stale.
   lock_ptr make_lock_unless_evicted(const storage::address& a, std::uint64_t evictions);
   /// Sets the lock's committed state, unless it is already loaded. The caller must have obtained the lock before it read `committed` from
   /// the store; otherwise that state could be stale.
@@ -121,9 +123,10 @@ class transaction_manager {
   /// (see decision_latch).
   bool add_read(read_lock_ptr read, decision_latch::holder by);
 
-  /// Locks this shard's part of a collection for the transaction, unless another transaction has locked it. No step of another transaction
-  /// may then change the collection (see changes_collection()). Returns the transactions that must end before the collection can be read:
-  /// either the holder of the lock, or the transactions whose intents change the collection.
+  /// Locks the context's collection (its aggregates in this shard) for the transaction, unless another transaction has locked it. No step
+  /// of another transaction may then change the collection (see changes_collection()). Returns the transactions that must end before the
+  /// collection can be read. If another transaction holds the lock, that transaction is returned. Otherwise the result has the transactions
+  /// whose existing intents change the collection.
   std::vector<transaction_ptr> lock_collection(const transaction_ptr& c, std::uint16_t context);
   bool is_collection_locked(std::uint16_t context) const noexcept { return collections_[context].is_locked; }
   /// The transaction that has locked the context's collection. Null if the collection is not locked, or if `own` has locked it.
@@ -142,10 +145,11 @@ class transaction_manager {
   /// these waits form a cycle, the transaction fails.
   void await_own_decision(const transaction_ptr& c, const decision_waits& waits);
   decision_waits own_waits_of(const transaction& c);
-  /// Continues a search for deadlocks that has reached the transaction `at` in the shard `from`.
+  /// Continues a search for deadlocks that the shard `from` has passed on to this shard. `at` is the transaction that the search has
+  /// reached.
   void continue_search(const storage::transaction_id& at, const deadlock_probe& probe, shard_id from);
-  /// Aborts a transaction that another shard has chosen as the victim of a deadlock. The coordinator, which is in this shard, runs it
-  /// again.
+  /// Aborts a transaction that another shard has chosen as the victim of a deadlock. The transaction's coordinator is in this shard, and
+  /// runs the transaction again.
   void abort_victim(const storage::transaction_id& id);
 
   // Transactions
@@ -171,7 +175,7 @@ class transaction_manager {
   /// Aborts the transaction, and drops its intents and locks. Does nothing if the transaction has already ended.
   void abort(transaction& c);
   /// Aborts and retries each open transaction that is coordinated here and has reached another shard. Call this when another shard may have
-  /// lost its intents.
+  /// lost intents of these transactions.
   void repeat_transactions_across_shards();
   /// Counts, for the metrics, an attempt that was aborted and is run again.
   void note_repeat() const noexcept { repeats_.add(); }
@@ -205,17 +209,19 @@ class transaction_manager {
   // Taking part in transactions of other shards
 
   /// Call this when an ask from another shard arrives, and call leave() when the ask is answered. Returns the ask's transaction, or null if
-  /// the ask must not run, for example because its coordinator is in this shard and the transaction has ended. `participation` must be a
-  /// value that no leader of this shard has used before.
+  /// the ask must not run, for example because its coordinator is in this shard and the transaction has ended. If the transaction is new to
+  /// this shard, `participation` becomes its transaction::participation, the number that reveals lost locks. It must be a value that no
+  /// leader of this shard has used before.
   transaction_ptr join(const storage::transaction_id& id, transaction_age age, const storage::address& coordinator,
                        std::int64_t participation);
   struct stored_steps {
     remote_work work;
     std::uint64_t last_appended = 0;  ///< the sequence of the last intent that leave() appended; 0 if it appended none
   };
-  /// Call this when an ask from another shard has been answered. If the ask succeeded, pass `reservation`, the asking shard's record that
-  /// reserves the ids in the ask (see storage::intent). The transaction's intents are then appended to the journal. Returns nullopt if the
-  /// transaction has ended, or if the journal rejects a record.
+  /// Call this when an ask from another shard has been answered. If the ask succeeded, pass `reservation`; the transaction's intents are
+  /// then appended to the journal. If the ask was rejected, pass nullopt; nothing is then appended. `reservation` is the record with which
+  /// the asking shard has reserved the aggregate ids that the ask carries (see storage::intent). Returns nullopt if the transaction has
+  /// ended, or if the journal rejects a record.
   std::optional<stored_steps> leave(transaction& c, std::optional<storage::record_ref> reservation);
   /// Returns whether this shard still holds the transaction's shared locks. `participation` is the number that this shard reported with
   /// those locks; it no longer matches if they were lost. If the transaction has no intents and no running asks here, this call also
@@ -231,8 +237,9 @@ class transaction_manager {
   /// rejects the records. If the application's code throws, the exception is passed on, and nothing is changed.
   std::optional<std::uint64_t> apply_commit_decision(const storage::transaction_id& id, std::optional<storage::record_ref> coordinator,
                                                      std::vector<storage::participant> participants = {});
-  /// Returns a sequence such that all intents that this context has stored before it have committed or aborted. The records of those
-  /// commits and aborts may not be durable yet.
+  /// Returns the sequence of the context's oldest stored intent whose transaction is still open, or the journal's next sequence if there is
+  /// no such intent. So every intent of the context with a lower sequence has committed or aborted. The records of those commits and aborts
+  /// may not be durable yet.
   std::uint64_t decided_before(std::uint16_t context);
   /// The open transactions that have their coordinators in other shards.
   std::vector<transaction_ptr> joined_transactions();

@@ -68,8 +68,9 @@ void transaction_manager::evict_all(storage::outbox_queue where) {
   });
 }
 
-// An existing entry for the same key may belong to a lock with another id, which is about to be destroyed; the entry is then replaced. The
-// caller must destroy `replaced` only after it has released table_mutex_, because the lock's deleter takes that mutex.
+// The lock table may still map the aggregate's key to an old lock, which has another aggregate id and is about to be destroyed. This
+// function then replaces that entry, and returns the old lock in `replaced`. The caller must destroy `replaced` only after it has released
+// table_mutex_, because the lock's deleter takes that mutex.
 lock_ptr transaction_manager::find_or_make_lock(const storage::address& a, const aggregate_state& committed, lock_ptr& replaced) {
   if (const auto at = locks_.find(a); at != locks_.end()) {
     replaced = at->second.lock();
@@ -87,13 +88,15 @@ lock_ptr transaction_manager::find_or_make_lock(const storage::address& a, const
     lock->committed.fields = value::defaults_of(*shared_.system.contexts[a.context].state);
   lock->is_loaded.store(static_cast<bool>(lock->committed.fields), std::memory_order_relaxed);
   locks_.emplace(a, lock);
-  // Marks the id as used, so that the aggregate's next activation searches for this lock.
+  // `recorded` has the ids of the aggregates that may have a record in the journal. In a context that receives no asks, a starting entity
+  // looks for an existing lock only if the aggregate's id is in `recorded`. So add the id, to make the aggregate's next entity find this
+  // lock.
   if (!is_asked(a.context)) recorded.add(a.id);
   return lock;
 }
 
-// The caller's fencing token is checked while table_mutex_ is held. An entity's successor starts only after that token has become invalid,
-// so the successor finds every lock that the old entity has created.
+// The calling entity's fencing token is checked while table_mutex_ is held. After a restart, the aggregate's new entity starts only once
+// the old entity's token has become invalid. So the new entity finds every lock that the old entity has created.
 lock_ptr transaction_manager::make_lock(const storage::address& a, const aggregate_state& committed, const fence& of_entity) {
   lock_ptr replaced;
   const lock_guard table(table_mutex_);
@@ -113,7 +116,8 @@ void transaction_manager::set_loaded_state(aggregate_lock& lock, const aggregate
   lock.is_loaded = true;
 }
 
-// Loads the state of a lock that was recovered after a restart, if its transaction commits before an entity has loaded the state.
+// Loads the aggregate's committed state into the lock, unless it is already loaded. A lock that was recovered after a restart has no state
+// yet, and its transaction may commit before any entity has loaded the state.
 void transaction_manager::load(aggregate_lock& lock, unique_lock& held) {
   if (lock.is_loaded) return;
   held.unlock(mutex_);
@@ -306,8 +310,9 @@ void transaction_manager::search_from(transaction& origin, bool in_other_shards)
                                     in_other_shards ? 0 : ~std::uint64_t{0})) {}
 }
 
-// Runs one search for a deadlock, and has the victim aborted. Returns true if it is worth searching again, because a victim was found that
-// the next search will skip. `searched_shards` has a bit for each shard in which the transaction `from` need not be searched again.
+// Runs one search for a deadlock. If the search finds a cycle, this function aborts the victim, or asks the victim's coordinator to abort
+// it. Returns true if the caller should search again: the next search will skip this victim, and may find another cycle. The search also
+// continues in the other shards of the transaction `from`, except in the shards whose bits are set in `searched_shards`.
 bool transaction_manager::search(transaction& from, const deadlock_probe& probe, std::uint64_t searched_shards) {
   const auto here = shared_.settings.place.shard;
   const auto found = search_deadlock(from, probe, here);
@@ -348,8 +353,9 @@ void transaction_manager::await_own_decision(const transaction_ptr& c, const dec
   add_own_waits(*c, waits);
 }
 
-// Adds the places at which a transaction waits for itself. The coordinator's shard collects these waits from all shards. If they form a
-// cycle, the transaction fails instead of running again, because another attempt would only form the same cycle.
+// Notes that asks of the transaction are blocked by other asks of the same transaction. The coordinator's shard collects these waits from
+// all shards. If the waits form a cycle, the transaction fails instead of running again, because another attempt would only form the same
+// cycle.
 void transaction_manager::add_own_waits(transaction& c, const decision_waits& waits) {
   const auto known = c.own_waits.size();
   c.own_waits.insert(waits.begin(), waits.end());

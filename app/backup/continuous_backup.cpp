@@ -41,8 +41,8 @@ void pause(std::chrono::milliseconds time, const std::stop_token& stop) {
   std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
 }
 
-// A backup directory may be on the node's own disk, and must not fill it. The backup therefore keeps a minimum of free space. It uses the
-// limit that also applies to retaining old segments of the write-ahead log.
+// A backup directory may be on the node's own disk, and must not fill that disk. The backup therefore leaves `free_bytes_min_` of space
+// free. This is the same amount of free space below which the write-ahead log stops retaining its old segments.
 continuous_backup::continuous_backup(parts p)
     : parts_(std::move(p)),
       free_bytes_min_(storage::log_options_of(parts_.store).log.retention_free_bytes_min),
@@ -117,8 +117,8 @@ continuous_backup::~continuous_backup() {
   aborting_.request_stop();
 }
 
-// Deletes the temporary copy for a base backup if the disk is nearly full. This runs on a separate thread, because the threads that call
-// the object store may hang.
+// A base backup works from a temporary copy of the shard's data file. This function deletes that copy if the disk is nearly full. It runs
+// on a separate thread, because the threads that call the object store may hang.
 void continuous_backup::yield_disk_space(std::size_t shard) {
   const auto copy = parts_.shards[shard].directory / storage::base_backup_directory_name / storage::data_file_name;
   std::error_code absent;

@@ -18,9 +18,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Registers the backup with each shard, so that later erasures of personal data are added to the backup's list of erasures. Returns the
-// shards' current lists, which include the erasures that finished while the data were being copied. If the node's disk is too full for the
-// registration, that is only logged, because the backup must still succeed.
+// A backup has a list of erasures of personal data, which a restore repeats. This function registers the backup with each shard, so that
+// later erasures are added to the backup's list. If the node's disk is too full for the registration, the failure is only logged, because
+// the backup must still succeed.
+//
+// Each shard also keeps its own list of erasures. The function returns these lists, concatenated. They include the erasures that finished
+// while the backup was copying the data.
 std::string subscribe_to_erasures(const std::vector<fs::path>& shards, const fs::path& backup) {
   std::string lists;
   for (const auto& shard : shards) {

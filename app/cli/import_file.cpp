@@ -30,7 +30,8 @@ class line_reader {
   /// Reads the next line. Returns false at the end of the file.
   bool next() {
     in_.getline(buffer_.data(), std::ssize(buffer_));
-    if (in_.bad()) throw command_failed(file_.string() + " cannot be read after line " + std::to_string(number) + ".");
+    if (in_.bad())
+      throw command_failed(file_.string() + " cannot be read after line " + std::to_string(number) + "; check the file and its disk.");
     if (in_.gcount() == 0) return false;
     ++number;
     is_too_long = in_.fail();
@@ -76,8 +77,9 @@ class finished_lines {
     return is_done;
   }
 
-  /// Returns the first and the last line of the first block whose stored checksum differs from the file. Call it after visit() has been
-  /// called once for each line.
+  /// Detects lines that were edited after they had been imported. The node stores one checksum for each block of consecutive lines. This
+  /// function finds the first block whose checksum does not match the file, and returns the numbers of that block's first and last lines.
+  /// Call it after visit() has been called once for each line.
   std::optional<std::pair<std::uint64_t, std::uint64_t>> changed_lines() const {
     for (const auto& [first, of_shards] : blocks_)
       for (const auto& block : of_shards)

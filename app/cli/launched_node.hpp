@@ -10,7 +10,8 @@ struct launched_node {
   static constexpr std::uint32_t per_microservice_max = 9;
 
   std::string name{}, url{};
-  /// The node's microservice, which is named after its first node. Empty if the system is not split into microservices.
+  /// The name of the node's microservice. A microservice has the same name as its first node. Empty if the system is not split into
+  /// microservices.
   std::string microservice{};
   std::uint32_t number = 1;  ///< the node's position in its microservice, starting at 1
   std::string status{}, note{};

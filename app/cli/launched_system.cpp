@@ -81,7 +81,9 @@ launched_node launched_system::complete_change(const std::string& name) const {
   wait_for([&] {
     const auto all = ask();
     const auto found = std::ranges::find(all, name, &launched_node::name);
-    if (found == all.end()) throw command_failed("Another command has removed " + name + ".");
+    if (found == all.end())
+      throw command_failed("The node '" + name +
+                           with_program_name("' was removed by 'crema scale' while this command was waiting for it. See: crema ps"));
     node = *found;
     return !node.is_changing ? std::string() : node.awaited.empty() ? name + " to start" : node.awaited;
   });
@@ -135,7 +137,7 @@ void launched_system::remove(const remote& cluster, const std::string& name) con
   const auto node = std::ranges::find(all, name, &launched_node::name);
   if (node != all.end() && node->status != "stopped" && !cluster_member(cluster.fetch("/actuator/cluster"), name).is_null()) {
     progress_ << "Waiting for " << name << " to be drained." << std::endl;
-    // The drain's progress output is discarded. If the drain fails, its error message contains that information.
+    // The progress that drain_node() prints is discarded. If draining fails, the error message itself says what the node was waiting for.
     std::ostringstream of_each_shard;
     drain_node(cluster, name, timeout_, of_each_shard);
   }

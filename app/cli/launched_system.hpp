@@ -35,7 +35,7 @@ class launched_system {
   std::vector<launched_node> ask(const launcher_request& request = {}) const;
   /// Polls until `awaited` returns an empty string. Any other string describes what is still awaited, and is shown to the user.
   void wait_for(const std::function<std::string()>& awaited) const;
-  /// Waits until the node's requested change has ended.
+  /// Waits until the launcher has finished the requested start, restart or stop of the node. Throws command_failed if that change failed.
   launched_node complete_change(const std::string& name) const;
   void remove(const remote& cluster, const std::string& name) const;
 

@@ -326,9 +326,10 @@ int print_events(const remote& node, const event_options& o, std::ostream& notic
   event_printer printer(node, notices);
   auto r = node.request("GET", events_target(o), {}, std::chrono::seconds(0));
   r.headers = {"Accept: application/x-ndjson"};
-  // Ask the node to continue the stream without the events of unavailable shards. With --json, do not ask: the missing events would arrive
-  // later, and a program that reads the output may rely on increasing offsets. A --from position with a comma comes from a partial stream,
-  // so that stream is continued as partial even with --json.
+  // "Prefer: partial" asks the node to continue the stream while a shard is unavailable. That shard's events then arrive later, out of
+  // order. The header is normally not sent with --json, because a program that reads the output may rely on increasing offsets. The
+  // exception is a --from position that contains a comma. Such a position comes from a partial stream, so the stream is continued as
+  // partial even with --json.
   if (!node.prints_json || o.from.find(',') != std::string::npos) r.headers.emplace_back("Prefer: partial");
   r.on_header = [&](std::string_view name, std::string_view value) { printer.header(name, value); };
   try {

@@ -274,8 +274,8 @@ std::string side_of(const json& invariant, const char* side) {
   return text_at(member_at(invariant, side), "name") + " " + amount_at(member_at(invariant, side), "sum");
 }
 
-// Describes a difference between the two sides of an invariant, such as "orders 1 above drinks". Only the difference can be shown, not the
-// two totals, because the node discards the totals of an id whenever they are equal.
+// An invariant requires two sums, its sides, to be equal. This function describes by how much they differ for one id, such as "orders 1
+// above drinks". The two sums themselves cannot be shown, because the node discards the sums of an id whenever they are equal.
 std::string difference_in(const json& invariant, const json& entry) {
   const auto *higher = "left", *lower = "right";
   if (number_at(entry, higher) < number_at(entry, lower)) std::swap(higher, lower);

@@ -166,8 +166,9 @@ std::string href_of(const json_node& resource, const char* relation) {
   return std::string(member_of(member_of(member_of(resource, "_links"), relation), "href").text);
 }
 
-// Each row is read once and written to all of its tables, so a row and the items of its lists are consistent. Only the query of a `next`
-// link is used, so that the token is never sent to another host than --url.
+// Exports one collection. A row's lists are exported to separate tables. Each row is fetched only once, and written to all these tables, so
+// the tables are consistent with each other. Of the `next` link to the following page, only the query string is used, so that the token is
+// never sent to a host other than --url.
 void copy_rows(const remote& node, const resource_declaration& from, std::vector<sql_table>& tables, output_directory& to) {
   for (std::string next = first_page_query; !next.empty();) {
     const auto listed = fetch_exactly(node, "/" + from.collection + next.substr(next.find('?')));

@@ -41,7 +41,8 @@ std::string joined(const json& j, const char* key) {
 
 std::string whole(double n) { return std::to_string(static_cast<std::int64_t>(n)); }
 
-// The step's cause: "make_drink", "asked", "timer expire"; empty for a recorded request.
+// Describes what caused the step, such as "make_drink" (a message), "asked" or "timer expire". The result is empty for a client's request
+// that has a journal record.
 std::string cause_words(const json& step) {
   auto cause = text_in(step, "cause"), message = text_in(step, "message");
   if (cause == "request") return message;
@@ -279,8 +280,8 @@ class diagram {
     return text;
   }
 
-  // Adds the step and all steps that it caused to the diagram. Returns whether it added a Mermaid note for the step itself. The asks come
-  // first, because participants record their events before their caller does.
+  // Adds the step and all steps that it caused to the diagram. Returns whether it added a Mermaid note for the step itself. The step's
+  // synchronous calls (asks) are drawn before that note, because the called aggregates record their events before the caller does.
   bool add_effects(const json& step, const std::string& who) {
     for (const auto& s : steps_of(step))
       if (text_in(s, "cause") == "ask") ask(s, who);

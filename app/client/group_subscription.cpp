@@ -17,8 +17,8 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr std::int64_t claim_wait_ms = 5000;
-// After this time, the offset is committed even if the batch is only partly handled. A slow handler then does not lose its claim on the
-// batch, and few events are delivered again after a crash.
+// After this time, the offset is committed even if the batch is only partly handled. A subscription with a slow handler then keeps its
+// claim (its exclusive right to handle the batch), and few events are delivered again after a crash.
 constexpr std::int64_t commit_after_ms = 1000;
 constexpr milliseconds redelivery_min{100}, redelivery_max{5000}, last_commit_wait_max{5000}, subscription_age_max{60'000};
 constexpr const char* member_name = "subscription";

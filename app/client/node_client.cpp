@@ -29,8 +29,8 @@ detail::client_port::rows versioned(std::vector<stored_row> found) {
   return all;
 }
 
-// Converts the rows of a read into the client's result. `may_be_stale` means that the rows may lack a committed change, and is copied into
-// each row. An empty result has no row to carry that warning, so it is rejected instead.
+// Converts the rows of a read into the client's result. `may_be_stale` means that the rows may lack a committed change. The flag is copied
+// into each row. If the flag is set and there are no rows, nothing could carry the warning, so the function returns a rejection.
 result<detail::client_port::rows> result_of_read(std::vector<stored_row> found, bool may_be_stale) {
   if (found.empty() && may_be_stale)
     return rejection::overloaded(
@@ -63,7 +63,7 @@ std::optional<rejection> error_in_command(const context_declaration& c, const de
 // Runs the checks that need no stored data, and returns the request's collection.
 result<collection_ref> check_request(const system_declaration& system, const detail::client_request& r) {
   if (r.options.timeout.count() < 1 || r.options.timeout > request_timeout_max)
-    return rejection::invalid("timeout", "timeout: 1 ms to 1 hour is expected.");
+    return rejection::invalid("timeout", "timeout: a duration from 1 ms to 1 hour is expected.");
   auto found = collection_with(system, *r.row, r.options.collection);
   if (!found) return found;
   const auto& name = resource_of(system, *found).collection;
@@ -129,17 +129,18 @@ std::vector<telemetry::background_job> node_client::jobs() const {
 
 subscription_handle node_client::subscribe(std::string name, std::vector<const record_type*> events, event_receiver handler) {
   if (!feed::is_group_name(name) || !is_utf8(name))
-    throw std::invalid_argument("the name of a subscription has 1 to 255 bytes of UTF-8 without control characters");
+    throw std::invalid_argument("the name of a subscription must have 1 to 255 bytes of UTF-8 without control characters");
   const bool has_node = link_->use([&](const node_link::ports& node) {
     for (const auto* const e : events)
       if (node.facade.system().recorder_of(*e) == nullptr)
-        throw std::invalid_argument("no context records " + in_quotes(e->name) + ", for which " + in_quotes(name) + " subscribes");
+        throw std::invalid_argument("no context records " + in_quotes(e->name) + ", so the subscription " + in_quotes(name) +
+                                    " could never receive that event");
   });
   const auto made = std::make_shared<group_subscription>(link_, std::move(name), std::move(events), std::move(handler));
   for (const auto& other : subscriptions())
     if (other->conflicts_with(*made))
       throw std::invalid_argument(
-          "this node has a subscription of that name for other events; choose another name, or subscribe once for all");
+          "this node has a subscription of that name for other events; choose another name, or list all events in one subscription");
   {
     const lock_guard lock(mutex_);
     if (!has_node || is_draining_) throw std::runtime_error(node_has_stopped().detail);
@@ -192,9 +193,12 @@ void node_client::begin(const node_link::ports& node, const job_ptr& j) {
   }
   if (r.to && !r.to->key && (r.to->id == 0 || r.to->id > std::numeric_limits<std::int64_t>::max()))
     return finish(j->number, rejection::no_such("resource"));
-  // Decide whether the aggregate's row must be read before the command is sent. That is needed to turn a key into an id. With several
-  // shards, it is also needed when an aggregate that has a key is addressed by id: the step that creates the aggregate may be committed but
-  // not yet applied, and the read waits for that step.
+  // Decide whether the aggregate's row must be read before the command is sent.
+  //
+  // If the request addresses the aggregate by its key, the read finds the aggregate's id.
+  //
+  // If the request uses the id, the read is needed only if there are several shards and the context's aggregates have keys. The step that
+  // creates the aggregate may then be committed but not yet applied, and the read waits for that step.
   const bool needs_row =
       r.to &&
       (r.to->key || (node.facade.shards().size() > 1 && !j->collection.view && node.facade.system().contexts[j->collection.index].key_of));

@@ -141,9 +141,12 @@ const storage::store& with_latest_declaration(const std::vector<std::unique_ptr<
   return *all[storage::shard_with_latest_declaration(all)];
 }
 
-// Splits the system into microservices as the restore options ask. When an operator chooses a new split, cluster.addedMicroservices is
-// ignored, so all shard ranges that are reserved for later microservices are free again. An automatic restore does apply that setting,
-// because its result must match the node's settings.
+// Splits the system into microservices as the restore options ask.
+//
+// A split system reserves ranges of shards for microservices that are added later. The setting cluster.addedMicroservices says which of
+// these ranges are in use. If the options ask for a split, there are two cases:
+// - A manual restore ignores the setting, so all reserved ranges are free again.
+// - An automatic restore, which a node runs when it starts, applies the setting. The restored data must match that node's settings.
 void split_for_restore(system_declaration& system, const cli::restore_options& options, bool is_automatic,
                        const storage::snapshot& from) try {
   auto wanted = options.microservices;
@@ -178,7 +181,10 @@ void print_split_settings(const system_declaration& system, shard_id shards) {
 
 // Moves the restored shards into one data directory per microservice. The node that starts on a directory becomes the only member of that
 // microservice's shards. The first microservice also gets shard 0 (the coordination shard), and the shards that are reserved for later
-// microservices. Each directory records the cluster ids of all other shards, so that an empty node cannot bootstrap those shards again.
+// microservices.
+//
+// For each shard of another microservice, a directory gets a marker with the id of that shard's Raft cluster. The marker shows that the
+// shard already exists, so that a node without the shard's data cannot bootstrap the shard a second time.
 void distribute_to_microservices(const std::vector<std::filesystem::path>& shards, const system_declaration& system,
                                  const config::values& v, const offline_environment& env) {
   const auto count = static_cast<shard_id>(shards.size());
@@ -424,7 +430,8 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
     for (const auto& shard : targets) to.push_back(storage::open_node_store(shard, to_replay(options.settings, then)));
     try {
       return storage::restore(source, storage::data_target(to), system, run.env.random(), upto, run.job, restored_at, generation);
-      // Only a view could not be built; a node can serve the rest, so the restore continues.
+      // This exception means that everything was restored except for a view that could not be built. A node can serve the other data, so a
+      // manual restore continues. An automatic restore fails.
     } catch (const storage::restored_without_view& e) {
       if (run.is_automatic) throw;
       view_failure = e.what();

@@ -157,8 +157,8 @@ std::vector<std::filesystem::path> shard_directories_of(const config::node_setti
 }
 
 std::vector<std::shared_ptr<storage::commit_buffer>> commit_buffers_of(const config::node_settings& s, const system_declaration& system) {
-  // Count the shards that share the backup's buffer memory. A node of a microservice uses only the buffers of its own shards, and of shard
-  // 0 (the coordination shard).
+  // Count the shards among which the backup's buffer memory is divided. Every shard gets a buffer, but a node of a microservice fills only
+  // the buffers of that microservice's shards and of shard 0 (the coordination shard).
   const auto filled = std::min(shards_per_microservice(system, s.cluster.shards) + 1, s.cluster.shards);
   std::vector<std::shared_ptr<storage::commit_buffer>> all(s.backup.url.empty() ? 0 : s.cluster.shards);
   for (auto& buffer : all) buffer = std::make_shared<storage::commit_buffer>(cluster::share_of(s.backup.buffer_bytes, filled, 16U << 20U));
@@ -185,8 +185,9 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
     shards.push_back({s.cluster_node->host(shard).state(), *s.recent_commits[shard], directory, leads});
     ++shard;
   }
-  // The backup does not begin until all shards are bootstrapped, so until then it gets no timeline (the id of the journal's history).
-  // Otherwise a node that still has to bootstrap a shard could mistake the new backup for old data that it must restore.
+  // The backup must not begin until all shards are bootstrapped. Otherwise a node that still has to bootstrap a shard could mistake the new
+  // backup for old data that it must restore. To hold the backup back, this callback returns an empty timeline (the id of the journal's
+  // history) until then.
   const auto timeline = [&s] { return is_bootstrapped(s) ? std::string(s.cluster_node->facade().timeline()) : std::string(); };
   return std::make_unique<offsite::continuous_backup>(
       offsite::continuous_backup::parts{s.settings.backup, s.settings.store, folder_in_backup(system_prefix), timeline, std::move(shards),

@@ -1,8 +1,11 @@
 // The systems that a process serves, each with its store, metrics, spans and cluster node. running_node creates them when it starts.
 //
 // A single system is served at the root path. If a process serves several systems, each has a system prefix, such as "hotel". The prefix is
-// the first segment of the system's paths, its directory under data.directory, its metrics label, and the start of the setting names of its
-// contexts.
+// used in four places:
+// - as the first segment of the system's URL paths
+// - as the name of the system's directory under data.directory
+// - as the system's label in the metrics
+// - at the start of the names of the settings for the system's contexts
 #pragma once
 
 #include <algorithm>

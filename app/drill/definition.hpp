@@ -19,15 +19,18 @@ struct definition {
   std::string orders;                 ///< the collection to which customers post
   /// The field of an order that selects the order's shard. Empty if the shard is selected by a row to which the order refers (see `needs`).
   std::string shard_key;
-  /// The rows that must exist before an order is placed, as [{collection, as, body}]. An order refers to each row in its field `as`.
+  /// The rows that must exist before an order is placed, as [{collection, as, body}]. `as` is the name of the order's field that refers to
+  /// the row.
   json needs;
   /// `follow_up` and `follow_up_status` are set only if an order calls no other context synchronously. The drill then needs a second
   /// request to cause a synchronous call: it waits for the row that the order creates in the collection `follow_up`, and changes the row's
   /// status to `follow_up_status`.
   std::string follow_up, follow_up_status;
   std::string participant;  ///< the context that is called synchronously
-  /// The context whose process the drill `down` kills. This is normally `participant`. It differs if the project that the example
-  /// reimplements stopped another service in its own experiment: one that `participant` calls.
+  /// The context whose process the drill `down` kills. This is normally `participant`.
+  ///
+  /// The drill repeats an experiment of the project that the example system reimplements. If that experiment stopped a service that
+  /// `participant` calls, this member names the context of the called service instead.
   std::string stopped_participant;
   std::string async_receiver;  ///< a context that receives a durable message for each order
 

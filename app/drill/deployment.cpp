@@ -165,7 +165,8 @@ bool deployment::eventually(const std::function<bool()>& condition) {
   return true;
 }
 
-// Each barrier request has a short timeout, so that eventually() can notice between two requests that a node has exited.
+// A barrier request waits until all acknowledged changes have had their effects. Each request has a short timeout and is repeated, so that
+// eventually() can notice between two requests that a node has exited.
 bool deployment::pass_barrier() {
   return eventually([this] { return send("GET", "/actuator/barrier?timeoutMs=10000").status == 200; });
 }

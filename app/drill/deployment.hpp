@@ -1,5 +1,5 @@
-// The nodes of a drill: one standalone node, a cluster with one shard per node, or microservices behind a gateway. It also acts as their
-// load balancer.
+// Runs the nodes of a drill (a failure or load experiment): one standalone node, a cluster with one shard per node, or microservices behind
+// a gateway. The class `deployment` also acts as the load balancer in front of these nodes.
 //
 // Any thread may call send() and request(). Only the main thread may call the other functions. Errors are thrown as std::runtime_error.
 #pragma once

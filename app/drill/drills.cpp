@@ -200,7 +200,7 @@ void scale_under_overload(const definition& system, milliseconds time, report& o
   workload load(nodes, system, workload::kind::participant_calls);
   const auto one_node = measure_overload(nodes, load, overload, time / 2);
   out.add_row("1 node", one_node);
-  // The single node must use its capacity. Otherwise a gain from more nodes would prove nothing.
+  // Check that the single node already works at its full capacity. Otherwise a higher throughput with more nodes would prove nothing.
   out.check(!has_opened(nodes, participant), "The circuit of the single node stays closed");
   check_capacity(participant, overload, one_node, out);
   out.add_row("while nodes join", load.run(overload.customers.back(), overload.pause_max, [&] { scale_out(nodes, participant, out); }));
@@ -220,7 +220,8 @@ void scale_under_overload(const definition& system, milliseconds time, report& o
 }
 
 void grow_and_shrink(const definition& system, milliseconds time, report& out) {
-  // Long, so that an added node leaves the cluster by stopping, and not by this timeout.
+  // The cluster removes a node that has been unreachable for this long. The time is long, so that an added node can leave the cluster only
+  // through its own orderly stop, and never through this timeout.
   constexpr int remove_after_ms = 1000 * seconds_max;
   const auto& participant = system.participant;
   print_line("A new deployment follows, in which " + participant + " is not slow");
@@ -611,9 +612,11 @@ std::optional<std::uint64_t> id_in(const std::string& context, const std::string
   return std::stoull(aggregate.substr(context.size() + 1));
 }
 
-// Returns whether every difference in an invariant is listed as an open item (an inconsistency for an operator to settle). A saga that was
-// only partly lost causes such a difference. An invariant lists only its oldest differences but counts all of them, so the count is
-// compared too.
+// Returns whether every aggregate that violates an invariant is listed in an open item (an inconsistency for an operator to settle). Such a
+// violation arises if only a part of a saga was lost.
+//
+// An invariant's report counts all violations, but names only the oldest. To cover the unnamed violations, the function also checks that
+// the open items list at least as many aggregates as the report counts.
 bool are_all_differences_open_items(const deployment& nodes) {
   std::map<std::string, std::set<std::uint64_t>> ids;  // by invariant
   for (const auto& item : open_items(nodes))

@@ -80,8 +80,8 @@ bool workload::pause(const std::stop_token& stop, elapsed time) {
 void workload::run_customer(const std::stop_token& stop, std::chrono::milliseconds pause_max) try {
   std::mt19937_64 random(process::random_number());
   std::uniform_real_distribution<double> share;
-  // The first pause is the smaller of two random values. That is the distribution of the time that remains of a pause already in progress.
-  // The customers thus behave as if they had been running for a while, and the request rate is steady from the start.
+  // To make the request rate steady from the start, each customer begins as if it were already in the middle of a pause. Pauses are
+  // uniformly distributed, so the remainder of a pause in progress is distributed like the smaller of two uniform random values.
   for (auto next = std::min(share(random), share(random)); pause(stop, next * pause_max); next = share(random)) {
     if (follows_up_)
       send_follow_up(stop);
@@ -104,7 +104,8 @@ json workload::next_order() {
   return order;
 }
 
-// Places an order, waits for the row that the order creates asynchronously under the same id, and measures the change of that row's status.
+// Places an order, which asynchronously creates a row with the same id in another collection. Waits for that row, and then sends a request
+// that changes the row's status. Only that last request is measured.
 void workload::send_follow_up(const std::stop_token& stop) {
   const auto path = "/" + collection_ + "/" + std::to_string(id_of(nodes_.request("POST", "/" + system_.orders, next_order())));
   while (nodes_.send("GET", path).status != 200)

@@ -127,7 +127,8 @@ void complete_node(planned_node& node, const launch_plan& plan, const std::strin
   s["cluster.keyFile"] = (plan.certificates / (node.name + "-key.pem")).string();
 }
 
-// Moves all of the node's ports to the new offset. Returns false if a port would exceed 65535.
+// Changes the node's port offset, which is the number that is added to the configured port of each listener, and updates all of the node's
+// addresses. Returns false if a port would exceed 65535.
 bool move_ports(planned_node& node, std::size_t offset) {
   const auto before = std::exchange(node.addresses, {});
   for (auto& [name, address] : node.settings) {
@@ -162,13 +163,14 @@ launch_plan make_plan(system_declaration system, const cli::launch_options& opti
   return plan;
 }
 
-// An added node keeps the cluster.join of the microservice's first node, so the other nodes need no restart.
+// An added node gets the same cluster.join setting as the first node of its microservice. The existing nodes do not have to list the added
+// node, so they need no restart.
 planned_node plan_added_node(const launch_plan& plan, const added_node& added, const std::function<bool(const planned_node&)>& is_free) {
   const auto first = std::ranges::find(plan.nodes, added.microservice, &planned_node::microservice);
   if (added.microservice.empty() || first == plan.nodes.end())
     throw config::config_error("there is no microservice '" + added.microservice + "'");
   if (added.number < 2 || added.number > cli::launched_node::per_microservice_max)
-    throw config::config_error("a microservice has 1 to " + std::to_string(cli::launched_node::per_microservice_max) + " nodes");
+    throw config::config_error("a microservice must have 1 to " + std::to_string(cli::launched_node::per_microservice_max) + " nodes");
   if (plan.nodes.size() >= launch_plan::nodes_max)
     throw config::config_error("a launcher has at most " + std::to_string(launch_plan::nodes_max) +
                                " nodes; scale another microservice down");

@@ -19,7 +19,8 @@ struct planned_node {
   std::filesystem::path directory{};
   std::vector<std::string> addresses{};           ///< all addresses that the node listens on
   std::map<std::string, std::string> settings{};  ///< settings that override the user's settings
-  /// The node's microservice, which is named after its first node. Empty if the system is not split into microservices.
+  /// The name of the node's microservice. A microservice has the same name as its first node. Empty if the system is not split into
+  /// microservices.
   std::string microservice{};
   /// The node's position in its microservice. Nodes after the first were added by `crema scale`.
   std::uint32_t number = 1;

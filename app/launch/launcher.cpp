@@ -169,7 +169,7 @@ class launcher {
     });
     const auto now = steady_clock::now();
     if (request.is == kind::add) return node == nodes_.end() ? add({request.name, request.number}) : node->start(now);
-    if (node == nodes_.end()) throw std::runtime_error("There is no node '" + request.name + "'.");
+    if (node == nodes_.end()) throw std::runtime_error("There is no node '" + request.name + "' among the nodes that this launcher runs.");
     if (request.is == kind::restart) return node->restart(now);
     if (node->plan().number == 1)
       throw std::runtime_error(request.name + " cannot be removed, because only nodes that 'scale' has added can be removed.");
@@ -189,7 +189,8 @@ class launcher {
     plan_ = std::move(next);
   }
 
-  // The plan is saved before the node starts. The node may become a voter, and later launches must then start it too.
+  // Adds a node to the launch, and starts it. The plan is saved first, because the node may become a voter as soon as it runs, and later
+  // launches must then start it too.
   void add(const added_node& added) {
     const auto node = plan_added_node(plan_, added, [](const planned_node& n) { return !address_in_use(n); });
     make_missing_certificates(plan_, {node});
@@ -201,7 +202,8 @@ class launcher {
     announce(node.name + " is added, at " + node.url + ".");
   }
 
-  // The directory is deleted before the plan is saved. If the launcher is killed in between, the node joins again as an empty node.
+  // Removes a node from the launch. Its directory is deleted before the plan is saved. If the launcher is killed between these two steps,
+  // the plan still lists the node, so the node joins again with an empty directory.
   void forget(std::list<supervised_node>::iterator node) {
     const auto name = node->plan().name;
     std::filesystem::remove_all(node->plan().directory);

@@ -41,7 +41,7 @@ class liveness_policy {
 
   bool has_listened() const noexcept { return has_listened_; }
   bool is_failing() const noexcept { return failures_ > 0; }
-  /// The process has closed its listener.
+  /// Whether the process has closed its listener, which means that it is shutting down.
   bool is_stopping() const noexcept { return probes_not_listening_ > 0; }
 
  private:

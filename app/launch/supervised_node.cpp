@@ -225,7 +225,7 @@ void supervised_node::start_process(time now) {
 }
 
 void supervised_node::end_process(stop_reason why, time now) {
-  // Already stopping; a second SIGTERM would make the node skip http.drainDelayMs.
+  // Send no signal if the process is already stopping. A second SIGTERM would make the node skip the wait of http.drainDelayMs.
   if (std::exchange(stop_reason_, why) != stop_reason::none) return;
   kill_at_ = now + stop_time_max_;
   process_->signal(SIGTERM);
@@ -293,9 +293,10 @@ void supervised_node::handle_exit(const ended_process& ended, time now) {
 
 // Probes
 
-// The probe does not verify the node's certificate: the certificate need not name this address, and a probe contains no secret. The
-// launcher has no client certificate. If the node requires one, the probe is sent without TLS. The node then responds with a redirect,
-// which shows at least that it listens and is not frozen.
+// The probe does not verify the node's certificate: the certificate need not name this address, and a probe contains no secret.
+//
+// If the node requires a client certificate, the probe is sent without TLS, because the launcher has no such certificate. The node then
+// responds with a redirect, which shows at least that the node listens and is not frozen.
 std::future<outbound::response> supervised_node::send_probe(const std::string& name) const {
   const bool needs_certificate = !ports_.options.settings.get_text("http.clientAuthorityFile").empty();
   const auto url = needs_certificate ? "http" + plan_.url.substr(plan_.url.find(':')) : plan_.url;

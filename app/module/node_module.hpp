@@ -44,7 +44,8 @@ class trace_ring;
 /// Returns the process's client for outbound requests. The first call starts its thread.
 using client_source = std::function<std::shared_ptr<outbound::client>()>;
 
-/// The adapters for the ports of one system's actors.
+/// The objects through which one system's actors reach the outside: `sink` delivers notifications, and `make_copy` creates the object that
+/// copies a shard's views to an external database.
 struct system_adapters {
   std::shared_ptr<notification_sink> sink;
   std::function<std::shared_ptr<view_copy>(shard_position)> make_copy;  ///< called for each shard

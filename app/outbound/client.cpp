@@ -317,8 +317,8 @@ class transfer {
     }
   }
 
-  // Called before each attempt to send the request. It records that the request may have been sent, because libcurl's own information
-  // covers only its last attempt.
+  // Called before each attempt to send the request. It sets `sent_`, because the server may have received the request from then on. Asking
+  // libcurl afterwards would not be enough, because libcurl reports only on its last attempt.
   static int on_sending(void* self, char*, char*, int, int) {
     auto& t = *static_cast<transfer*>(self);
     if (t.is_overdue()) return CURL_PREREQFUNC_ABORT;

@@ -26,12 +26,14 @@
 #include "core/values/time_zone_rules.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
-// Read by jemalloc at startup. Returns freed memory to the OS after a second, even when idle. Requests huge pages, because queued work and
-// active aggregates span more memory than the TLB covers with small pages.
+// The options of jemalloc, which reads them at startup. They have two effects:
+// - Freed memory is returned to the OS after a second, even if the process is idle.
+// - Huge pages are used, because queued work and active aggregates span more memory than the TLB covers with small pages.
 extern "C" const char* malloc_conf;
 const char* malloc_conf = "background_thread:true,dirty_decay_ms:1000,muzzy_decay_ms:0,thp:always";
 
-// Overrides the C library's function, since LMDB has no hook between a commit's writes and its sync.
+// Overrides the C library's fdatasync, so that the dirty pages of an LMDB commit can be written back in chunks before the sync (see
+// storage::paced_sync). The override is needed because LMDB has no hook between a commit's writes and its sync.
 extern "C" int fdatasync(int file) {
   static const auto of_library = reinterpret_cast<int (*)(int)>(dlsym(RTLD_NEXT, "fdatasync"));
   return crema::storage::paced_sync::before_sync(file) ? of_library(file) : -1;

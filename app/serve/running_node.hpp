@@ -31,7 +31,8 @@ class running_node {
     std::function<bool()> is_cancelled;  ///< polled during the long parts of a start, so that the start can be cancelled
     /// Called on any thread when the node must stop at once, because it has changes in memory that it could not write to disk.
     std::function<void(const std::string&)> on_failure;
-    /// Called on any thread when too many threads are stuck in abandoned steps. The node should then be stopped gracefully.
+    /// Called on any thread when too many threads are stuck in application code (such as a rule or a projection) that has timed out. The
+    /// node should then be stopped gracefully.
     std::function<void()> on_threads_lost;
     std::uint64_t descriptors_max = std::numeric_limits<std::uint64_t>::max();
   };
@@ -60,8 +61,8 @@ class running_node {
   void reload();
   /// Begins the shutdown by setting readiness to DOWN. Returns how long to wait before stop(), so that a load balancer can notice.
   std::chrono::milliseconds announce_shutdown();
-  /// Lets the requests in flight finish, and returns when all changes are on disk. If threads are stuck in abandoned steps (watchdog.hpp),
-  /// the node must not be destroyed afterwards, because those threads may still use it.
+  /// Lets the requests in flight finish, and returns when all changes are on disk. If threads are stuck in application code that has timed
+  /// out (watchdog.hpp), the node must not be destroyed afterwards, because those threads may still use the node.
   void stop();
 
  private:

@@ -12,8 +12,8 @@ namespace crema::cluster {
 
 namespace {
 
-// Returns the dependencies of fault injection, with this node and all reachable nodes added as possible targets. The member list alone is
-// not enough: a node without a replica gets that list from the leader, and faults must also work while there is no leader.
+// Returns the dependencies for node_faults. A fault may target any member of the cluster, this node, or any reachable node. The member list
+// alone would not be enough: a node without a replica gets that list from the leader, and faults must also work while there is no leader.
 node_faults::parts fault_dependencies_of(const facade_dependencies& facade) {
   auto parts = facade.faults;
   parts.nodes = [&facade] {
@@ -44,7 +44,7 @@ event_page cluster_facade::events(const event_query& query) const {
 
 std::uint64_t cluster_facade::next_offset() const try {
   return is_remote() ? parts_.host.reported_next_sequence() : parts_.queries.next_offset();
-  // The local replica was just removed, so the query went to the leader, which did not respond.
+  // The local replica was removed right after is_remote() was checked. So the query went to the leader, which did not respond.
 } catch (const query_rejected&) { return parts_.host.reported_next_sequence(); }
 
 std::string_view cluster_facade::timeline() const noexcept {
@@ -52,8 +52,8 @@ std::string_view cluster_facade::timeline() const noexcept {
   const auto revision = parts_.host.timeline_revision();
   if (timeline_revision_ == revision && !timeline_.empty()) return timeline_;
   try {
-    // Accept only a timeline id that was not seen before, because a shard never returns to an earlier timeline. A node that has just lost
-    // its replica may report an earlier id, or an empty id.
+    // A timeline is the shard's history since its last restore. Accept only a timeline id that was not seen before, because a shard never
+    // returns to an earlier timeline. A node that has just lost its replica may report an earlier id, or an empty id.
     if (const auto [found, is_new] = timelines_.insert(parts_.host.timeline()); is_new && !found->empty()) timeline_ = *found;
     timeline_revision_ = revision;
   } catch (const storage::storage_error&) {}  // keep the cached timeline; the replica itself reports the storage error

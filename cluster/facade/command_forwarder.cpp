@@ -64,9 +64,9 @@ void command_forwarder::ask(command_request request, response_handler on_answer)
                has_key = options.has_key](const actors::request_result<forwarded_response>& r) {
     if (r.response == nullptr) return callback({without_leader(cause_of(r.failure), either(before, r.failure.progress)), {}, false});
     auto& answer = r.response->answer;
-    // A rejection normally proves that no earlier attempt was executed, because the leader did not find the command's idempotency key. That
-    // proof fails if the shard has lost data, which may have included the key. Such a shard rejects commands as `stopped` during its
-    // recovery, and as `fenced` afterwards.
+    // The command may have been sent more than once. A rejection normally proves that no earlier attempt was executed, because the leader
+    // would otherwise have found the command's idempotency key. But a shard that has lost data may have lost the key too, so the outcome is
+    // then unknown. Such a shard rejects commands as `stopped` during its recovery, and as `fenced` afterwards.
     const bool may_have_lost_key =
         is_rejected_as(answer, rejection_kind::stopped) || (!has_key && is_rejected_as(answer, rejection_kind::fenced));
     if (may_have_lost_key && r.earlier != completion::not_done) mark_outcome_unknown(answer);
@@ -139,8 +139,9 @@ void command_forwarder::execute(shard_facade& actors, const forwarded_command& c
   });
 }
 
-// Whether the local actors of `term` still work. Their journal fails shortly before this node learns that it has lost the leadership. A
-// command that the actors reject in that interval is declined, so that the request layer sends it to the next leader.
+// Whether the local actors of `term` still work. When this node loses the leadership, the actors' journal fails shortly before the node
+// learns of the loss. If the actors reject a command in that interval, the forwarder does not pass the rejection on. It declines the
+// request instead, which makes the request layer send the command to the next leader.
 bool command_forwarder::is_serving_in(std::uint64_t term) const {
   unique_lock lock(mutex_);
   const auto here = term_ == term ? here_ : nullptr;

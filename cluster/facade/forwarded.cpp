@@ -62,8 +62,8 @@ command_request read_request(wire::reader& in, std::uint8_t flags, const type_ca
   }
   if ((flags & has_read_only) != 0) {
     r.read_only.row = decode_value(in, types);
-    // Skip a read-only field that this node does not know, because only the sender's newer version declares it. That is safe: had the field
-    // a value other than its default, decoding the row would already have failed.
+    // Skip a read-only field that this node does not know. Such a field comes from a sender that runs a newer version. Skipping is safe,
+    // because the field must have its default value: with any other value, decoding the row above would have failed.
     for (auto left = in.varint(); left > 0; --left)
       if (const auto at = position_of(r.read_only.row.type().fields, in.varint())) r.read_only.fields.push_back(*at);
   }

@@ -82,7 +82,8 @@ void intent_resolver::read_commit_decisions(const read_ptr& read, shard_id of, s
     p->awaited_coordinators = coordinators;
   }
   if (coordinators.none()) return await_recorded(p, std::chrono::milliseconds(1));
-  // A coordinator's record has a higher sequence than the intents of its participants, so the search can begin at the lowest intent.
+  // A transaction's commit decision has a higher sequence than the transaction's intents. So the search for commit decisions can begin at
+  // the lowest sequence among the intents.
   const storage::open_query commit_decisions{.commit_decisions_from =
                                                  std::ranges::min(p->intents, {}, &storage::open_entry::sequence).sequence};
   for (shard_id c = 0; c < shards_.size(); ++c) {
@@ -108,10 +109,10 @@ void intent_resolver::on_commit_decisions(const participant_ptr& p, const result
   await_recorded(p, std::chrono::milliseconds(1));
 }
 
-// Polls the participant's shard, with a growing delay, until no committed intent remains there.
+// Polls the participant's shard, with a growing delay, until that shard has applied the intents of the committed transactions.
 //
 // The shard is read at least once, even if the coordinator had no commit decision. The decision may have been deleted because the
-// participant has applied its intent in the meantime. The linearizable read ensures that the local replica has that change.
+// participant has applied its intent in the meantime. The read is linearizable, so afterwards the local replica has the applied change too.
 void intent_resolver::await_recorded(const participant_ptr& p, std::chrono::milliseconds next_delay) {
   if (p->read->has_ended()) return;
   shards_[p->shard].read(p->read->intents, false, [this, p, next_delay](const result<std::vector<storage::open_entry>>& left) {

@@ -21,8 +21,10 @@ struct shard_part {
   // after `stopped_at`.
   bool has_stopped() const { return is_used_up() && read.stopped_at; }
   const stored_row& head() const { return read.rows[taken]; }
-  // Returns this shard's part of the cursor, for a list that is sorted by creation. An empty shard gets a position below all ids, because
-  // any row that it stores later is newer than this page.
+  // Returns the position at which the next page continues in this shard. If a list is sorted by creation time, its cursor stores one such
+  // position for each shard.
+  //
+  // For an empty shard, the position is below all ids. Any row that the shard stores later is newer than the rows of this page.
   page_position position(const row_order& order) const {
     if (has_stopped()) return read.end.front();
     if (read.begin.empty()) return {};

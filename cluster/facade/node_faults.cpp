@@ -237,8 +237,9 @@ void node_faults::tick() {
   if (is_zombie()) announce_zombies();
 }
 
-// Tells the other nodes about this node's zombie faults (injected failures of its liveness probe). A node that accepts the fault
-// deliberately does not respond, so the request is retried, like a heartbeat, for as long as the fault lasts.
+// Tells the other nodes about this node's zombie faults (injected failures of its liveness probe). The other nodes list such a fault only
+// while they keep hearing about it. A node that accepts the message therefore deliberately does not respond. The request layer then repeats
+// the request, like a heartbeat, for as long as the fault lasts.
 void node_faults::announce_zombies() {
   const auto nodes = parts_.nodes();
   const lock_guard lock(mutex_);

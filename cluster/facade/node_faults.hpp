@@ -4,8 +4,8 @@
 // The node that receives the operator's request broadcasts the fault, and each node applies the part that concerns it. A fault that could
 // isolate a node from the operator must have a duration, after which it expires.
 //
-// A zombie fault ends when the affected process ends. That process therefore keeps announcing the fault, and the other nodes list the fault
-// only while the announcements arrive.
+// A zombie fault makes a process fail its liveness probe while it keeps running. The fault ends when that process ends. The process
+// therefore keeps announcing the fault, and the other nodes list the fault only while the announcements arrive.
 //
 // Thread-safe.
 #pragma once

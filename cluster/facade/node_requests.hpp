@@ -39,7 +39,8 @@ class node_requests final : public other_nodes {
   void ask_all(const node_request& asked, std::function<void(std::vector<node_response>)> done) override;
   void set_request_handler(handler h) override;
 
-  /// Call periodically. Once the shard has a leader again, this undoes mark_unavailable(), so that requests wait during the next failover.
+  /// Call periodically. After mark_unavailable(), the shard counts as unavailable whenever it has no leader. This function clears that mark
+  /// once the shard has a leader again, so that requests wait during the next failover instead of failing at once.
   void tick();
 
  private:

@@ -31,7 +31,8 @@ namespace crema::cluster {
 
 namespace {
 
-// Collects the results of `open` concurrent operations. When all of them have completed, it calls `done` with the first rejection, if any.
+// Collects the results of concurrent operations. `open` is the number of operations. When all of them have completed, the collector calls
+// `done` with the first rejection, if any.
 class result_collector {
  public:
   result_collector(std::size_t open, std::function<void(std::optional<rejection>)> done) : open_(open), done_(std::move(done)) {}
@@ -58,9 +59,10 @@ rejection still_starting(completion progress = completion::not_done) {
 bool is_unavailable(const shard_facade& shard) { return shard.others() != nullptr && shard.others()->is_unavailable(); }
 
 rejection has_no_leader() {
-  return rejection::overloaded("No leader is known, because this node has not reached a majority of the replicas.");
+  return rejection::overloaded(
+      "No leader is known, because this node has not reached a majority of the shard's replicas. Try again later.");
 }
-rejection has_too_few_nodes() { return rejection::overloaded("Too few of the nodes that store the data can be reached."); }
+rejection has_too_few_nodes() { return rejection::overloaded("Too few of the nodes that store the data can be reached. Try again later."); }
 
 bool passes(const value& row, const std::vector<row_filter>& filters, const text_formats& formats) {
   return std::ranges::all_of(filters, [&](const row_filter& filter) {
@@ -241,8 +243,8 @@ void shard_router::await_committed_steps(const query_scope& reads, shard_mask mi
   const auto all = shards_for(reads);
   shard_mask among;
   for (auto shard = all.first; shard < all.end(); ++shard) among[shard] = !missing[shard];
-  // An event stream must also wait until the shards' watermarks have risen. The committed changes may lie above the lowest watermark, where
-  // the merged stream would not show them yet.
+  // A read of an event stream must also wait until the shards' watermarks have risen. A shard's watermark is the lowest sequence at which
+  // it may still append a record. The merged stream ends at the lowest watermark, so it would not yet show committed changes above that.
   if (reads.is_stream && all.count > 1 && parts_.advancer != nullptr && missing.none())
     resume = [this, all, next = std::move(resume)](shard_mask pending) {
       parts_.advancer->raise_watermarks(all, [next, pending] { next(pending); });
@@ -282,8 +284,8 @@ void shard_router::fetch_parts(shard_range parts, collection_ref from, std::uint
                      });
 }
 
-// Whether requests must be rejected because `shard_map` is not loaded yet. Until it is loaded, a lookup in the map reads the shards. For a
-// remote shard, that read would block the caller's thread.
+// Whether requests must be rejected because `shard_map`, which tells the shard of an aggregate's id, is not loaded yet. Until the map is
+// loaded, each lookup has to read the shards. For a remote shard, that read would block the caller's thread.
 bool shard_router::is_starting() const noexcept {
   if (parts_.shard_map == nullptr || parts_.shard_map->has_loaded()) return false;
   return parts_.loads_shard_map || std::any_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->queries_wait({}); });
@@ -295,7 +297,8 @@ bool shard_router::queries_wait(const query_scope& reads) const noexcept try {
   return std::any_of(shards_.begin() + all.first, shards_.begin() + all.end(), [](const auto* s) { return s->queries_wait({}); });
 } catch (const std::exception&) { return true; }  // the query itself will report the error
 
-// A read of a single shard waits for the next leader, even if an earlier request has timed out and marked the shard as unavailable.
+// A read that needs only one shard waits for that shard's next leader, unless the shard is down. The read waits even if an earlier request
+// has timed out and has marked the shard as unavailable.
 void shard_router::await_linearizable_of(const query_scope& reads, std::function<void(std::optional<rejection>)> resume) {
   if (is_starting()) return resume(still_starting());
   const auto all = shards_for(reads);
@@ -322,7 +325,8 @@ void shard_router::await_shards(shard_range wanted, shard_mask skipped, std::fun
         resume(shards, why ? std::optional(with_missing_shards(shards, std::move(*why))) : std::nullopt);
       });
   for (auto shard = wanted.first; shard < wanted.end(); ++shard) {
-    // Do not mark a skipped shard as unavailable. No request has timed out on it, so other requests should still wait for its next leader.
+    // If the wait for a shard fails, mark the shard as unavailable, so that later requests fail at once. Do not mark a shard that is in
+    // `skipped`. No request has timed out on such a shard, so other requests should still wait for the shard's next leader.
     auto on_shard_result = [all, missing, shard,
                             others = skipped[shard] ? nullptr : shards_[shard]->others()](std::optional<rejection> why) {
       if (why) *missing |= std::uint64_t{1} << shard;
@@ -437,8 +441,10 @@ event_page shard_router::events_of(shard_id shard, event_query query) const {
   query.from = query.from <= shard ? 0 : (query.from - shard + count() - 1) / count();
   const auto complete_before = watermark(shard);
   auto part = shards_[shard]->events(query);
-  // At the end of the shard's events, `next` is raised to the shard's watermark. If the read made no progress, `next` is set to the
-  // watermark even if that is lower, because the caller's offset may be ahead of this shard.
+  // `next` is where the following read begins. If this read has reached the end of the shard's events, `next` is adjusted to the shard's
+  // watermark, below which the shard will append no more records:
+  // - If the read has advanced, `next` is raised to the watermark, but never lowered.
+  // - If the read has not advanced, `next` is set to the watermark even if that is lower. The caller's offset may be ahead of this shard.
   //
   // A read that continues from a saved cursor (`trail`) keeps its `next`. Such a cursor ends at the record that was newest when the first
   // page was read, so later records may exist.
@@ -473,8 +479,8 @@ std::uint64_t shard_router::furthest_end(shard_range of) const {
   return end;
 }
 
-// Returns the position at which a new subscriber starts. Only the shards that record the selected events count. A shard of another
-// microservice may have been down for a long time, and would move the start far back.
+// Returns the position at which a new subscriber starts. Normally, that is the lowest watermark of the shards that record the selected
+// events. Other shards are ignored: a shard of another microservice may have been down for a long time, and would move the start far back.
 //
 // A stream that may skip unavailable shards (`may_be_partial`) starts at each shard's own watermark, so that a shard that is down does not
 // move the start back in the other shards.

@@ -39,8 +39,8 @@ class shard_router final : public system_facade {
     /// Raises the watermarks of idle shards, so that merged events need not wait for them. If null, an idle shard delays the events of the
     /// other shards until it appends a later record.
     watermark_advancer* advancer = nullptr;
-    /// If true, requests are always rejected until `shard_map` is loaded. If false, they are rejected before the load only while this node
-    /// lacks a replica of some shard.
+    /// Decides what happens to requests until `shard_map` is loaded. If true, they are always rejected. If false, they are rejected only
+    /// while this node lacks a replica of some shard.
     bool loads_shard_map = false;
     /// Whether this node has joined the cluster. Once it has, the router is ready as long as at least one shard is ready.
     std::function<bool()> has_joined = [] { return true; };

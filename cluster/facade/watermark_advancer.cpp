@@ -143,8 +143,9 @@ instant watermark_advancer::step() {
   return event_loop::when_woken;
 }
 
-// Asks a shard's leader for a higher watermark, unless a request is already open. Replacing the open request whenever the goal rises would
-// discard every response under load, because the goal then rises faster than responses arrive.
+// Asks a shard's leader for a higher watermark, unless an earlier request is still unanswered. The unanswered request is kept even if a
+// still higher watermark is wanted by now. Replacing a request discards its response, and under load the wanted watermark rises faster than
+// responses arrive, so no response would ever be used.
 void watermark_advancer::ask_leader(shard_id of) {
   unique_lock lock(mutex_);
   const auto known = promises_[of];

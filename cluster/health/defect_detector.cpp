@@ -23,7 +23,7 @@ debounce_times debounce_times_of(defect d, int slow_periods) {
   constexpr int doublings_max = 7;
   const auto doublings = std::clamp(slow_periods - 1, 0, doublings_max);
   switch (d) {
-    // Wait first, because nodes that share a disk notice its slowness at different times.
+    // A slow disk is reported only after a delay, because nodes that share a disk notice its slowness at different times.
     case defect::slow_disk: return {2s, 10s * (1 << doublings)};
     case defect::stalled:
       return {500ms, 0s};  // a process that was frozen looks stalled until its threads have run again
@@ -98,8 +98,9 @@ node_health_view defect_detector::step(const observation& seen, instant now) {
   return view;
 }
 
-// Adds a sample, and returns the median duration of the recent disk syncs in microseconds, or 0 if there are too few samples. While there
-// are few samples, older samples are kept, because an idle replica syncs only every two seconds.
+// Adds a sample, and returns the median duration of the recent disk syncs in microseconds, or 0 if there are too few samples. Samples
+// normally expire after `window`. If only a few are left, they are kept for the longer `idle_window`, because an idle replica syncs only
+// every two seconds.
 std::uint64_t defect_detector::update_syncs(std::optional<std::chrono::microseconds> sync, instant now) {
   constexpr std::size_t samples_min = 5;
   constexpr auto window = 4s, idle_window = 30s;
@@ -122,8 +123,9 @@ std::vector<std::int64_t> defect_detector::clock_offsets() const {
   return all;
 }
 
-// Reports a slow disk if this node's sync time is far above the baseline. The baseline is the time that the fastest majority of the other
-// nodes needs, because a commit must wait for a majority in any case.
+// Reports a slow disk if this node's sync time is far above the baseline. The baseline is the time within which a majority of the cluster
+// could sync without this node. For example, with five nodes it is the sync time of the third fastest of the four other nodes. That is a
+// fair comparison, because a commit must wait for a majority in any case.
 std::optional<finding> defect_detector::check_disk(std::uint64_t sync_us) const {
   constexpr std::uint64_t slower_by = 4;
   std::vector<std::uint64_t> others;

@@ -43,8 +43,8 @@ void node_health_monitor::measure(const std::function<void()>& sync) {
 void node_health_monitor::receive(const std::string& node, std::string_view report) {
   const auto wall_ms = machine_.wall().ms;
   auto received = decode<node_health_report>(report);
-  // Record which messages have crashed the sender. A new leader waits for health reports, so it knows these messages before its actors
-  // start.
+  // The report lists the actor messages whose handling has crashed the sending node. Add them to this node's quarantine. A new leader waits
+  // for health reports, so it knows these messages before its actors start.
   for (auto& c : std::exchange(received.crashes, {})) process::quarantine::add(std::move(c));
   const auto rejected = std::exchange(received.rejected_senders, {});
   process::sender_quarantine::of_process().set_periods_of(node, {rejected.begin(), rejected.end()},

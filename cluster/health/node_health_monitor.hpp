@@ -29,9 +29,11 @@ class node_health_monitor {
     /// Both flags are set only while the leader's own data are damaged. `is_unrepairable` means that the leader's data cannot repair this
     /// replica. `awaits_snapshot` means that this replica needs a snapshot, which the damaged leader does not send.
     std::atomic<bool> is_unrepairable{false}, awaits_snapshot{false};
-    /// The term and the index at which the log of an idle replica ends. The two fields are not updated atomically, so write the index first
-    /// and read it last. A reader may then see an index that is too high. That is safe: at worst, a follower keeps ticking although it
-    /// could sleep.
+    /// The term and the index at which the log of an idle replica ends. `idle_term` is 0 while the replica is not idle.
+    ///
+    /// The two fields are not updated together. The writer must store the index before the term, and a reader must load the index after the
+    /// term. The reader may then see an index that is too high. That is safe: at worst, a follower keeps running Raft's ticks although it
+    /// could skip them.
     std::atomic<std::uint64_t> idle_term{0}, idle_index{0};
 
     bool is_stalled(instant now) const noexcept { return busy_since.load() < now - report_age_max; }

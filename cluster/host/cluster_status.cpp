@@ -59,8 +59,8 @@ stop_status still_moving(const cluster_view& v, const std::string& node) {
   return {stop_state::pending, std::move(reason)};
 }
 
-// Checks that the other replicas form a majority without `node`, which keeps its replica. If `node` is still a learner, it is counted as a
-// voter, because it may be promoted at any moment.
+// Checks that the shard still has a majority after `node` has stopped. The node remains a member, so it still counts towards the number of
+// voters. That holds even if `node` is only a learner, because it may be promoted at any moment.
 stop_status evaluate_other_voters(const cluster_view& v, const std::string& node) {
   const auto voters = v.configuration.voters.size() + (has(v.configuration.voters, v.nodes.at(node).replica) ? 0 : 1);
   std::size_t remaining = 0, current = 0, joining = 0;
@@ -148,7 +148,8 @@ void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems
   }
 }
 
-// Checks connections between running nodes. A node that has just started may not have been dialled yet.
+// Reports broken connections between running nodes. A node that has just started is skipped, because its peers may not have connected to it
+// yet.
 void evaluate_connections(const cluster_view& v, std::vector<condition>& found) {
   constexpr std::uint64_t dialled_within_ms = 3000;
   const auto is_settled = [&](const auto& r) { return v.nodes.contains(r.first) && r.second.up_ms >= dialled_within_ms; };
@@ -161,13 +162,15 @@ void evaluate_connections(const cluster_view& v, std::vector<condition>& found) 
       else if (from.first < to.first)
         found.push_back({condition_type::connection_down, {}, "The connection between " + from.first + " and " + to.first + " is down."});
     }
-  // A node that is down can still have a recent report, which makes its connections look broken.
+  // List a node or a microservice that is down as a possible cause of each broken connection. A node that has just gone down still has a
+  // recent report, so its connections look broken.
   for (auto& c : found) c.causes = {{condition_type::microservice_down}, {condition_type::node_down}};
 }
 
-// Reports a shard that has fewer voters than it should have. A node that sends reports but is not in the member list was removed from this
-// shard, and is expected to rejoin, so it counts as a missing voter. It does not count if replicas are placed by microservice, because its
-// microservice is then unknown.
+// Reports a shard that has fewer voters than it should have.
+//
+// A node that sends reports but is not in the member list was removed from this shard. It is expected to rejoin, so it counts as a missing
+// voter. Such a node is ignored if replicas are placed by microservice, because only the member list tells a node's microservice.
 void evaluate_voters(const cluster_view& v, std::vector<condition>& found) {
   if (leader_of(v).empty()) return;
   auto nodes = v.nodes;
@@ -277,8 +280,9 @@ json show(const cluster_view& v) {
           {"nodes", nodes}};
 }
 
-// A stalled replica has no current information about its shard, so it reports no missing leader and no lost replica. Only shard 0 reports
-// the problems that concern a whole node, so that they appear once.
+// If the local replica is stalled (`is_stale`), its information about the shard is outdated. This function then does not report that the
+// leader is unknown, or that a replica is lost. Problems that concern a whole node are reported only for shard 0, so that they do not
+// appear once per shard.
 std::vector<condition> conditions_of(const cluster_view& v, const system_declaration& system, bool is_down) {
   auto found = evaluate_nodes(v);
   if (is_down || (leader_of(v).empty() && !v.is_stale)) found.push_back(lack_of_leader(v, system, is_down));

@@ -38,8 +38,8 @@ struct cluster_view {
   node_health_view node_health;
   /// Whether the local replica is stalled. The leader and the reports are then unknown.
   bool is_stale = false;
-  /// The rule that chooses which nodes get a replica, from this node's settings. Its replica count is ignored in favour of
-  /// `cluster_view::replicas`.
+  /// The rule that chooses which nodes get a replica, from this node's settings. `placement.replicas` is ignored, and
+  /// `cluster_view::replicas` is used instead.
   replica_placement placement = {};
   std::string shard_name = {};  ///< the shard's name in messages; see host_settings
   /// The replica id that each node last announced. The ids are up to date only while there is no leader, because only then do all nodes

@@ -41,9 +41,11 @@ inline void log_undecodable(const std::string& node, const decode_error& e) {
 struct node_row {
   replica_id replica = 0;
   std::string address;  ///< the address at which the node accepts peer connections
-  /// The stored name of the microservice that the node runs. Empty for a gateway, and if the system is not split into microservices.
+  /// The microservice that the node runs, identified by the name under which its first bounded context is stored. Empty if the node runs no
+  /// microservice (a gateway), or if the system is not split into microservices.
   std::string microservice = {};
-  /// Whether the node's microservice was added to take over this shard, which had been reserved for a future microservice.
+  /// A shard can be reserved for a microservice that is added later. True if this is such a shard, and the node runs the microservice that
+  /// was added to take it over.
   bool claims_shard = false;
   friend bool operator==(const node_row&, const node_row&) = default;
 };
@@ -131,7 +133,8 @@ void layout(auto& io, is<node_report> auto& r) {
   io(r.damaged, r.declaration, r.reachable_peers, r.purged, r.time_zone_rules);
 }
 
-/// Shard metadata, which the leader sends to nodes without a replica of the shard.
+/// A summary of a shard, such as its leader, its members and its log position. The leader sends it to the nodes that have no replica of the
+/// shard, because they cannot read this information locally.
 struct shard_metadata {
   std::uint64_t cluster = 0, term = 0, applied = 0;
   std::uint64_t next_sequence = 0;  ///< the sequence that the journal's next record will get

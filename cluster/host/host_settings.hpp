@@ -11,8 +11,8 @@
 
 namespace crema::cluster {
 
-/// A placeholder for the digest of a node's system definition (its declaration). It is used for a shard that any node can lead, whichever
-/// version of the definition the node runs.
+/// Nodes compare digests of their system definitions (declarations) to decide which node may lead a shard. Some shards can be led by any
+/// node, whichever version of the definition the node runs. For such a shard, nodes use this constant instead of the real digest.
 inline constexpr std::uint64_t any_declaration = 1;
 
 /// The member name of a node that runs without a cluster. Such a member has no address.
@@ -32,7 +32,7 @@ struct host_settings {
   std::string microservice;  ///< the stored name of the microservice that this node runs; see node_row
   /// The shard's name in messages, from describe_shard(). If it is empty, messages use the shard's number.
   std::string shard_name;
-  /// Whether the cluster has several shards. If so, each shard prefers as its leader the first of the nodes that `placement` chooses.
+  /// Whether the cluster has several shards. If so, the shard's preferred leader is the first node that `placement` chooses.
   bool is_one_of_several = false;
   /// About how many shards each node leads. Some limits of a node are divided among these shards.
   std::uint64_t shards_led = 1;

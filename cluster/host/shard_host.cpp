@@ -241,12 +241,13 @@ actors::request_handle shard_host::ask_for_read_index(std::uint64_t request_id) 
                            });
 }
 
-// Answers a request for a read index directly if the lease allows it. The request goes to the state machine instead if it needs a majority,
-// or if shard metadata must be sent first.
+// Answers a request for a read index directly if this leader holds the lease. Otherwise the request goes to the state machine, which asks a
+// majority. A request from a node that is not a voter also goes to the state machine, because that node must receive the shard's metadata
+// first.
 void shard_host::serve_read_index(const read_index_request& request, const actors::responder<read_index_response>& respond) {
   const auto& node = respond.origin().node;
-  // The request comes from this node, whose caller holds the mutex of `readers_.reads`. So only note it for the state machine, which passes
-  // Raft's answer to the reads directly, not through `respond`.
+  // A request from this node cannot be answered here, because the calling thread holds the mutex of `readers_.reads`. Only store the
+  // request's id for the state machine. The machine passes Raft's answer directly to the waiting reads, so `respond` is not used.
   if (!node) {
     readers_.pending_read_request = request.request_id;
     if (!readers_.is_advancing) machine_loop_->wake();
@@ -272,8 +273,8 @@ void shard_host::confirm() {
   machine_loop_->wake();
 }
 
-// After a start, reads also wait until the shard's data are confirmed as not outdated. Only reads on a leader ever wait for that, because a
-// follower takes the leader's read index as the confirmation.
+// After the node has started, reads also wait until the other shards have confirmed that this shard's data were not reverted to an older
+// state. Only reads on a leader ever wait for that. On a follower, the read index from the leader counts as the confirmation.
 void shard_host::await_linearizable(read_handler resume) {
   if (!is_confirmed())
     resume = [this, next = std::move(resume)](std::optional<rejection> why) {

@@ -6,9 +6,9 @@
 //                                                 ▼
 //                                            actor_runner ──▶ the actors, and the command forwarder
 //
-// The host keeps the shard's route in the request layer up to date. Requests between nodes bypass the state machine, because that may be
-// waiting for the disk: the calling thread sends them, and the transport thread receives them (ADR 138). The transport thread also receives
-// the node health reports.
+// The host tells the request layer where to send the shard's requests. Requests between nodes bypass the state machine, because the machine
+// may be waiting for the disk. The calling thread sends these requests, and the transport thread receives them (ADR 138). The transport
+// thread also receives the node health reports.
 //
 // The Raft term is a fencing token. The actors belong to one term and commit through commit(), which rejects their changes once that term
 // is over.

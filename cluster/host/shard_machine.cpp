@@ -120,8 +120,9 @@ void shard_machine::handle(input::any& what) {
                                 [this](input::actors_failed& f) { permit_.receive(std::move(f)); },
                                 [this](input::leave& l) {
                                   departure_.begin(std::move(l.done));
-                                  // Report the shutdown first. Otherwise, during an upgrade, the next leader would wait to transfer
-                                  // leadership back to this node.
+                                  // Tell the other nodes that this node is stopping, before it gives up leadership. Otherwise, during an
+                                  // upgrade, the next leader would delay its actors in order to transfer leadership back to this node,
+                                  // which still runs the stored system definition.
                                   report();
                                   transfers_.resign();
                                 }};
@@ -144,11 +145,12 @@ void shard_machine::receive(const input::message& m) try {
     case repair_channel: return repair_.receive(decode<repair_offer>(m.bytes));
     case probe_channel: return transfers_.receive(decode<transfer_probe>(m.bytes));
     case probe_reply_channel: return transfers_.receive(decode<probe_reply>(m.bytes));
-    default: throw decode_error("there is no such channel");
+    default: throw decode_error("a message from another node names a channel that this version does not know");
   }
 } catch (const decode_error& e) { log_undecodable(m.node, e); }
 
-// Advances Raft's time, but only by the ticks that were planned. If the thread was delayed, the additional ticks are ignored, so that a
+// Advances Raft's time by the ticks that have passed, but at most by the number that the machine planned to wait. That is one tick or, if
+// the machine was asleep, the ticks until the node's next heartbeat. If the thread was delayed, the additional ticks are ignored, so that a
 // local delay does not start an election.
 void shard_machine::pass_time() {
   previous_tick_ = std::exchange(tick_, shard_.now.time_since_epoch() / tick_interval);

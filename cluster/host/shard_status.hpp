@@ -8,7 +8,7 @@
 
 namespace crema::cluster {
 
-/// Which node commands are sent to, and whether the actors should run on this node.
+/// A shard's leadership as this node sees it: the node to which commands are sent, and whether the actors should run on this node.
 struct leadership_state {
   std::uint64_t term = 0;
   std::string node;      ///< the name of the leader's node; empty if no leader is known

@@ -134,7 +134,8 @@ host_dependencies hosted_shard::host_dependencies_of() {
   h.restart_time_limit = parts_.restart_time_limit;
   const auto& system = *parts_.shard.system;
   h.placement = placement_of(system, parts_.runtime.place, parts_.cluster.replicas, parts_.cluster.reserved_shard_ranges);
-  // A node does not leave automatically if cluster.replicas is set. Its replicas must then move before it stops, which requires a drain.
+  // If cluster.replicas is set, a stopping node does not leave the cluster automatically. With that setting, the node's replicas must move
+  // to other nodes before it stops, so an operator must drain the node.
   h.leaves_on_stop = !system.microservices.empty() && h.remove_after.count() > 0 && parts_.cluster.replicas == 0;
   if (h.leaves_on_stop) h.placement.permanent = h.join;
   h.microservice = parts_.cluster.microservice;

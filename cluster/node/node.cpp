@@ -185,8 +185,8 @@ void node::end_empty_start() try {
   may_begin_empty_ = false;
 } catch (const storage::storage_error&) {}  // the next step tries again
 
-// Whether this node reaches a node that runs the shard's microservice, or a node whose microservice is not known yet. A shard that is down
-// may then only be starting, as every shard of a new system is.
+// Whether a shard that seems to be down may only be starting, as every shard of a new system is at first. That is possible if this node
+// reaches a node that runs the shard's microservice, or a node whose microservice is not known yet.
 bool node::may_be_starting(shard_id shard) {
   const auto placement = host(shard).view().placement;
   const auto known = host(coordination_shard).view().nodes;
@@ -195,8 +195,8 @@ bool node::may_be_starting(shard_id shard) {
 }
 
 // Decides when a node that has just started becomes ready. A rolling restart relies on readiness, so the node waits until it can serve
-// every shard, and until its data are confirmed as current. It skips a shard that stays without a leader, and a microservice whose nodes
-// are all down.
+// every shard, and until the data of its shards are confirmed as current. The node does not wait for a shard that stays without a leader,
+// or for a microservice whose nodes are all down.
 instant node::step_joining() {
   constexpr std::chrono::milliseconds again_after_min{2}, again_after_max{50}, election_max{3000};
   std::vector<shard_id> serving;

@@ -10,12 +10,15 @@
 
 namespace crema::cluster {
 
-/// Stores the settings that nodes compare with each other in the data directory, which the caller must have locked. Throws
-/// std::invalid_argument if they allow more access than at the node's last start. Without this check, a misconfigured node could expose its
-/// data before it has reached any peer. Also throws storage::storage_error.
+/// Writes the shared settings (the settings that nodes compare with each other) to a file in the data directory. The caller must have
+/// locked the directory.
+///
+/// Throws std::invalid_argument if the settings allow more access than at the node's last start, unless cluster.allowOpen permits that.
+/// Without this check, a misconfigured node could expose its data before it has compared its settings with any peer. Also throws
+/// storage::storage_error.
 void remember_shared_settings(const std::filesystem::path& directory, const transport_settings& settings);
 
-/// Adds the log and the threads that the shards in this directory share.
+/// Returns `store` with the parts added that all shards in this directory share: the write-ahead log and the threads that flush the stores.
 storage::node_store_options with_shared_parts(storage::node_store_options store, const std::filesystem::path& directory, environment& env);
 
 /// Returns the number of shards of the data in this directory. Returns 0 if the directory has no data, or only the empty replicas of a node

@@ -177,8 +177,8 @@ void connection::write() {
     net::async_write(socket_, net::buffer(being_written_), std::move(done));
 }
 
-// Counts timer ticks instead of measuring time. After the process was paused, it thus reads the pending input before it can time out. Each
-// call cancels the previous timer.
+// The idle timeout counts timer ticks instead of measuring time. So a pause of this process counts as only one tick, and the connection
+// reads its pending input before it can time out. Each call cancels the previous timer.
 void connection::start_idle_timer() {
   ticks_.expires_after(silence_max_ / ticks_of_silence);
   ticks_.async_wait([self = shared_from_this()](const error_code& e) {
@@ -232,8 +232,11 @@ std::string engine::announce_settings() const {
 
 // A node whose settings allow more access than its peer's must stop.
 //
-// The exception is a node that was already connected to its cluster before the peer started. Otherwise, restarting one node with stricter
-// settings would stop all other nodes. Merely starting first is not enough, so that the start order of a whole cluster does not matter.
+// The exception is a node that was already connected to its cluster before the peer started. Without this exception, restarting one node
+// with stricter settings would stop all other nodes.
+//
+// It is not enough for the exception that the node has started before the peer. If that were enough, the start order would decide which
+// nodes stop when a whole cluster starts.
 std::vector<std::string> engine::compare_settings(const std::string& node, std::string_view announced) {
   if (announced.empty() || settings.shared.empty() || node == owner.node || !stop_reason().empty()) return {};
   const auto other = decode<announced_settings>(announced);

@@ -81,7 +81,7 @@ class connection : public std::enable_shared_from_this<connection> {
   void stop_reading() noexcept { reading_ = false; }
   void resume_reading();
 
-  /// Sends the reason to the peer. The peer then closes the connection, or it times out.
+  /// Sends the reason to the peer. The connection ends when the peer closes it, or at the idle timeout.
   void reject(const std::string& why);
   void close(const std::string& why);
   /// Whether the peer's certificate names `node`. Always true without TLS.
@@ -155,7 +155,7 @@ struct engine {
                                    std::shared_ptr<connection_handler> handler, std::optional<std::uint64_t> as_incarnation = {}) {
     auto c = std::make_shared<connection>(tcp::socket(io), certificates, settings.silence_max, std::move(handler));
     const auto silence_ms_max = static_cast<std::uint32_t>(settings.silence_max.count());
-    // A peer known only by its address may have any name.
+    // The hello names the node that this node expects to reach. If the peer is known only by its address, that name is left empty.
     c->dial(address, {peer_protocol_version, owner.cluster, owner.system, owner.node, node == address ? std::string() : node, purpose,
                       silence_ms_max, cluster_id, owner.fixed_settings, as_incarnation.value_or(incarnation), announce_settings()});
     return c;

@@ -1,5 +1,5 @@
-// Transfers a file to another node over a dedicated connection. Partial data are kept as NAME.part, and a retry resumes after them if both
-// sides agree on their digest.
+// Transfers a file to another node over a dedicated connection. The receiver keeps an incomplete file as NAME.part. A retry skips the bytes
+// in that file if the sender and the receiver compute the same digest of those bytes.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -243,7 +243,8 @@ class file_receiver : public connection_handler, public std::enable_shared_from_
     bytes_ = in.fixed64();
     check_name(in.rest());
     path_ = engine_.owner.directory / in.rest();
-    // The sender has restarted the transfer, or another node sends it now. The old connection's writes run first on the disk thread.
+    // Close any older connection that is receiving the same file: its sender has restarted the transfer, or another node sends the file
+    // now. The disk thread runs the older connection's pending writes before the work of this connection.
     std::erase_if(engine_.incoming_files, [](const auto& one) { return one.second.expired(); });
     if (const auto old = std::exchange(engine_.incoming_files[path_.filename()], c.weak_from_this()).lock())
       old->close("a new transfer of the same file has started");

@@ -25,7 +25,8 @@ std::size_t room_of(const std::string& message) noexcept { return message.size()
 }  // namespace
 
 void throw_bad_frame(const frame& f) {
-  throw decode_error("a frame of kind " + std::to_string(static_cast<std::uint32_t>(f.kind)) + " is unexpected");
+  throw decode_error("a frame of kind " + std::to_string(static_cast<std::uint32_t>(f.kind)) +
+                     " is unexpected at this point of the connection between two nodes");
 }
 
 // The header is little-endian. It is copied without conversion, because all supported machines are little-endian.
@@ -98,8 +99,10 @@ std::optional<std::string> message_joiner::add(const frame& f) {
   const bool ends = f.kind == frame_kind::message_end;
   const auto begun = begun_.find(f.number);
   if (ends && begun == begun_.end()) return std::string(f.payload);
-  // Every part except the last must have the maximum size. Otherwise a peer could create many entries in `begun_` with few bytes.
-  if (!ends && f.payload.size() != frame_payload_max) throw decode_error("a part of a message is too short");
+  // Every frame of a message except the last must have the maximum size. Otherwise a peer could send tiny frames to start many incomplete
+  // messages, each of which takes an entry in `begun_`.
+  if (!ends && f.payload.size() != frame_payload_max)
+    throw decode_error("another node sent a short frame in the middle of a message; only a message's last frame may be short");
   if (f.payload.size() > unsent_bytes_max - bytes_) throw decode_error("the peer has too many incomplete messages in flight");
   bytes_ += f.payload.size();
   if (!ends) {

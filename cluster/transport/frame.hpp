@@ -112,8 +112,8 @@ void layout(auto& io, is<welcome> auto& w) {
   io.rest(w.settings);
 }
 
-/// The limit on unsent message bytes per peer, which also bounds partly received messages. FROZEN: a node with a lower limit would close
-/// its peers' connections.
+/// The limit on unsent message bytes per peer. A receiver applies the same limit to the messages that it has only partly received. FROZEN:
+/// a node with a lower limit would close its peers' connections.
 inline constexpr std::size_t unsent_bytes_max = 64U << 20U;
 
 /// The send queue for one peer. Messages are ordered within a channel. Channels are served round-robin, one frame at a time, so a long

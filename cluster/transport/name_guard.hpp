@@ -1,8 +1,9 @@
 // Keeps a second process from connecting under the name of a running node.
 //
-// Each process has a random incarnation number. A node name belongs to the incarnation that answers on this node's outgoing connection to
-// that name. If the named node has only restarted, that connection ends within the peer timeout. So a process that is still rejected after
-// twice that time must be a duplicate.
+// Each process has a random incarnation number. A node name, such as "n2", belongs to the incarnation at the other end of this node's
+// outgoing connection to n2. Any other incarnation that connects as n2 is rejected. If n2 has only restarted, the connection to its old
+// process ends within the peer timeout, and the new process is then accepted. So a process that is still rejected after twice the peer
+// timeout must be a duplicate.
 //
 // This class does no I/O and is not thread-safe. The transport's listener calls it under a mutex.
 #pragma once

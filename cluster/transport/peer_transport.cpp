@@ -469,7 +469,7 @@ class listener {
     if (logged_at_ && steady::now() - *logged_at_ < 10s) return;
     logged_at_ = steady::now();
     telemetry::log(telemetry::level::warn, "a connection to the cluster's port was rejected",
-                   {{"from", from}, {"why", why}, {"rejected_so_far", std::to_string(count)}});
+                   {{"from", from}, {"why", why}, {"rejected_total", std::to_string(count)}});
   }
 
   engine& engine_;
@@ -646,8 +646,8 @@ class shared_transport::port final : public peer_transport {
   void reload_certificates() override {
     if (shard_ == 0) peer_connections().reload_certificates();
   }
-  // The handshake's cluster id belongs to shard 0, so it is hidden from the other shards. They learn from bootstrap messages whether a peer
-  // has their cluster.
+  // The cluster id in the handshake is the id of shard 0, so this function hides that id from the other shards. Each of those shards learns
+  // from bootstrap messages whether a peer belongs to the same cluster.
   std::vector<peer_status> state() const override {
     auto all = peer_connections().state();
     if (shard_ != 0)
@@ -664,7 +664,8 @@ class shared_transport::port final : public peer_transport {
   const transport_events events_;
 };
 
-// Event handlers never block, so they run under the lock. That guarantees that a closed port gets no more events.
+// Event handlers never block, so they run under the lock. That guarantees that a shard gets no more events after its view of the transport
+// (see open()) has been destroyed.
 template <class Notify>
 void shared_transport::notify(shard_id shard, Notify notify) {
   const lock_guard lock(mutex_);

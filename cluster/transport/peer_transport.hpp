@@ -3,8 +3,9 @@
 //   send()       ──▶ a connection to each node: messages, in order within a channel, at most once
 //   send_file()  ──▶ a connection for each file, with a rate limit
 //
-// Each node dials every other node, and sends messages only on the connections that it has dialled. So a node knows only the state of its
-// outgoing direction. That direction is up from the peer's welcome until the connection closes or times out.
+// Each node dials every other node, and sends messages only on the connections that it has dialled. So a node knows only whether it can
+// reach a peer, and not whether the peer can reach it. An outgoing connection counts as up from the peer's handshake reply (the welcome)
+// until the connection closes or times out.
 //
 // All functions are thread-safe and non-blocking. Event handlers run on the transport thread and must not block.
 #pragma once
@@ -38,8 +39,8 @@ struct local_peer {
   std::string cluster, system;      ///< the cluster and system names; a peer with other names is rejected
   std::string node;                 ///< the name by which the other nodes know this node
   std::filesystem::path directory;  ///< where files from other nodes arrive
-  /// The settings that determine the meaning of stored values. A peer with different values is rejected. If either node has none, nothing
-  /// is compared, because that node runs an older version of the system.
+  /// The settings that determine the meaning of stored values. A peer with different values is rejected. If this string is empty on either
+  /// node, nothing is compared, because that node runs an older version of the system.
   std::string fixed_settings{};
 };
 

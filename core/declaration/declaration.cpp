@@ -310,8 +310,9 @@ std::vector<const text_format*> system_declaration::used_formats() const {
 }
 
 // Whether the context may receive messages from another shard. Two kinds of messages do not count:
-// - A policy's command to the aggregate with the sender's own id, because equal ids are in the same shard.
-// - An ask, because the asking shard sends the commit decision for the participant's step.
+// - A command that a policy sends to the aggregate with the same id as the event's aggregate, because equal ids are in the same shard.
+// - An ask (a command whose reply the sender awaits within a transaction). An ask is not a durable message, and the asking shard itself
+//   sends the commit decision to the participant.
 bool system_declaration::receives_cross_shard(const context_declaration& receiver) const noexcept {
   const auto is_keyed = receiver.key_of != nullptr;
   return receiver.microservice.count > 1 || !receiver.rejections.empty() ||

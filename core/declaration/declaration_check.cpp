@@ -16,7 +16,7 @@ namespace crema {
 
 namespace {
 
-// Finds a personal field that `crema forget` cannot erase. It can only replace text and set optional fields to null.
+// Finds a personal field that `crema forget` cannot erase. That command can only replace text and set optional fields to null.
 const field_spec* unerasable(const field_list& fields) {
   for (const auto& f : fields) {
     if (f.personal && (f.nullable || f.kind == field_kind::text)) continue;
@@ -482,8 +482,9 @@ class declaration_check {
     for (std::size_t i = 0; i < s.arguments.size(); ++i)
       if (const auto& f = finder->parameter(*r.row, i); !fits(f, s.arguments[i](sample.get())))
         report(it + "has an argument that is not a value of '" + std::string(f.name) + "'");
-    // A fan-out (tell_all) saves its progress as the last value of this field that it has reached. A restore could not erase personal data
-    // from the saved progress, so the field must not be personal.
+    // A fan-out (tell_all) finds its receivers with a finder (a declared query). If the finder has an upper bound on a field, the fan-out
+    // saves the last value of that field that it has reached. A restore could not erase personal data from this saved progress, so the
+    // field must not be personal.
     if (finder->up_to && finder->parameter(*r.row, finder->fields.size() - 1).personal)
       report(it + "cannot use a finder whose upper bound is a personal field; use another finder");
   }

@@ -25,7 +25,8 @@ std::string definition_of(const view_declaration& view) {
 }
 
 // The index stores a literal (an enum value) by its id, not by its position. So adding or reordering literals normally leaves the
-// definition unchanged. The exception is a finder with an upper bound, whose results depend on the order of the literals.
+// definition unchanged. The exception is a finder (a declared query) with an upper bound, because its results depend on the order of the
+// literals.
 std::string definition_of(const record_type& row, const finder_declaration& finder) {
   auto text = std::to_string(row.version) + (finder.up_to ? " up to" : "");
   for (std::size_t i = 0; i < finder.fields.size(); ++i) {

@@ -59,7 +59,10 @@ std::vector<context_list> parse_split(const system_declaration& system, const mi
 }  // namespace
 
 void split_into_microservices(system_declaration& system, const microservice_split& split) {
-  if (split.added.size() > split.reserved) throw std::invalid_argument("more microservices are added than there are reserved shard ranges");
+  if (split.added.size() > split.reserved)
+    throw std::invalid_argument(
+        "more microservices are added than there are reserved shard ranges; each entry of cluster.addedMicroservices needs one of the "
+        "cluster.reservedShardRanges");
   system.microservices = parse_split(system, split);
   const auto count = static_cast<shard_id>(system.microservices.size() - split.added.size()) + split.reserved;
   for (shard_id index = 0; index < system.microservices.size(); ++index)
@@ -87,9 +90,9 @@ std::vector<std::string> declared_microservices(const system_declaration& system
   return added;
 }
 
-// Tells the original microservices from those that were added later. The original ones are sorted by name, so the added ones begin at the
-// first name that is out of order. An added microservice whose name happens to be in order is taken for an original one, which gives it the
-// same shards.
+// `groups` lists the original microservices sorted by name, followed by the microservices that were added later. So the added microservices
+// begin at the first name that is out of order. If the name of an added microservice happens to be in order, that microservice is treated
+// as original. This is harmless, because it gets the same shards either way.
 microservice_split split_with(const std::vector<std::string>& groups, shard_id untaken) {
   const auto added = std::ranges::is_sorted_until(groups, {}, first_context_of);
   return {{groups.begin(), added}, untaken + static_cast<shard_id>(groups.end() - added), {added, groups.end()}};

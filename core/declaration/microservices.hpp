@@ -17,8 +17,8 @@
 
 namespace crema {
 
-/// The shard that stores what all microservices need: the timeline, consumer groups and erasures. Each microservice has a replica of this
-/// shard.
+/// The shard that stores what all microservices need: the timeline (which changes with each restore or recovery), consumer groups, and
+/// erasures of personal data. Each microservice has a replica of this shard.
 inline constexpr shard_id coordination_shard = 0;
 
 /// The split as it is configured in the settings.
@@ -31,11 +31,11 @@ struct microservice_split {
 };
 
 /// Assigns each context to its microservice. A context that `split` does not list becomes a microservice by itself. A view that projects
-/// events of another microservice loses its placement rule, so it is kept in one shard. Throws std::invalid_argument, whose message says
-/// how to correct the split.
+/// events of another microservice is kept in one shard: its placement rule, which would distribute its rows over shards, is removed. Throws
+/// std::invalid_argument, whose message says how to correct the split.
 void split_into_microservices(system_declaration& system, const microservice_split& split);
-/// Truncates the list `added` at the first microservice that this version of the system does not declare. This version treats the shards of
-/// the removed entries as reserved (unused).
+/// `added` lists the microservices that were added to the split later. Returns the entries before the first microservice that this version
+/// of the program does not declare. This version treats the shards of the omitted entries as reserved (unused).
 std::vector<std::string> declared_microservices(const system_declaration& system, std::vector<std::string> added);
 /// Returns a split that results in these microservices, in this order, followed by `untaken` reserved shard ranges.
 microservice_split split_with(const std::vector<std::string>& groups, shard_id untaken);

@@ -32,7 +32,8 @@ std::vector<grant_declaration> read_grants(const nlohmann::json& from, const res
     for (const auto& what : g["may"]) grant.allowed_operations.push_back(what.is_string() ? what.get<std::string>() : dump_json(what));
     if (const auto own = g.find("own"); own != g.end()) {
       const auto* const field = own->is_string() ? r.row->find(own->get<std::string>()) : nullptr;
-      if (field == nullptr) throw grant_error("there is no field " + dump_json(*own));
+      if (field == nullptr)
+        throw grant_error("there is no field " + dump_json(*own) + " in this collection, but a grant's 'own' must name one of its fields");
       grant.own = static_cast<std::size_t>(field - r.row->fields.data());
     }
     grants.push_back(std::move(grant));

@@ -187,8 +187,9 @@ class schema_comparison {
     }
   }
 
-  // Rejects a new enum field whose default for old records comes only from was_default(). was_default() marks an enumeration's former
-  // default, for fields that were already stored. A new field that uses the same enumeration would get that former default by accident.
+  // was_default() marks the former default value of an enumeration. Old records that omit a field of this enumeration are read with that
+  // value. This is meant for fields that were already stored, but a new field of the same enumeration would get the value by accident. So
+  // this function rejects such a new field, unless the field declares its own value for old records.
   void check_new_field(const std::string& record, const field_spec& f) {
     if (f.kind != field_kind::literal || !f.has_former_default || f.has_declared_default || stored_keys_.contains(f.stored_key())) return;
     reject("Field " + quoted_name(record + "." + std::string(f.name)) + " is new, and was_default() would give it to old records as " +
@@ -340,8 +341,8 @@ class schema_comparison {
     return true;
   }
 
-  // Checks that every stored enum value is still read as before. `stored` maps the name of each stored value to the value that it was read
-  // as.
+  // Checks that every stored enum value is still read as before. `stored` comes from the stored schema. It maps the name of each enum value
+  // to the name that the value was read as: the same name, or the name of its replacement if the value was removed.
   void compare_literals(const std::string& path, const field_spec& f, const schema_json& stored) {
     const auto find = [&](std::string_view name) { return std::ranges::find(f.stored_literals, name, &stored_literal::name); };
     for (const auto& [name, read_as] : stored.items()) {

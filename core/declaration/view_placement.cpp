@@ -60,8 +60,8 @@ class global_rows final : public checked_rows {
   reference_row last(std::string_view name, const std::vector<scalar>& arguments) override { return all_.last(name, arguments); }
 };
 
-// Lets the projection of one event use only the rows that the view's placement rule puts in the event's shard. No check depends on what
-// other shards have stored.
+// A view's placement rule distributes its rows over shards. This class lets the projection of an event use only the rows that the rule puts
+// in the event's own shard. None of its checks depends on what other shards have stored.
 class placed_rows final : public checked_rows {
  public:
   placed_rows(row_store& all, const view_declaration& view, std::uint64_t aggregate, scalar key)

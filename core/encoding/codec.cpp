@@ -149,8 +149,8 @@ void decode_field(const field_spec& f, void* object, const payload& p, newer_dat
 }
 
 // Decodes a field whose id is not in the field list. A field that was stored with a former type is upcast, and a removed field is skipped.
-// A field of a newer version is skipped if `newer` allows it. The exception is a declared field whose type a newer version has changed:
-// skipping it would silently yield its default, so decoding fails.
+// A field that a newer version of the program has added is skipped if `newer` allows it. But if the newer version has changed the type of a
+// field that this version declares, decoding fails, because skipping would silently give that field its default value.
 [[gnu::noinline]] void decode_former_field(std::string_view record, const field_list& fields, std::span<const std::string_view> removed,
                                            void* object, stored_id id, const payload& p, newer_data newer) {
   for (const auto& f : fields)
@@ -340,8 +340,8 @@ std::uint16_t index_of_context(const type_catalog& types, std::uint64_t id) {
 value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes, newer_data newer) {
   if (type.is_removed) return value::defaults_of(type);
   if (version > type.version)
-    throw decode_error("'" + std::string(type.name) + "' was written by a newer crema (version " + std::to_string(version) + ", known is " +
-                       std::to_string(type.version) + ")");
+    throw decode_error("'" + std::string(type.name) + "' was written by a newer program: the data have version " + std::to_string(version) +
+                       " of this type, but this program declares version " + std::to_string(type.version));
   auto object = type.make();
   decode_record(type.name, type.fields, type.removed_keys, object.get(), bytes, newer);
   if (version < type.version && type.upcast != nullptr) type.upcast(version, object.get());

@@ -1,8 +1,8 @@
 // The internal binary encoding of records, which the journal, state rows and messages use. docs/formats/record.md describes the format.
 //
-// A record is encoded as one (id, value) pair for each field. The id is a hash of the field's name. An absent field has its stored default.
-// A field that the reader does not declare is an error. The bytes come from a disk or a peer, so decoding never trusts them: invalid bytes
-// cause a decode_error, and have no other effect.
+// A record is encoded as one (id, value) pair for each field. The id is a hash of the field's name. An absent field is read as its stored
+// default (field_spec::stored_default), which can differ from the member's current default. A field that the reader does not declare is an
+// error. The bytes come from a disk or a peer, so decoding never trusts them: invalid bytes cause a decode_error, and have no other effect.
 #pragma once
 
 #include <cstdint>
@@ -29,14 +29,15 @@ value decode_fields(const record_type& type, std::uint16_t version, std::string_
 void decode_some_fields(const record_type& type, std::uint16_t version, std::string_view bytes, std::span<const field_spec* const> wanted,
                         void* object);
 
-/// The stored id of the enumeration's literal at this position. Throws std::logic_error if no text is declared for that position.
+/// The stored id of the literal (enum value) at this position in the field's enumeration. Throws std::logic_error if no text is declared
+/// for that position.
 stored_id stored_id_of(const field_spec& f, std::int64_t position);
 /// The position of the literal that has this stored id, or of the literal that replaces it. Throws decode_error if there is none.
 std::int64_t literal_with(const field_spec& f, stored_id id);
 /// The index of the context with this stored id. Throws decode_error if there is none.
 std::uint16_t index_of_context(const type_catalog& types, std::uint64_t id);
 
-/// Encodes the type name, version and fields, without an envelope.
+/// Encodes only the value's type name, version and fields.
 void encode_value(const value& v, wire::writer& out);
 void encode_value(const value& v, std::string& out);
 

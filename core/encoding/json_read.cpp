@@ -181,7 +181,8 @@ result<scalar> scalar_of(const field_spec& f, const json_node& j, std::string& s
 
 std::optional<rejection> check_limits(const field_spec& f, const scalar& s) {
   if (const auto* t = std::get_if<std::string_view>(&s)) {
-    // The byte count is enough to decide, because a UTF-8 character has one to four bytes.
+    // A UTF-8 character has one to four bytes, so the byte count often proves that the length is valid. Only otherwise are the characters
+    // counted.
     if (t->size() <= f.max_length && (t->size() + 3) / 4 >= f.min_length) return std::nullopt;
     if (const auto length = character_count(*t); length < f.min_length || length > f.max_length) return wrong_length(f, length);
   } else if (const auto* d = std::get_if<decimal>(&s)) {
@@ -306,11 +307,13 @@ std::optional<rejection> set_value(const field_place& at, void* object, const js
   if (f.kind == field_kind::list && sent.is(json_kind::array)) return set_items(at, f.reset(object), sent, from);
   if (f.kind == field_kind::record && sent.is(json_kind::object)) return set_members(f.parts, &at, f.reset(object), sent, from);
   if (!set_scalar(f, object, sent, from)) return std::nullopt;
-  // The call failed; repeat it with the field's full path, which is too costly to build for every value.
+  // The value was rejected. Repeat the call with the field's full path, so that the rejection shows the path. Building the path for every
+  // value would be too costly.
   return set_scalar(*named_by_path(at), object, sent, from);
 }
 
-// Sets the field of `object` from `sent`, or returns a rejection. `parts_from` is the origin of a record's or list's parts.
+// Sets the field `f` of `object` to the JSON value `sent`, or returns a rejection. For a record or a list, `parts_from` decides how
+// strictly the contents are validated. A scalar is always validated as strictly as in a client's request.
 std::optional<rejection> set_field(const field_spec& f, void* object, const json_node& sent, origin parts_from) {
   return f.has_parts() ? set_value({f}, object, sent, parts_from) : set_scalar(f, object, sent, origin::request);
 }

@@ -54,8 +54,8 @@ value read_reply(wire::reader& in, const type_catalog& types) {
   return decode_value(in, only, newer_data::skip_fields);
 }
 
-// The type catalog is empty, because answering() registers each type that a rule returns to a client, and decoding looks the type up in
-// that registry.
+// This function passes an empty type catalog, because decoding needs no catalog. answering() registers each type that a rule returns to a
+// client (see used_types()), and decoding looks the type up in that registry.
 std::string encode_answer(const value& answer) {
   if (!answer) return {};
   wire::writer out;

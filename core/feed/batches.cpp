@@ -17,7 +17,8 @@ rejection rejection_of(group_error why) {
   switch (why) {
     case group_error::policy_violation: return rejection::conflict("The limit feed.groupsMax is reached; delete an unused group.");
     case group_error::group_id_not_found: return rejection::no_such("group");
-    case group_error::non_empty_group: return rejection::conflict("This group has members; stop them first.");
+    case group_error::non_empty_group:
+      return rejection::conflict("This group has members that are still consuming events; stop those consumers first.");
     default:
       return rejection::stopped(
           "Consumer groups are unavailable now, because the node is starting, the leader is changing, or the disk is full. Try again.");
@@ -191,13 +192,13 @@ void acknowledge(event_feed& at, const std::string& group_name, const receipt& r
     const auto committed = g.next_of(*r.of, r.partition);
     if (r.first > committed || at.is_beyond(*r.of, r.partition, r.next))
       return done(rejection::conflict("This receipt does not match the group's next events; fetch a new batch."));
-    // A receipt is accepted even after its claim has expired. If another reader has claimed the partition since then, that reader keeps its
-    // claim.
+    // Release the consumer's claim on the partition. A consumer may acknowledge its batch even after its claim has expired. Another
+    // consumer may have claimed the partition since then, so release the claim only if its number matches the receipt.
     if (const auto l = g.partition_claims.find({r.of->key, r.partition});
         l != g.partition_claims.end() && l->second.number == r.claim_number)
       g.partition_claims.erase(l);
-    // The first receipt for a partition is committed even if it has no events. Otherwise the group would be removed as unused, and the next
-    // batch would come from the same partition again.
+    // If the group has no committed offset for this partition yet, commit the receipt's offset even if the batch has no events. Otherwise
+    // the group would be removed as unused, and the next batch would come from the same partition again.
     if (r.next <= committed && g.committed(*r.of, r.partition) != nullptr) return at.groups().confirm(report_to(done));
     at.groups().commit(group_name, {{r.of, r.partition, committed_offset{r.next, {}}}}, report_to(done));
   };

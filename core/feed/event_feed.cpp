@@ -120,7 +120,8 @@ bool event_feed::is_down(const topic& t, std::uint32_t partition) const {
 }
 
 // Whether the feed can read a shard now. It cannot if this node has no data of the shard yet (the timeline id is empty), or if the shard's
-// microservice is down. A remote shard also needs a leader, because waiting for one would block all consumers.
+// microservice is down. A shard on another node is readable only while it has a leader, because waiting for a leader would block all
+// consumers.
 bool event_feed::is_readable(std::size_t system, std::size_t shard) const {
   const auto& facade = systems_[system].facade->shard(shard);
   return !facade.timeline().empty() && !is_down(system, shard) && (!facade.queries_wait({}) || facade.others()->has_leader());
@@ -164,8 +165,8 @@ bool event_feed::run_due() {
 }
 
 void event_feed::run(turn next) {
-  // Session timeouts are checked against the time before the tasks ran. Otherwise slow tasks could expire the session of a consumer whose
-  // heartbeat is queued behind them.
+  // Read the clock before running the tasks, and check the consumers' session timeouts against that time. With a later time, slow tasks
+  // could expire the session of a consumer whose heartbeat is still waiting in the queue.
   const auto began_ms = now_ms();
   if (follow_timelines() || next.counts) guarded([this] { count(); });
   for (auto& work : next.tasks) guarded(std::exchange(work, nullptr));
@@ -235,7 +236,8 @@ std::uint64_t event_feed::events_to_merge(const merged_partition& merged) const 
 }
 
 // Indexes the events of a partition that merges several shards. An event gets its offset only when no shard can still record an earlier
-// event, so idle shards are asked to confirm that (to advance their watermarks). Returns false if more events can be indexed immediately.
+// event. An idle shard would delay this, so it is asked to advance its watermark, which is the lowest sequence at which the shard may still
+// append a record. Returns false if more events can be indexed immediately.
 bool event_feed::count_merged(merged_partition& merged) {
   const auto is_behind = [&] { return merged.index.events_from({}, 0) < events_to_merge(merged); };
   if (!is_readable(merged) || (merged.is_loaded && !is_behind())) return true;
@@ -296,7 +298,7 @@ void event_feed::wake_waiters(bool all) {
   }
 }
 
-// Only the first system needs to be checked for lag, because a cluster serves only one system.
+// Only a cluster node can lag behind acknowledged changes, and a cluster serves only one system. So it is enough to check the first system.
 void event_feed::await_linearizable(std::function<void(bool)> done) {
   auto& facade = *systems_.front().facade;
   if (!facade.may_lag()) return await_counted(std::move(done));

@@ -103,7 +103,7 @@ class event_feed {
     return t.is_merged() ? merged_.at(key_of_merged(t)).index : indexes_[t.system][t.shard_of(partition)];
   }
   std::uint64_t end_of(const topic& t, std::uint32_t partition) { return index_of(t, partition).end_of(t.select(partition)); }
-  /// See shard_index::events_from().
+  /// How many events of the partition have this offset or a later offset.
   std::uint64_t events_from(const topic& t, std::uint32_t partition, std::uint64_t offset) {
     return index_of(t, partition).events_from(t.select(partition), offset);
   }
@@ -123,8 +123,8 @@ class event_feed {
   /// Calls `done(true)` once the indexes have every event that any node acknowledged before this call, except the events of microservices
   /// that are down. Calls `done(false)` if no majority can be reached or counting takes too long; the caller may then try again.
   void await_linearizable(std::function<void(bool)> done);
-  /// Calls `done(true)` as soon as `ready` returns true, or `done(false)` after `wait_ms`. `ready` is checked after each round of the
-  /// feed's work.
+  /// Calls `done(true)` as soon as `ready` returns true, or `done(false)` after `wait_ms`. `ready` is checked after each iteration of the
+  /// feed's loop.
   void await(std::int64_t wait_ms, std::function<bool()> ready, std::function<void(bool)> done);
   void count_sent(std::uint64_t events) const noexcept { sent_.add(static_cast<double>(events)); }
 
@@ -149,7 +149,7 @@ class event_feed {
     std::vector<task> tasks;
     bool counts, ends_waits;
   };
-  // The single partition that is shared by all topics that merge the same shards.
+  // A partition that merges the events of several shards. All topics that merge the same shards share this object.
   struct merged_partition {
     merged_partition(const topic& t, const system_source& system);
 

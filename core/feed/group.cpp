@@ -34,8 +34,8 @@ bool has_topic(const std::map<partition_key, Value>& by_partition, const topic& 
   return first != by_partition.end() && first->first.first == t.key;
 }
 
-// A write to several stores. Each part holds a shared pointer to this object, whose destructor reports the result when the last part has
-// finished.
+// Combines the writes to several stores into one result. The callback of each write holds a shared pointer to this object. So the
+// destructor runs, and reports the result, when the last write has finished.
 struct joint_write {
   explicit joint_write(coordinator::outcome to) : done(std::move(to)) {}
   ~joint_write() { done(why); }

@@ -86,9 +86,9 @@ struct group_memory {
   bool replace(std::size_t old_bytes, std::size_t new_bytes) noexcept;
 };
 
-/// Tracks the membership of one consumer group with Kafka's classic protocol. All members join, the leader assigns the partitions, and each
-/// member gets its assignment with a sync request. The result is one generation. The next generation begins when a member joins, leaves or
-/// times out.
+/// Tracks the membership of one consumer group with Kafka's classic protocol. All members join, one member (the group's leader) assigns the
+/// partitions, and each member gets its assignment with a sync request. The result is one generation. The next generation begins when a
+/// member joins, leaves or times out.
 ///
 /// This is a pure state machine: the caller passes in the time, in milliseconds of a steady clock. Each reply callback is called exactly
 /// once, either immediately or during a later call. It must not call back into the group.
@@ -195,8 +195,8 @@ bool is_group_name(std::string_view name) noexcept;
 /// Manages all consumer groups of a process: members, committed offsets, and the unacknowledged batches of HTTP consumers.
 ///
 /// The leader of the first shard is the coordinator. Offsets are stored in the first shard of their topic's system, so they are as durable
-/// as its events. The in-memory state runs ahead of the disk and is reloaded in each term, so call confirm() before returning an offset to
-/// a client.
+/// as its events. The in-memory state may contain changes that are not durable yet, and is reloaded from disk in each leader term. So call
+/// confirm() before returning an offset to a client.
 ///
 /// Not thread-safe. The caller passes in the time. Each `done` is called once, on any thread.
 class coordinator {

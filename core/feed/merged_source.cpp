@@ -19,7 +19,8 @@ class shard_cursor {
   shard_cursor(const feed_source& source, shard_position in, std::uint64_t from, std::uint64_t end)
       : source_(&source), in_(in), next_(from), end_(end) {}
 
-  /// The next record, with its sequences converted to offsets, or nullptr at the end. The pointer is valid until pop().
+  /// The next record, or nullptr at the end. The record's sequences (positions in the shard's journal) are converted to offsets in the
+  /// merged stream of all shards. The pointer is valid until pop().
   const record_head* front() {
     if (ahead_.empty() && next_ < end_) read_ahead();
     return ahead_.empty() ? nullptr : &ahead_.front().head;

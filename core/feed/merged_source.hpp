@@ -1,7 +1,8 @@
 // Merges the journals of several shards into one source for the event feed, for a topic with a single partition (docs/adr/0173).
 //
-// Records are ordered by their offsets in /events, and this source reports those offsets as the records' sequences. That order puts each
-// effect after its cause, and is the same on every node. So a shard_index can count this source like the journal of a single shard.
+// Records are ordered by their offsets in GET /events, which is the merged stream of all shards. This source reports those offsets as the
+// records' sequences (journal positions). That order puts each effect after its cause, and is the same on every node. So a shard_index can
+// count this source like the journal of a single shard.
 //
 // Unlike other sources, a merged_source is not thread-safe.
 #pragma once
@@ -30,8 +31,8 @@ class merged_source final : public feed_source {
   bool scan(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const override;
   std::uint64_t revision() const override;
   value decode(std::string_view& encoded) const override { return first().decode(encoded); }
-  /// Reads the feed's stored key-value entries (notes). The entries for offset jumps are merged from all shards. All other entries are read
-  /// from the first shard.
+  /// Reads the feed's stored key-value entries (notes). The entries for offset jumps (gaps that recoveries have left in the offsets) are
+  /// merged from all shards. All other entries are read from the first shard.
   notes read_notes(std::string_view prefix) const override;
   std::uint64_t term() const override { return first().term(); }
   bool write_notes(std::uint64_t in_term, notes changed, std::function<void(bool)> done) override;

@@ -145,8 +145,9 @@ void shard_index::load() {
   for (const auto& note : source_.read_notes(checkpoints_prefix)) {
     wire::reader in(note.second);
     auto next = found.back();
-    // If this checkpoint does not continue the previous one, a checkpoint between them was lost in a leader change. Counting then resumes
-    // from the previous checkpoint.
+    // Each stored checkpoint begins with the sequence (journal position) of its predecessor. If that sequence differs from the sequence of
+    // the last loaded checkpoint, the predecessor was lost in a leader change. Stop loading in that case; counting resumes from the last
+    // loaded checkpoint.
     if (in.varint() != next.sequence) break;
     next.sequence = in.varint();
     next.newest_ms = wire::unzigzag(in.varint());
@@ -265,7 +266,8 @@ bool shard_index::read(std::span<partition_read> wanted) {
   std::uint64_t passes = 0;
   for (std::size_t i = 0; i < reads.size() && passes < strides_at_once; ++i) {
     if (!is_open(i)) continue;
-    // Start a little earlier if that lets other reads share this pass. These reads then stay together in later passes.
+    // One pass over the journal can serve several reads. If another read starts at most `stride_` before this read, start the pass there,
+    // so that it serves both. The two reads can then share later passes too.
     const auto* start = &start_of(reads[i]);
     const auto own = start->sequence;
     for (auto other = i + 1; other < reads.size(); ++other)

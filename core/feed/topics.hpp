@@ -30,8 +30,8 @@ struct selection {
 
 struct topic {
   std::string name;
-  /// The name under which committed offsets are stored. It stays the same when a context is renamed. It changes when an alias is pointed to
-  /// another topic, or gets another number of partitions.
+  /// The name under which committed offsets are stored. It stays the same when a context is renamed. For an alias (a configured second name
+  /// of a topic), the key changes when the alias is pointed to another topic, or gets another number of partitions.
   std::string key;
   std::size_t system = 0;
   const system_declaration* declared = nullptr;
@@ -95,8 +95,8 @@ struct partition_read {
 /// A checkpoint stores the counts of all partitions at one journal position. A read counts forward from the last checkpoint before its
 /// offset.
 ///
-/// An event's offset equals its rank, unless an offset_jump comes before the event. An offset that a jump has skipped refers to the first
-/// event after the jump.
+/// An event's offset equals its rank, unless an offset_jump (a gap that a recovery has left in the offsets) comes before the event. An
+/// offset that a jump has skipped refers to the first event after the jump.
 ///
 /// Not thread-safe. Exceptions from the source propagate, and leave the index consistent.
 class shard_index {
@@ -109,7 +109,8 @@ class shard_index {
   shard_index(feed_source& source, std::vector<stored_id> contexts, std::uint32_t shard, std::uint32_t shards,
               std::uint32_t stride = default_stride, std::uint32_t spacing = 1);
 
-  /// Sets the shard's timeline. If the timeline has changed, discards all counts and returns true.
+  /// Sets the shard's timeline, an id that changes with each restore or recovery. If the timeline has changed, discards all counts and
+  /// returns true.
   bool follow(std::string_view timeline);
   /// Indexes new records by counting their events. One call handles a bounded number of records. Stores checkpoints if this node leads the
   /// shard. Returns true if all records are now counted.

@@ -52,8 +52,8 @@ bool needs_no_id(const context_declaration& c, const record_type& command) {
   if (c.key_of) return std::ranges::count(c.keyed_commands, &command) > 0;
   if (!c.is_import_only(command)) return has_verb(c, command, true);
   if (c.placement_hash && !c.parent) return std::ranges::count(c.placed_commands, &command) > 0;
-  // Only a context that allocates its own ids can take a line without an id. Any other context receives its ids in messages, and a newly
-  // allocated id could collide with them.
+  // A line may omit the aggregate's id only if the context allocates its own ids. Any other context receives its ids in messages, so an id
+  // that is allocated for the line could collide with an id in a message.
   return c.allocates_ids();
 }
 

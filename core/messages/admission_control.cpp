@@ -41,9 +41,9 @@ std::int64_t admission_control::needed_us(std::int64_t now_us) const noexcept {
   return has_estimate(now_us) ? static_cast<std::int64_t>(mean_us_ + std::min(2 * deviation_us_, mean_us_ / 2)) : 0;
 }
 
-// With all slots busy, one becomes free every (mean service time / slots) microseconds. On average, half of the current interval has
-// already passed, so 0.5 is added to the number of entries that can start in time. One entry may always wait, because a slot may be about
-// to become free.
+// A slot runs one piece of work at a time. While all slots are busy, the gap between two slots becoming free is (mean service time /
+// slots). One queued entry can start after each gap. On average, half of the current gap has already passed, so 0.5 is added to the number
+// of gaps that fit into `wait_us`. The result is at least 1, because a slot may be about to become free.
 std::size_t admission_control::room_within(std::int64_t now_us, std::int64_t wait_us, std::size_t slots) const noexcept {
   if (wait_us <= 0) return 0;
   const auto service_us = has_estimate(now_us) ? std::max(1.0, mean_us_) : 1;

@@ -2,8 +2,8 @@
 // after it has waited. The queue feeds a fixed number of slots, each of which runs one piece of work at a time.
 //
 // Two rules limit the queue:
-// - The first rule predicts the wait from recent service times, whose weight fades within two intervals. So a burst may use all the time
-//   that its callers allow.
+// - The first rule predicts the wait from recent service times. In a burst, the queue may grow until the predicted wait reaches the time
+//   that the callers allow. The weight of a measured service time fades within two intervals (`interval_us`).
 // - The second rule follows CoDel (RFC 8289): a queue that never empties only adds delay. The limit halves for each interval in which work
 //   is rejected and no slot is idle, and doubles whenever a slot is idle. It converges to the shortest queue that keeps all slots busy.
 //
@@ -41,7 +41,8 @@ class admission_control {
   /// 6298. The result is at most 1.5 times the mean, so that a few slow calls do not cause many fast calls to be rejected. Returns 0 if
   /// there is no estimate.
   std::int64_t needed_us(std::int64_t now_us) const noexcept;
-  /// The longest queue in front of `slots` busy slots whose last entry would start within `wait_us`. At most `queued_max`.
+  /// Returns how many entries may wait for `slots` busy slots, so that the last entry still starts within `wait_us`. The result is at most
+  /// `queued_max`.
   std::size_t room_within(std::int64_t now_us, std::int64_t wait_us, std::size_t slots) const noexcept;
   /// Like room_within(), but for new work, as opposed to work that continues an accepted request. The result is lower during a lasting
   /// overload.

@@ -14,7 +14,7 @@ bool is_usable_idempotency_key(std::string_view text);
 
 /// `request` must already have its command and its id. `body` is the JSON from which the command was read, if any.
 idempotency_key idempotency_key_of(std::string_view text, const command_request& request, const json_node& body = {});
-/// Binds the key to a principal, because another principal may use the same text for a different request.
+/// Binds the key to a principal (the sender's identity), because another principal may choose the same key text for a different request.
 void bind_to_principal(idempotency_key& key, std::string_view principal);
 
 }  // namespace crema

@@ -1,5 +1,6 @@
-// If only a permits_own() grant allows a request, the sender must own the aggregate. The request carries this condition as a claim. The
-// aggregate's actor checks the claim, because only that actor knows the current state and can prevent it from changing.
+// A permits_own() grant is a permission that applies only to the sender's own aggregates. If no other kind of grant allows a request, the
+// sender must own the aggregate. The request carries this condition as a claim. The aggregate's actor checks the claim, because only that
+// actor knows the current state and can prevent it from changing.
 #pragma once
 
 #include <string>

@@ -10,8 +10,9 @@ struct span_excerpt;
 struct span_query;
 }  // namespace telemetry
 
-/// An aggregate's causal tree, built from the journal and from this node's spans. The spans of other nodes can be added before the tree is
-/// written as JSON. The draft stays usable if this node loses its leadership. Use it on one thread at a time, and not on an I/O thread.
+/// An aggregate's causal tree shows the requests, messages and events that the aggregate took part in, linked by cause. This draft of the
+/// tree is built from the journal and from this node's tracing spans. The spans of other nodes can be added before the tree is written as
+/// JSON. The draft stays usable if this node loses its leadership. Use it on one thread at a time, and not on an I/O thread.
 class causal_tree_draft {
  public:
   virtual ~causal_tree_draft() = default;

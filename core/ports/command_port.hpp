@@ -45,8 +45,8 @@ struct command_response {
   /// On success, the aggregate after the command. Version 0 means that the aggregate has no events, and therefore no row.
   stored_row resource;
   bool replayed = false;  ///< whether this is the stored response to an earlier request with the same idempotency key
-  /// Set after a change of reference data, which other shards cache: the shards that have not yet confirmed that their cache has the
-  /// change.
+  /// Set only if the command has changed reference data, such as a menu, which the other shards cache. Lists the shards that have not yet
+  /// confirmed that their cache has the change.
   std::vector<shard_id> pending_shards = {};
   std::vector<child_address> children = {};  ///< the child aggregates that the recorded events create
   value answer = {};                         ///< set if the rule ends with answering()

@@ -19,8 +19,8 @@ class event_port {
  public:
   virtual ~event_port() = default;
 
-  /// Reads one page of events. Never throws query_rejected: a read that takes too long ends the page, and the query for the next page
-  /// resumes it.
+  /// Reads one page of events. Never throws query_rejected. If the read takes too long, the page ends early, and the query for the next
+  /// page continues from there.
   virtual event_page events(const event_query& query) const = 0;
   /// The offset after the last durable event.
   virtual std::uint64_t next_offset() const = 0;

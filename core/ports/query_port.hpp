@@ -36,8 +36,8 @@ struct query_scope {
 /// have been applied to the row yet. Called once, on any thread. Must not block or throw.
 using row_handler = std::function<void(result<std::optional<stored_row>>, shard_mask pending)>;
 
-/// Returns a page that request_page() has requested, and waits for it or reads it if necessary. Call it at most once. Throws
-/// query_rejected.
+/// A function that returns the page that request_page() has requested. If the page is not available yet, the function waits for the page or
+/// reads it. Call the function at most once. Throws query_rejected.
 using pending_page = std::function<result<page>()>;
 
 /// Thrown when a query is aborted because it takes too long. The query can be retried.
@@ -61,10 +61,10 @@ class query_port {
 
   /// get(), list() and find() may throw query_rejected.
   virtual std::optional<stored_row> get(collection_ref from, std::uint64_t id) const = 0;
-  /// Returns a page of a collection. The request is rejected as invalid if its offset is too high for a list that no index serves.
+  /// Returns a page of a collection. If no index serves the request, its offset is limited, and a higher offset is rejected as invalid.
   virtual result<page> list(collection_ref from, const page_request& request) const = 0;
-  /// Returns a page of the results of a finder (a declared query). `arguments` are in the order of the finder's fields. Rejected as invalid
-  /// if the offset is too high for an order that no index serves.
+  /// Returns a page of the results of a finder (a declared query). `arguments` are in the order of the finder's fields. If no index
+  /// provides the requested order, the offset is limited, and a higher offset is rejected as invalid.
   virtual result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                             const page_request& request) const = 0;
 
@@ -86,7 +86,8 @@ class query_port {
     await_linearizable(std::move(go));
   }
   /// Like await_linearizable_of(), for a query that accepts partial results. `go` receives the unavailable shards, or an error if no shard
-  /// can be read. A stream does not wait for a shard without a leader as long as another of its shards is available.
+  /// can be read. A query for an event stream (query_scope::is_stream) does not wait for a shard without a leader, as long as another shard
+  /// of the stream is available.
   virtual void await_available_shards(const query_scope& /*reads*/, std::function<void(result<shard_mask>)> go) {
     await_linearizable([go = std::move(go)](std::optional<rejection> why) { why ? go(std::move(*why)) : go(shard_mask()); });
   }

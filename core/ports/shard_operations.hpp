@@ -57,8 +57,8 @@ class shard_operations {
   }
   /// Starts or stops a context. `done` is called once the context has stopped or accepts messages again, or with a rejection.
   virtual void switch_context(std::string_view name, bool running, std::function<void(std::optional<rejection>)> done) = 0;
-  /// Retries or drops entries of a backlog. The entries are selected on the caller's thread, which may take seconds and may throw
-  /// query_rejected. `done` is called on any thread, once the changes are durable.
+  /// Retries or drops entries of a backlog: dead letters, calls or waiting messages. The entries are selected on the caller's thread, which
+  /// may take seconds and may throw query_rejected. `done` is called on any thread, once the changes are durable.
   virtual void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) = 0;
   /// Completes a call as if its service had sent `response`. Without a response, the call's result becomes unknown. `done` is called once
   /// the result is durable.
@@ -74,7 +74,8 @@ class shard_operations {
   using erasure_handler = std::function<void(const result<nlohmann::json>&)>;
   /// Begins to erase a person's data in all shards. `done` receives the erasure's report once the request is durable.
   virtual void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) = 0;
-  /// Returns the new fault with its id. Rejected if fault injection is disabled or a field is invalid.
+  /// Injects a fault, and returns its description with its new id. Returns a rejection if fault injection is disabled or a field is
+  /// invalid.
   virtual result<nlohmann::json> add_fault(const nlohmann::json& fields) = 0;
   /// Removes one fault or all, and returns how many were removed.
   virtual std::size_t remove_faults(std::optional<std::uint64_t> id) = 0;

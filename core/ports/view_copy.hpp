@@ -42,7 +42,8 @@ class view_copy {
     std::uint64_t position = 0;  ///< the offset of the first event that has not been copied to the SQL database
     timestamp up_to;             ///< when the copy's last event was recorded, or 0 if no event was added
     bool caught_up = false;      ///< whether the copy has reached the end of the journal
-    /// The collections of the views that are missing events before `position`. Reading them in the database must fail.
+    /// The views, by collection name, whose SQL copy lacks some of the events before `position`. A SQL query of such a view must fail, so
+    /// that it cannot return incomplete data.
     std::vector<std::string> incomplete{};
   };
   /// Commits all changes since the last commit, together with the progress, in one database transaction.

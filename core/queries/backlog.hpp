@@ -58,8 +58,8 @@ struct backlog_outcome {
     /// Set if the action failed. completion_of() tells whether it certainly had no effect.
     std::optional<rejection> rejected = {};
   };
-  /// The affected entries, oldest first. The setting runtime.backlogChangeMax limits the number of listed entries that were attempted, and
-  /// separately the number that were not attempted.
+  /// The affected entries, oldest first. The list may be incomplete, because runtime.backlogChangeMax limits both the number of listed
+  /// entries for which the action was attempted, and the number of listed entries that were skipped without an attempt.
   std::vector<entry> entries;
   std::uint64_t done = 0, skipped = 0, unknown = 0;
   std::uint64_t more = 0;  ///< how many matching entries are left for the next request

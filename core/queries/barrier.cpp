@@ -41,15 +41,15 @@ pending_effects barrier::pending() const {
 }
 
 void barrier::follow_messages(const std::vector<barrier_report>& reports) {
-  // Every journal ends at 1 or later, so a report whose end is 0 stands for an unavailable shard.
+  // The end position of a journal is always at least 1. So a report whose `end` is 0 is the placeholder for an unavailable shard.
   const auto is_answer = [](const barrier_report& r) { return r.end > 0; };
   pending_effects blocked;
   for (const auto& r : reports)
     for (const auto& e : r.pending) (e.is_blocked ? blocked : in_progress_).insert(e);
   if (!std::ranges::all_of(reports, is_answer)) return blocked_.merge(blocked);
 
-  // The reports omit the traces of blocked messages. So if an operator has unblocked such messages, the set of unfinished traces is
-  // incomplete, and the barrier must begin again.
+  // The barrier tracks unfinished messages by their trace ids, but the shards' reports omit the trace ids of blocked messages. So once an
+  // operator has unblocked those messages, `unfinished_` lacks their trace ids, and the barrier must begin again.
   const bool were_released = !std::exchange(blocked_, blocked).empty() && blocked.empty();
   const auto before = std::exchange(previous_, reports);
   if (were_released) return unfinished_.reset();

@@ -1,11 +1,14 @@
 // A barrier (docs/testing.md#integration-tests) waits until all changes that were acknowledged before it have had their effects. It probes
 // every shard in rounds, and has two stages:
 //
-// 1. Messages. All effects of a request share the request's trace id. A trace is in progress while any shard's outbox has one of its
-// messages or commit decisions. One round is not enough to see this: shards are probed at different moments, so a message could move unseen
-// from a shard that is probed later to a shard that was already probed. But consider a moment between two rounds. Everything that is in an
-// outbox at that moment was either listed in the first round, or was sent since then, which the second round reports. Every other trace has
-// ended. Traces that begin after the first two rounds are ignored, so later requests cannot delay the barrier.
+// 1. Messages. All effects of a request share the request's trace id. A trace is in progress while any shard's outbox has a message or a
+// commit decision of that trace. The barrier waits until no trace is in progress. It ignores traces that begin after the first two rounds,
+// so later requests cannot delay it.
+//
+// One round is not enough to find the traces in progress. Shards are probed at different moments, so a message could move unseen from a
+// shard that is probed later to a shard that was already probed. Two consecutive rounds are enough. Whatever is in an outbox between the
+// two rounds was either listed in the first round, or was sent since then, which the second round reports. So a trace that appears in
+// neither list has ended.
 //
 // 2. Followers. When all traces have ended, the current ends of the journals become the goal. The barrier then waits until everything that
 // follows the journals (views, invariants and SQL copies) has reached the goal.

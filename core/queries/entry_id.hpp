@@ -12,7 +12,8 @@
 namespace crema {
 
 struct entry_id {
-  /// The offset of the record that created the entry: sequence * number of shards + shard.
+  /// Identifies the journal record that created the entry. It is computed as (the record's sequence in its shard's journal) * (number of
+  /// shards) + (shard number).
   std::uint64_t offset = 0;
   std::uint32_t index = 0;  ///< the position among that record's messages, from 1; 0 for a dead letter
 

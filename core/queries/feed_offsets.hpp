@@ -28,9 +28,9 @@ inline constexpr std::uint32_t default_parts = 8;
 /// merged into a single partition.
 constexpr std::uint32_t count_partitions(std::uint32_t parts, std::uint32_t shards) noexcept { return parts == 1 ? 1 : parts * shards; }
 
-/// After a recovery that may have lost events, the offsets in all partitions of the shard jump above the offset of any lost event. So an
-/// offset never refers to two different events. A consumer that has read lost events continues with the first new event, even if it stores
-/// its position outside Crema.
+/// A jump in the offsets of the event feed. After a recovery that may have lost events, all partitions of the shard continue at an offset
+/// above that of any lost event. So an offset never refers to two different events. A consumer that had read events before they were lost
+/// continues with the first new event, even if the consumer stores its position outside Crema.
 struct offset_jump {
   std::uint64_t sequence = 0;  ///< the end of the journal at the recovery
   std::uint64_t offset = 0;    ///< the offset of the next event in each partition
@@ -53,9 +53,11 @@ struct offset_jump {
     return {in.varint(), in.varint()};
   }
 };
-/// Adds one shard's offset jump (caused by a recovery) to the jumps of a partition that merges several shards. The jump's sequence is
-/// converted to an offset in /events. If a later recovery goes further back in the journal, its jump replaces the earlier jump, so the list
-/// stays ordered both by sequence and by offset.
+/// Adds one shard's offset jump to `to`, the list of jumps of a partition that merges several shards. The jump's `sequence` is converted
+/// from a position in the shard's journal to a position in /events, the stream of all shards.
+///
+/// If a later recovery goes further back in the journal than an earlier recovery, the later jump replaces the earlier jump. This keeps the
+/// list ordered both by `sequence` and by `offset`.
 inline void add_merged_jump(std::vector<offset_jump>& to, offset_jump jump, shard_position in) {
   jump.sequence = jump.sequence * in.shards + in.shard;
   const auto replaces = [](const offset_jump& a, const offset_jump& b) { return a.sequence <= b.sequence && a.offset >= b.offset; };
@@ -63,7 +65,7 @@ inline void add_merged_jump(std::vector<offset_jump>& to, offset_jump jump, shar
   std::erase_if(to, [&](const offset_jump& known) { return replaces(jump, known); });
   to.insert(std::ranges::upper_bound(to, jump.sequence, {}, &offset_jump::sequence), jump);
 }
-/// The key prefix of the notes (feed_source.hpp) in which a shard stores its offset jumps, in order.
+/// A shard stores its offset jumps, in order, under keys with this prefix. The entries are called notes in feed_source.hpp.
 inline constexpr const char* offset_jumps_prefix = "jumps/";
 
 /// The topic ("SYSTEM", "SYSTEM.CONTEXT" or "ALIAS=TOPIC/PARTS"), and the partition.

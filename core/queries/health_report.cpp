@@ -68,7 +68,8 @@ void health_report::add_shard(std::size_t number, health_report of_shard) {
 
 json health_report::components() const {
   auto all = details;
-  // A component that has the name of a background job, such as `backup`, starts with that job's status.
+  // If a health component has the same name as a background job, such as `backup`, its initial status is the job's status. The conditions
+  // below can then make the status worse.
   for (const auto& [name, component] : all.items())
     component["status"] = details.value(json::json_pointer("/backgroundJobs/details") / name / "status", "UP");
   for (const auto& c : merge_conditions(conditions)) {

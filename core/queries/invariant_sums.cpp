@@ -137,14 +137,16 @@ void invariant_sums::add(std::size_t place, std::uint64_t id, invariant_side sid
     found = b.open.emplace(id, sides{0, 0, at.ms}).first;
   }
   auto& s = found->second;
-  // The written-off difference changes, so restart the time after which it counts as a violation.
+  // A difference that equals the amount that an operator has written off counts as no difference. If that was the case so far, the new
+  // amount creates a new difference. So restart the time after which the difference counts as a violation.
   if (is_written_off(place, id, s)) s.since_ms = at.ms;
   (side == invariant_side::left ? s.left : s.right) += amount;
   if (s.left == s.right) b.open.erase(found);
 }
 
-// Adds the amount to the shared sum of the id's group, if the id is not tracked individually. Returns whether it did. While a group's sum
-// is not zero, its ids must keep counting in the group, because the sum may include their earlier amounts.
+// When too many aggregate ids have a difference, further ids are counted in groups that share one sum (see invariant_sums.hpp). If this id
+// must be counted in its group, adds the amount to the group's sum and returns true. While a group's sum is not zero, its ids must still be
+// counted in the group, because the sum may include their earlier amounts.
 bool invariant_sums::add_to_group(std::size_t place, std::uint64_t id, std::uint64_t ahead, timestamp at) {
   auto& b = invariants_[place];
   const bool full = b.open.size() - std::min(b.open.size(), exceptions_[place].accepted.size()) >= open_max_;

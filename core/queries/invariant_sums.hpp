@@ -40,7 +40,8 @@ class invariant_sums {
     std::int64_t left = 0, right = 0;  ///< the totals over all ids
     std::size_t open = 0;              ///< the number of ids whose sides differ
     std::size_t violated = 0;          ///< how many of the open ids have been open since before `violated_before`
-    /// The numbers of id groups with a difference, and of those that have had it since before `violated_before`.
+    /// `groups` is the number of id groups that have a difference. `groups_violated` counts the groups whose difference is older than
+    /// `violated_before`.
     std::size_t groups = 0, groups_violated = 0;
     /// The number of ids whose difference equals the written-off amount. They do not count as open.
     std::size_t written_off = 0;
@@ -60,8 +61,8 @@ class invariant_sums {
 
   /// Adds the amounts of an event that aggregate `id` recorded at the time `at`.
   void count(const value& event, std::uint64_t id, timestamp at);
-  /// Selects the amounts that the following count() adds. Its arguments are the invariant, its entry for the event, and the id under which
-  /// the amount counts.
+  /// A filter that decides which amounts the overload of count() below adds. The filter receives the invariant, the invariant's rule for
+  /// this type of event, and the id to whose sums the amount would be added.
   using entry_filter = std::function<bool(const invariant_declaration&, const invariant_entry&, std::uint64_t)>;
   void count(const value& event, std::uint64_t id, timestamp at, const entry_filter& is_wanted);
   /// Whether all invariants are satisfied.

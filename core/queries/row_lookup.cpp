@@ -70,7 +70,8 @@ result<std::vector<stored_row>> find_all(const query_port& port, collection_ref 
     parsed.push_back(*one);
   }
   if (!finder->among.empty() && !finder->finds(parsed.front()))
-    return rejection::invalid({}, finder->name + " does not find rows with '" + arguments.front().text + "'");
+    return rejection::invalid({}, finder->name + " does not find rows with '" + arguments.front().text +
+                                      "', because this finder is declared only for other values");
   std::vector<stored_row> all;
   for (page_request next{.limit = 1000, .sort = {}, .count_limit = 0};;) {
     auto found =

@@ -16,9 +16,9 @@ namespace crema {
 /// collections.
 result<collection_ref> collection_with(const system_declaration& system, const record_type& row, std::string_view name);
 
-/// Whether the context or the view has keyed_by().
+/// Whether rows of the collection can be looked up by a key, that is, whether its context or view is declared with keyed_by().
 bool has_keys(const system_declaration& system, collection_ref c) noexcept;
-/// The scope that id_of_key() reads. It is a single shard if the key alone determines the row's shard.
+/// Describes which data id_of_key() reads for this key. If the key alone determines the row's shard, the result covers only that shard.
 query_scope scope_of_key(const system_declaration& system, collection_ref c, std::string_view key);
 /// The id of the row with this key, or nullopt. Requires has_keys(). Also finds an archived aggregate. Throws query_rejected.
 std::optional<std::uint64_t> id_of_key(const query_port& port, collection_ref c, std::string_view key);

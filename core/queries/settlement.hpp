@@ -1,15 +1,21 @@
-// Lets an operator settle the open items that a loss of records has left (recovery/tables/open_items.hpp). The ids of an item also count in
-// the invariants of other shards. So a settlement has three steps, and all shards finish one step before the next begins:
+// Lets an operator settle open items. An open item is an inconsistency that a loss of journal records has left
+// (recovery/tables/open_items.hpp). The operator either resolves the item, which requires that its invariants hold again, or writes it off,
+// which accepts the remaining differences between the two sides of those invariants.
 //
-// - find: each shard waits until the other shards have counted its amounts, and returns its open items.
-// - invariants: each shard accepts the differences under the items' ids. If the request is to resolve an item and not to write it off, the
-//   shard rejects the request if there is a difference.
-// - close: each shard replaces its open items with settlements.
+// An item names aggregate ids, and other shards may keep the invariant sums for those ids. So a settlement has three steps, and all shards
+// finish one step before the next begins:
+//
+// - find: each shard waits until the other shards have added its amounts to their invariant sums, and then returns its open items.
+// - invariants: for a write-off, each shard accepts the differences of the items' aggregate ids. For a request to resolve, the shard
+//   rejects the request if any of these ids has a difference.
+// - close: each shard replaces its open items with records of their settlement.
 //
 // An item stays open until the last step, so repeating the request completes a settlement that has failed.
 //
-// Closing an item lifts its fences, and the messages that were waiting may then change its differences. Therefore, an item can be written
-// off again if the request names its id. This code does no I/O; the caller runs the steps.
+// An open item may fence aggregates, which blocks changes to them. Closing the item unblocks these aggregates, and the messages that were
+// waiting for them may then change the differences. Therefore, an item can be written off again if the request names the item's id.
+//
+// This code does no I/O; the caller runs the steps.
 #pragma once
 
 #include <functional>

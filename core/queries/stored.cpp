@@ -13,8 +13,8 @@ namespace {
 
 const money& money_in(const field_spec& f, const void* row) { return *static_cast<const money*>(std::get<nested>(f.get(row)).object); }
 
-// The currency of each money field that is summed. A zero without a currency counts as the row's first currency, so that it does not form a
-// separate group.
+// Returns the currency of each money field that is summed. Rows with different currencies are summed in different groups. A zero amount may
+// have no currency; it gets the first currency that the row has, so that the row does not form a separate group.
 std::vector<std::string_view> currencies_of(const value& row) {
   std::vector<std::string_view> all;
   for (const auto& f : row.type().fields)

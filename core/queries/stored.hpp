@@ -61,8 +61,8 @@ struct row_filter {
   bool accepts(const scalar& own) const;
 };
 
-/// A position between two rows of a list, which is valid in both directions. Among the rows whose sort keys have these `values`, it lies
-/// between the ids `id` and `id + 1`.
+/// A position between two rows of a list, from which a client can page forwards or backwards. `values` are the values of the sort keys at
+/// the position. Several rows may have these same values, so `id` breaks the tie: the position lies between the row ids `id` and `id + 1`.
 struct page_position {
   std::uint64_t id = 0;
   std::vector<owned_scalar> values{};  ///< one value for each sort key except the id
@@ -72,9 +72,11 @@ struct page_request {
   std::uint64_t offset = 0;
   std::uint32_t limit = 20;
   std::vector<sort_key> sort;  ///< see row_order
-  /// Where to continue: the `end` of the previous page or, in reverse order, the `begin` of the next page.
+  /// The position from which to continue. To page forwards, pass the `end` of the page that was read last. To page backwards (in reverse
+  /// order), pass the `begin` of that page.
   std::vector<page_position> after{};
-  /// The maximum number of index entries to count, set by threads that must not block. If set, only indexed queries run.
+  /// A thread that must not block sets this limit to keep the query short. The query then runs only if an index can serve it, and reads at
+  /// most this many index entries to count the matching rows.
   std::uint64_t scan_limit = std::numeric_limits<std::uint64_t>::max();
   shard_mask without_shards = {};  ///< the rows of these shards are omitted
   std::vector<row_filter> filters{};
@@ -163,7 +165,8 @@ struct event_page {
   std::vector<stored_event> events{};
   std::uint64_t next = 0;  ///< the offset at which to continue
   bool at_end = false;     ///< whether there are no durable events at or after `next`
-  /// More events are durable, but must wait for other shards. Subscribers are woken when those events can be read.
+  /// Whether more events are durable, but cannot be returned until other shards have advanced far enough. Subscribers are woken when those
+  /// events can be read.
   bool waits = false;
   std::shared_ptr<event_cursor> trail{};  ///< to pass to the query for the next page; may be null
   /// The shards that a partial page omits. The other members say nothing about these shards.

@@ -21,7 +21,7 @@ rejection other_currency(const money& a, const money& b) {
   return rejection::invalid({}, "Amounts in " + a.currency + " and in " + b.currency + " cannot be combined; use one currency.");
 }
 
-rejection amount_overflow() { return rejection::invalid({}, "An amount of money does not fit in 64 bits; use a smaller one."); }
+rejection amount_overflow() { return rejection::invalid({}, "An amount of money does not fit in 64 bits; use a smaller amount."); }
 
 template <class T>
 T or_domain_error(result<T> r) {

@@ -7,7 +7,8 @@ namespace crema {
 
 namespace {
 
-// Numbers the values in the order in which they are visited, so that a second walk finds the same positions in a copy.
+// Calls `replace` for a value and its nested values, and numbers them in the order of the visit. A second walk over a copy of the record
+// can then find the same values by their numbers.
 template <class Replace>
 void walk_to_replace(const field_place& at, const void* holder, std::size_t& count, const Replace& replace) {
   const auto s = at.field.get(holder);
@@ -28,7 +29,8 @@ struct excess {
   std::size_t bound = 0;
 };
 
-// This runs after each command, so it skips the values that cannot contain a list.
+// Counts the items by which the lists in a value exceed their length limits. This check runs after each command, so to save time it skips
+// the values that cannot contain a list.
 void add_excess(const field_place& at, const void* holder, excess& found) {
   const auto s = at.field.get(holder);
   const auto* const parts = std::get_if<nested>(&s);

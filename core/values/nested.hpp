@@ -60,8 +60,9 @@ struct replacement {
 /// not visited. Returns whether any value was replaced.
 bool replace_values(value& v, const std::function<std::optional<replacement>(const field_place&, const scalar&)>& choose);
 
-/// Checks the length limits of the lists in a state. Returns a conflict that names the list if `after` has more items beyond the limits
-/// than `before`. So a list that was stored under a higher limit can still shrink. Both values must have the same type.
+/// Checks the length limits of the lists in a state, by comparing the state `before` and `after` a change. Returns a conflict that names
+/// the list if the change has increased the number of items beyond the limits. So a list that is already too long, because it was stored
+/// under a higher limit, can still shrink. Both values must have the same type.
 std::optional<rejection> exceeds_bounds(const value& before, const value& after);
 
 }  // namespace crema

@@ -12,7 +12,7 @@ namespace crema {
 
 namespace {
 
-// Compares the values, ignoring hidden parts.
+// Compares two values, ignoring nested fields that are hidden from the API.
 bool are_visibly_equal(const scalar& a, const scalar& b) {
   const auto *x = std::get_if<nested>(&a), *y = std::get_if<nested>(&b);
   if (x == nullptr || y == nullptr) return a == b;
@@ -157,7 +157,8 @@ void detail::describe_record(field_spec& spec, field_list (*fields)(), const str
   thread_local const call* innermost = nullptr;
   for (const auto* c = innermost; c != nullptr; c = c->outer)
     if (c->fields == fields)
-      throw std::logic_error("field '" + std::string(spec.name) + "' is a record that contains itself: refer to the other one by an id");
+      throw std::logic_error("field '" + std::string(spec.name) +
+                             "' is a record that contains itself: refer to the nested record by an id");
   const call this_call{fields, innermost};
   const std::unique_ptr<const call, void (*)(const call*)> leave(innermost = &this_call, [](const call* c) { innermost = c->outer; });
   spec.kind = field_kind::record;

@@ -23,7 +23,8 @@
 
 namespace crema::http {
 
-/// The sign-in cookies. The session cookie carries the token itself, so any node can verify it and none stores sessions (docs/adr/0059).
+/// The names of the sign-in cookies. The session cookie carries the token itself, so any node can verify the cookie, and no node needs its
+/// own table of sessions (docs/adr/0059).
 inline constexpr std::string_view session_cookie = "crema-session", attempt_cookie = "crema-sign-in";
 /// The size limit for a cookie's name and value together. Browsers silently drop larger cookies.
 inline constexpr std::size_t cookie_bytes_max = 4096;
@@ -43,7 +44,8 @@ bool presents_credentials(const request& r) noexcept;
 
 /// Returns the Set-Cookie line that starts a session, or nullopt if the token is too long for a cookie. `path` is the cookie's Path.
 std::optional<std::string> begin_session(std::string_view token, std::string_view path);
-/// Returns the Set-Cookie line that starts a stored session. The cookie is persistent: it survives a restart of the browser.
+/// Returns the Set-Cookie line that starts a sign-in session whose state is stored in an aggregate (see session_store.hpp). The cookie is
+/// persistent: it survives a restart of the browser.
 std::string begin_persistent_session(std::string_view token, std::string_view path);
 /// Returns the Set-Cookie line that deletes the session cookie.
 std::string end_session(std::string_view path);

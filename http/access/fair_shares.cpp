@@ -14,11 +14,13 @@ constexpr std::int64_t decay_every_ms = 1000, on_site_ms = 3'600'000;
 // A client is heavy if its recent processor time exceeds these values. They equal a steady 0.5 % of a core for a client, and 2 % for a
 // network.
 constexpr double light_client_ms = 50, light_network_ms = 200;
-// Clients that use much processor time may exceed their common limit by heavy_burst_ms. Each piece of work is charged turn_cost_ms when it
-// starts, because its real cost is known too late to hold back the work that follows.
+// Throttled clients share one limit on processor time. Together, they may exceed that limit by heavy_burst_ms before their work must wait.
+//
+// Each piece of work is charged the estimate turn_cost_ms when it starts. The real cost is known only when the work ends, which is too late
+// to hold back the work that follows.
 constexpr double heavy_burst_ms = 3, turn_cost_ms = 0.1;
-// A connection's memory is rounded down to this unit, so that the buffer of one small request does not make its client the biggest user of
-// memory, which is evicted first.
+// A connection's memory is rounded down to this unit. When memory is scarce, the client that uses most of it loses a connection, and the
+// buffer of one small request should not decide which client that is.
 constexpr std::size_t memory_unit = 16384;
 
 constexpr std::size_t index_of(auto e) { return static_cast<std::size_t>(e); }
@@ -114,7 +116,8 @@ void fair_shares::unlink(holder& h) {
 }
 
 void fair_shares::remove(holder& h, std::int64_t now_ms) {
-  // Destroyed after the lock is released, because the callback may own the holder.
+  // `dropped` receives the callback of the cancelled work. The callback may own `h`, so it must not be destroyed while the lock is held.
+  // That is why `dropped` is declared before the lock.
   std::function<void(retry_delay)> dropped;
   unique_lock lock(mutex_);
   advance_clock(now_ms);
@@ -271,8 +274,9 @@ bool fair_shares::tick(std::int64_t now_ms) {
   return goes_on;
 }
 
-// Applies max-min fairness at each level of the account tree, from the root down to the client. A group is within its share if the total
-// limit would hold when no sibling group used more than this group does.
+// Applies max-min fairness at each level of the tree of usage accounts, from the root down to the client. At each level, the client's group
+// (such as its network) is compared with its sibling groups. Each sibling counts with its actual usage, but with no more than the usage of
+// the client's group. The client's group is within its fair share if the resulting total fits the limit.
 fair_shares::retry_delay fair_shares::spend(const client_id& client, quota b, std::int64_t now_ms) {
   const lock_guard lock(mutex_);
   auto& own = account_of(client, now_ms);

@@ -58,7 +58,8 @@ std::optional<owner_claim> matching_claim(const identity::principal& requester, 
   const auto actual = field->get(object);
   const auto own = own_value(requester, *field, claim.text);
   if (!own || !formats.same(*field, actual, *own)) return std::nullopt;
-  // Use the text exactly as the object stores it, so that the aggregate can compare the claim without parsing it.
+  // The value in the token matches the owner field, but may be spelled differently. Put the field's exact text into the ownership claim
+  // that is sent with the command. The aggregate can then compare the two texts without parsing the claim.
   if (const auto* const stored = std::get_if<std::string_view>(&actual)) claim.text = *stored;
   return claim;
 }

@@ -61,8 +61,8 @@ void session::hold_buffers(std::size_t response_bytes) {
                       steady_ms());
 }
 
-// Called on any thread when fair_shares evicts this connection to free a scarce resource. Closes the connection, unless it has made
-// progress meanwhile and fair_shares counts it again.
+// Called on any thread when fair_shares evicts this connection to free a scarce resource. The connection is closed later, on its own loop.
+// It stays open if it has made progress by then, and has therefore been registered with fair_shares again.
 void session::on_evicted(quota exceeded) {
   net::post(loop_.get_executor(), [weak = weak_from_this(), exceeded] {
     const auto self = weak.lock();
@@ -92,7 +92,8 @@ void session::apply_quota() {
   if (try_enter_turn({})) return dispatch();
   const auto path = request_.path().substr(at_ != nullptr ? at_->prefix.size() : 0);
   const bool is_probe = path == "/actuator/health/liveness" || path == "/actuator/health/readiness";
-  // Serve a health probe at once if its connection closes afterwards. The probe costs less than accepting the connection did.
+  // A health probe without keep-alive skips the queue. Queueing it would save little processor time, because accepting its connection has
+  // already cost more than answering the probe will.
   if (is_probe && !keep_alive_) return dispatch();
   await_turn(
       {.wait_ms = is_probe ? std::nullopt : std::optional<std::int64_t>(engine_->settings.request_time_limit_ms)},
@@ -170,9 +171,9 @@ bool session::rejects_failing_sender(const command_request& command) {
 }
 
 // Charges one write to the quota of an anonymous client. The charge comes before the command runs, because the command's effects cannot be
-// dropped later. Two other cases are charged as well:
-// - a command that is then rejected, because the aggregates that it asked may have written to the journal
-// - an operation such as a sign-in, because it may call the token issuer
+// dropped later. The client also pays in these cases:
+// - The command is rejected later. Other aggregates that took part in the command may still have written to the journal.
+// - The request is not a command but an operation, such as a sign-in. An operation may call the token issuer.
 bool session::pay_for_write(const action& a) {
   const auto* const plan = std::get_if<ask_plan>(&a.what);
   if (plan != nullptr && plan->command.is_external_fact) set_payer({});

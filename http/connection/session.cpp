@@ -131,7 +131,8 @@ void session::perform_handshake(std::shared_ptr<net::ssl::context> tls) {
     self->request_.certificate_name = self->socket_.name_of_peer();
     self->next_request();
   };
-  // Handshakes of proxies and unknown clients run in a separate pool, so that a burst of them does not delay the requests of staff.
+  // The TLS handshake runs in a separate pool if the peer is a proxy, or a client at an address that staff have not used recently. A burst
+  // of such handshakes then does not delay the requests of staff.
   if (request_.trusted_peer || (payer_ && !payer_.shares->is_on_site(payer_.client)))
     return socket_.async_open_in(engine_->handshakes, std::move(tls), std::move(opened));
   socket_.async_open(std::move(tls), std::move(opened));
@@ -399,8 +400,8 @@ void session::dispatch() {
 
 // Whether this node reads rows to handle the request, and so must first be up to date. This is true for reads, and for two kinds of writes:
 // - a write for which this node checks a precondition, or the client's permission to see the row
-// - a write to an aggregate with a key, because the key is read from the row, and a transaction that has committed in another shard may not
-//   have created that row yet
+// - a write to an aggregate that has a key. The key is read from the aggregate's row. If a transaction in another shard creates the
+//   aggregate, that row may not exist yet, even though the transaction has committed.
 bool session::reads_rows() const {
   const auto is_keyed = [this] {
     const auto named = at_->shards.empty() || is_reading(request_.verb) ? std::nullopt : at_->item_in(request_);
@@ -533,7 +534,8 @@ void session::await_result(wait_plan plan) {
   try {
     auto waiter = engine_->pending.wait(at_->facade, *plan.context, plan.row, !plan_, run, done);
     wait_ = std::make_unique<result_wait>(result_wait{std::move(plan.respond), std::move(waiter)});
-    // The row's shard cannot be found now. The client only prefers to wait (Prefer: wait), so respond at once with the row as it is.
+    // If the wait cannot begin because the row's shard cannot be found now, respond at once with the row as it is. That is allowed, because
+    // the header Prefer: wait is only a preference.
   } catch (const std::exception&) { return respond_now(); }
   set_deadline(started_ + std::chrono::seconds(plan.wait_s));
 }
@@ -617,7 +619,7 @@ void session::write(response r, framing f) {
     // current: never respond with 304.
     if (request_.pending_shards.any()) request_.if_none_match.clear();
     validate(r, request_, engine_->systems.cache_policy_of(route_) != cache_policy::no_store, as, r.scope);
-    // If validate() has turned the response into 304 or 412, the original body is gone, so check the size again.
+    // Check the body's size again before compressing it, because validate() replaces the body if it turns the response into 304 or 412.
     if (as != coding::identity && r.body.size() >= bytes_min) return encode(std::move(r), as);
   }
   send(std::move(r), f);
@@ -763,7 +765,7 @@ void session::set_deadline(steady::time_point at) {
 
 void session::arm(steady::time_point at) {
   armed_ = true;
-  // The timer runs even without a deadline, because its handler keeps the session alive.
+  // Start the timer even if there is no deadline, because the timer's handler holds a shared pointer that keeps the session alive.
   armed_until_ = std::min(at, steady::now() + std::chrono::hours(1));
   timer_.expires_at(armed_until_);
   timer_.async_wait([self = shared_from_this(), turn = ++timer_turn_](const error_code&) {

@@ -190,7 +190,7 @@ class session : public std::enable_shared_from_this<session> {
   void linger();
   void hard_close();
 
-  // The watchdog.
+  // The timer that enforces the session's deadline.
   std::uint32_t idle_ms_max() const noexcept;
   void set_deadline(steady::time_point at);
   void set_deadline_ms(std::uint32_t ms) { set_deadline(steady::now() + std::chrono::milliseconds(ms)); }
@@ -281,18 +281,19 @@ class session : public std::enable_shared_from_this<session> {
     stream_plan plan;
     std::optional<stored_session> stored;  // the client's sign-in session, which is checked for revocation with each page of events
     std::string row;                       // for a stream that follows one row of a view: the row as it was last sent
-    // The position from which the client can resume a partial stream (a stream that skips unavailable shards). Only a delivered event
-    // advances it. The position in plan.query is not suitable: it may be beyond the end of the journals, and another node would then reject
-    // it.
+    // The position from which the client can resume a partial stream (a stream that skips unavailable shards). This position advances only
+    // when an event is delivered. The position in plan.query cannot be used instead, because it may be beyond the end of the journals.
+    // Another node would reject a request to resume from there.
     event_position after_last_event;
     // The unavailable shards, as last reported to the client; nullopt if the first report has not been sent yet.
     std::optional<shard_mask> missing;
     std::shared_ptr<chunk_producer> pieces;  // if set, the stream sends these chunks instead of events
     std::unique_ptr<subscription> wakes;
     std::shared_ptr<std::atomic<bool>> woken = std::make_shared<std::atomic<bool>>(false);
-    // When the next heartbeat is due; while the node checks that it is up to date, when that check times out.
+    // Normally, the time at which the next heartbeat is due. Before a heartbeat, a cluster node checks that it is up to date. During that
+    // check, this is the time at which the check times out.
     steady::time_point heartbeat_at;
-    // The result of the check that this node is up to date; null if no check began since the last write.
+    // The result of the check that this node is up to date; null if no check has begun since the stream last wrote to the client.
     std::shared_ptr<std::atomic<confirmation>> confirmed;
     bool chunked = true;
     bool head_sent = false;

@@ -12,8 +12,8 @@ namespace crema::http {
 
 namespace {
 
-// How many journal records a filtered event stream scans at a time. The limit for the I/O thread is enough for a subscriber that has caught
-// up. The limit for a background thread is low enough not to delay other streams.
+// How many journal records a filtered event stream scans at a time. inline_scan_limit applies on the I/O thread, and is enough for a
+// subscriber that has caught up. background_scan_limit applies in a pool, and is low enough not to delay other streams.
 constexpr std::uint32_t inline_scan_limit = 32, background_scan_limit = 2000;
 
 // How often a stream polls, if commits do not wake it. Two kinds of streams poll:
@@ -134,8 +134,10 @@ void session::stream_step() {
 }
 
 // Reads the stream's next page of events. An unfiltered page is cheap, so it is read on the I/O thread. A filtered page may need a long
-// scan of the journal, even if the filter is a single aggregate, whose events are linked from newest to oldest. So a filtered stream that
-// has not caught up is read in a pool, where it alternates with other streams.
+// scan of the journal. So a filtered stream that has not caught up is read in a pool, where it alternates with other streams.
+//
+// The stream of a single aggregate may also be slow to read, and is treated like a filtered stream. An aggregate's events are linked from
+// newest to oldest, so the read must first follow the links back to the stream's position.
 void session::read_stream() {
   leave_turn();
   const processor_meter meter(payer_);

@@ -1,5 +1,5 @@
 // The handlers of /actuator/deadletters, /actuator/calls and /actuator/outbox. They list, retry or drop the entries that match a filter.
-// Each call of a handler works on a single shard.
+// Each invocation of a handler works on a single shard.
 #include <nlohmann/json.hpp>
 #include <set>
 

@@ -1,5 +1,5 @@
-// The handlers with which operators resolve and resume calls to external services (/actuator/calls). Each call of a handler works on a
-// single shard.
+// The handlers with which operators resolve and resume calls to external services (/actuator/calls). Each invocation of a handler works on
+// a single shard.
 #include <nlohmann/json.hpp>
 
 #include "core/queries/entry_id.hpp"

@@ -20,8 +20,9 @@ namespace crema::http {
 
 namespace {
 
-// No aggregate has this version, so a command that expects it is always rejected as stale. A request that must fail is still sent with this
-// version, because the aggregate checks the idempotency key first. So a retry of a completed request gets its original response.
+// No aggregate has this version, so a command that expects it is always rejected as stale. When the handler already knows that a request
+// must fail, it still sends the command, with this version. The reason is that the request may be a retry of a completed request. The
+// aggregate checks the idempotency key before the version, so such a retry gets its original response.
 constexpr auto impossible_version = std::numeric_limits<std::uint64_t>::max();
 
 constexpr std::size_t linked_children_max = 20;  // proxies reject a response whose headers exceed 4 KiB
@@ -297,9 +298,10 @@ response render_command_response(const site& s, const request& r, const ask_plan
   response result{200, rows_media(r.accept)};
   if (answer.rejected) {
     auto why = why_rejected(s, r, plan, *answer.rejected);
-    // Tell the client that its idempotency key was checked, so that it knows that no earlier attempt succeeded. This does not hold for a
-    // fenced aggregate (one that is blocked after a loss of data), which may have executed the request and lost the key. If the lookup of
-    // the key itself failed, the rejection already says that the outcome is unknown.
+    // Tell the client that its idempotency key was checked, so that the client knows that no earlier attempt succeeded. Do not say so if
+    // the aggregate is fenced (blocked after a loss of data): the aggregate may have executed an earlier attempt and then lost the key.
+    // If the lookup of the key has failed, the flag is still set. That is harmless, because such a rejection already says that the outcome
+    // is unknown.
     why.has_checked_key = answer.rejected->kind != rejection_kind::fenced;
     result = render(why, r);
   } else if (answer.answer) {

@@ -88,8 +88,10 @@ bool condition_monitor::is_growing(const totals::key_type& series) const {
 }
 
 // Reports a health condition if a high share of recent requests has failed. Failures during a known problem, such as a full disk, are not
-// counted once that problem has ended. A problem may have been known only to another node, so at least one failure must also be from the
-// last 15 seconds.
+// counted once that problem has ended.
+//
+// If only another node knew of the problem, this node cannot tell which failures to leave out. So the condition also requires at least one
+// failure in the last 15 seconds. The condition then disappears soon after such a problem ends.
 void condition_monitor::add_requests_failing(std::vector<condition>& to) const {
   constexpr double failures_min = 10, share_max = 0.05;
   constexpr auto recent_steps = static_cast<std::size_t>(std::chrono::seconds(15) / time_series::step);

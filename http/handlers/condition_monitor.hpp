@@ -32,9 +32,11 @@ class condition_monitor {
   /// Completes `found`, the node's health conditions (current problems). Adds the conditions that are derived from the metrics, and sets
   /// the node's name and the start time in each. The result still includes conditions that are only symptoms of other conditions.
   std::vector<condition> complete(std::vector<condition> found, timestamp now);
-  /// Returns a function through which the monitor learns the health conditions (current problems) of all other nodes. The monitor uses the
-  /// last list when it exports its metric: it omits a local condition that is only a symptom of another node's condition, and it reports
-  /// each severity as it is for the whole system. The function may outlive the monitor.
+  /// Returns a function that passes the health conditions (current problems) of all other nodes to the monitor. The function may outlive
+  /// the monitor.
+  ///
+  /// The monitor uses the most recent of these lists when it exports its metric. It omits a local condition that is only a symptom of
+  /// another node's condition, and it exports each condition with the severity that the condition has for the whole system.
   std::function<void(std::vector<condition>)> receiver_of_others() const;
 
  private:

@@ -28,8 +28,8 @@ constexpr std::string_view position_expected =
     "an offset is expected, optionally prefixed with its timeline id and a hyphen. To resume a partial stream, send its position "
     "unchanged.";
 
-// Validates the position at which a subscriber wants to resume: every event that it has seen must still exist. That may not be so after a
-// restore, which begins a new timeline (history) of the journal.
+// Validates the position at which a subscriber wants to resume: every event that the subscriber has seen must still exist. A restore can
+// remove such events, because it begins a new timeline (history) of the journal.
 std::optional<problem> check_position(const system_facade& facade, const request& r, const resume_position& from,
                                       std::uint64_t first_wanted) {
   const auto present = std::string(facade.timeline()), offset = std::to_string(from.position.from);
@@ -48,9 +48,9 @@ std::optional<problem> check_position(const system_facade& facade, const request
                                                   ": it belongs to another timeline. Read again from the start."};
 }
 
-// Whether the client may see which principal made each change. A request that another node has forwarded carries no credentials, so that
-// node passes on its decision in the parameter `principals`. A client cannot forge the parameter, because the forwarding node never passes
-// on the client's own value.
+// Whether the client may see which principal made each change. A forwarded request carries no credentials. So the node that received the
+// client's request decides, and sends its decision in the parameter `principals`. A client cannot forge the parameter, because the
+// forwarding node never passes on the client's own value.
 bool shows_principals(const call& c) {
   return c.r.from_node ? c.target.parameter("principals") != nullptr : may_see_principals(c.requester.get());
 }
@@ -215,8 +215,9 @@ operation_plan acknowledgement(const site& s, const request& r, const std::strin
   });
 }
 
-// Gives back a batch of events that a consumer has claimed, so that its group gets the events again, and removes the events from the
-// response. The batch is identified by the receipt in the response, because another node may hold the claim.
+// Releases a batch of events that a consumer has claimed, so that the consumer's group gets the events again. Also removes the events from
+// the response `batch`. The claim may be held on another node, so the batch is identified by the receipt in the response's header
+// Crema-Receipt.
 void release_batch(const site& s, const std::string& name, request r, response& batch) {
   constexpr std::string_view before = "Crema-Receipt: ";
   const auto line = batch.headers.find(before);

@@ -81,7 +81,7 @@ std::map<std::string, std::string> unresponsive_nodes(const site& s, const std::
 }
 
 // Merges the health conditions (current problems) that all nodes have reported. A node counts as down only if it has not answered this
-// request. If other nodes report it as down, their reports supply only the time at which it went down.
+// request, that is, if it is in `silent`. Other nodes' reports that a node is down are used only to find out since when it has been down.
 std::vector<condition> conditions_of_system(const std::map<std::string, json>& reports, const std::map<std::string, std::string>& silent,
                                             timestamp now) {
   auto all = read_conditions(reports);

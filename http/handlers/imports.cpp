@@ -18,9 +18,11 @@ namespace crema::http {
 
 namespace {
 
-// Imports one batch. It sends the lines in rounds and waits for all responses of a round, so that the lines of a round can share commits.
-// All lines of a round have the same command type, and go to different aggregates. So a line runs after all earlier lines that have another
-// command type or the same aggregate.
+// Imports one batch. The lines are sent in rounds. The lines of a round are sent concurrently, so that they can share commits, and the next
+// round begins when all their responses have arrived.
+//
+// All lines of a round have the same command type, and go to different aggregates. This preserves the order where it matters: a line runs
+// only after every earlier line that has a different command type, and after every earlier line for the same aggregate.
 //
 // Between rounds, one thread at a time uses this object, and that thread may block. During a round, each response writes only to its own
 // line, so no lock is needed.
@@ -136,7 +138,8 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
     } catch (const std::exception& e) { on_answer({rejection::internal(e.what()), {}, false}); }
   }
 
-  // A line that was rejected because the node was busy is retried in the next round, as long as each round completes at least one line.
+  // Evaluates the responses to one round (a group of lines that were sent concurrently). A line that was rejected because the node was busy
+  // is retried in the next round, as long as each round completes at least one line.
   void conclude_round() {
     const auto window_end = pending_.begin() + static_cast<std::ptrdiff_t>(window_);
     std::optional<rejection> busy, unavailable;
@@ -173,7 +176,8 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
   }
 
   const site& site_;
-  // A copy of the site's executor, and not a reference, because a command's response may arrive after the server has stopped.
+  // A copy of site::run_blocking, which runs work on a thread that may block. It is not a reference, because a command's response may
+  // arrive after the server has stopped.
   const decltype(site::run_blocking) run_blocking_;
   const std::function<void(make_response)> done_;
   std::deque<line> pending_;  // in the order of the file

@@ -43,8 +43,8 @@ shard_mask own_shards_of(const shard_reports& all, std::string_view context) {
   return c == nullptr || c->microservice.count == 1 ? shard_mask() : mask_of(c->microservice.shards(count_parts(all)));
 }
 
-// Whether a shard of the microservice that runs this bounded context has failed to report. Reports from other microservices cannot replace
-// it: they list the messages that wait for the context, but not whether the context is running.
+// Whether a report is missing from any shard of the microservice that runs this bounded context. Reports from other microservices cannot
+// replace the missing report. They list the messages that wait for the context, but do not say whether the context is running.
 bool is_context_unavailable(const shard_reports& all, std::string_view context) {
   return (own_shards_of(all, context) & all.missing).any();
 }

@@ -30,7 +30,7 @@ constexpr std::size_t spans_max = 1000;
 
 response relayed_response(const node_response& a) {
   constexpr std::array known{content::json, content::problem, content::ndjson};
-  // A response's content type is a string_view, so it must point to a constant.
+  // A response stores its content type as a string_view, which must not point into `a`. So look up the constant that has the same text.
   const auto at = std::find(known.begin(), known.end(), a.content_type);
   return {a.status, at == known.end() ? std::string_view() : *at, a.body, a.headers};
 }
@@ -97,9 +97,9 @@ shard_reports reports_in(const site& s, const shard_answers& answers) {
   return all;
 }
 
-// Checks whether the shards' answers can be merged, and returns nullopt if so. Otherwise returns the response to send instead, for example
-// a shard's rejection. A read tolerates shards that do not answer, as long as something remains to report. `has_own_part` says that this
-// node adds entries of its own, so something always remains.
+// Returns nullopt if the shards' answers can be merged. Otherwise returns the response to send instead, for example a shard's rejection. A
+// read can be merged even if some shards have not answered, provided that there is still something to report. If `has_own_part` is set,
+// this node adds entries of its own, so there is always something to report.
 std::optional<response> unmerged_response(const site& s, const shard_answers& answers, const request& now, bool has_own_part = false) {
   // For two kinds of request, a 404 from only some shards is not an error. For a DELETE, an earlier attempt may have succeeded in those
   // shards. For a transfer of leadership (/lead), the node may have no replica of those shards.

@@ -203,8 +203,7 @@ action make_zombie(const site& s, const call_ptr& c) {
 
 action answer_is_healthy(const site& s, const call_ptr& c) {
   if (!s.facade.live())
-    return render(problem{problem_code::internal, "This node has failed its liveness check (it is a zombie), and waits to be restarted."},
-                  c->r);
+    return render(problem{problem_code::internal, "This node has failed its liveness check, and waits to be restarted."}, c->r);
   return response{200, content::text, "healthy\n"};
 }
 

@@ -49,7 +49,8 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
     return added;
   }
 
-  // Called after a commit. Schedules a pass over the changed rows, unless a pass is already running or queued.
+  // Called after a commit. Schedules a pass that reads the changed rows for which requests are waiting, unless a pass is already running or
+  // queued.
   void wake() {
     {
       const lock_guard lock(mutex_);

@@ -14,7 +14,8 @@ namespace crema::http {
 
 namespace {
 
-// Counting the matches of a filter means reading each of them. So a filtered list with more matches than this reports no total.
+// Counting the matches of a filter means reading each of them. So a filtered list reports no total if it has more matches than the limit.
+// The lower limit applies to a request with a cursor.
 constexpr std::uint64_t counted_matches_max = 1000, counted_with_cursor_max = 100;
 // If no index gives the requested order, each chunk of a CSV export reads and sorts all rows again. So such an export uses larger chunks.
 constexpr std::uint32_t csv_rows_per_full_sort = 10'000;
@@ -35,8 +36,9 @@ problem not_among(const field_spec& field, const finder_declaration& finder) {
 // Returns the system's time zone. An aggregate may store it (context_builder::sets_time_zone); otherwise it comes from the settings. Throws
 // query_rejected.
 std::string time_zone_of(const site& s, const request& r) {
-  // The request lists only the unavailable shards that its own rows need. Add all other unavailable shards, so that the time zone is read
-  // from its copy in an available shard.
+  // r.missing_shards lists an unavailable shard only if that shard stores requested rows. The time zone may be stored in a different shard,
+  // so add all other unavailable shards. If the time zone's shard is among them, the read then uses a copy of the time zone in an available
+  // shard.
   auto missing = r.missing_shards;
   for (std::size_t shard = 0; const auto* const facade : s.facade.shards()) {
     if (facade->others() != nullptr && facade->others()->is_unavailable()) missing.set(shard);

@@ -187,7 +187,7 @@ shard_mask site::missing_for_sessions() const {
 
 std::optional<stored_row> site::row(collection_ref from, std::uint64_t id, shard_mask missing) const {
   if (missing.none()) return facade.get(from, id);
-  // Use list() with a limit of 1, because get() cannot read the missing shards from a copy.
+  // Use list() with a limit of 1. If the row's shard is unavailable, list() can read a copy of the row in another shard, but get() cannot.
   const auto found = facade.list(from, {.limit = 1, .sort = {{{}, false}}, .after = {{id - 1}}, .without_shards = missing});
   if (!found) throw query_rejected(found.why());
   return !found->rows.empty() && found->rows.front().id == id ? std::optional(found->rows.front()) : std::nullopt;
@@ -203,8 +203,8 @@ std::optional<stored_session> site::stored_session_in(const request& r) const {
 }
 
 bool site::reads_data(const request& r) const {
-  // A consumer group's request does not wait for all shards here, because the group continues without the microservices that are down. The
-  // event feed decides which shards to wait for.
+  // Return false for a consumer group's request, so that the request does not first wait for all shards. A consumer group continues without
+  // the microservices that are down, so the event feed decides which shards to wait for.
   if (!facade.system().microservices.empty() && r.path().substr(prefix.size()) == "/events")
     if (const auto target = parse_target(r.target); target && target->parameter("group") != nullptr) return false;
   if (const auto known = table.reads_data(r.path().substr(prefix.size()))) return *known;

@@ -171,8 +171,8 @@ struct site {
   mutable std::once_flag openapi_is_made;
   mutable std::string openapi;
 
-  /// Returns the only shard of this object. Call it only in a handler of a leader-only path, because only those handlers are given a `site`
-  /// that covers a single shard.
+  /// Returns the operations of the single shard that this `site` covers. Call it only in the handler of a path that must be served by a
+  /// shard's leader. Other handlers may be given a `site` that covers several shards.
   shard_operations& shard() const noexcept { return facade.shard(0); }
   bool ready() const noexcept { return facade.ready() && !is_draining; }
   bool is_anonymous(const request& r) const noexcept;
@@ -199,15 +199,16 @@ struct site {
   /// How a read treats an unavailable shard: the request is rejected, the shard's rows are omitted, or they are read from a copy.
   enum class fallback : std::uint8_t { rejection, omission, copy };
   fallback fallback_for(const request& r) const;
-  /// Returns the values besides the version that go into this aggregate's ETag: the timeline id, which changes with each restore, and the
-  /// version of the aggregate's context. It needs only the aggregate's own shard.
+  /// Returns the two values that this aggregate's ETag contains in addition to the aggregate's version. They are the timeline id, which
+  /// changes with each restore, and the version of the aggregate's context. Only the aggregate's own shard is consulted.
   version_scope scope_of(const resource_entry& entry, std::uint64_t id) const noexcept;
   struct item {
     collection_ref of;
     std::uint64_t id = 0;
     bool is_whole_path = false;  ///< the path ends with the id, and has no subpath
   };
-  /// Parses "/orders/17" and its subpaths. Returns nullopt if the request may need more than that item.
+  /// Returns the single row that a path such as "/orders/17", or one of its subpaths, names. Returns nullopt for any other path, and if the
+  /// request may need to read more than that row.
   std::optional<item> item_in(const request& r) const;
   /// For "/stocks/key/A-17" and its subpaths, returns the data that the lookup of the key reads. Returns nullopt for other paths.
   std::optional<query_scope> key_in(const request& r) const;

@@ -105,8 +105,8 @@ bool leads_to_a_page(std::string_view path) {
                      [](char c) { return c > ' ' && c < '\x7f' && c != '"' && c != ',' && c != ';' && c != '\\'; });
 }
 
-// Ends a sign-in at the token issuer, by deleting the cookie that tracked it. If the sign-in failed, sends the browser to the sign-in page,
-// which explains the failure in the user's language.
+// Ends an attempt to sign in through the token issuer, by deleting the cookie that tracked the attempt. If the attempt failed, sends the
+// browser to the web UI's sign-in page, which explains the failure in the user's language.
 response end_attempt(const site& s, response answer, const request& r) {
   answer.headers += *attempt_cookie_line({}, s.base_path(r), 0);
   if (answer.status >= 400 && s.redirect_to_pages(r)) answer.header("Refresh", "0;url=" + s.base_path(r) + "/ui/?signIn=rejected");

@@ -16,8 +16,8 @@ struct token_settings {
   std::string issuer = "crema", audience = "crema";
   std::string roles_claim = "roles";  ///< the path of the roles claim: "realm_access.roles"
   std::int64_t leeway_s = 60;         ///< allowed clock skew
-  /// Set if `keys_url` is set. Fetches the keys again, unless they were fetched moments ago, and then calls `done` on any thread. Does not
-  /// block.
+  /// Fetches the key set from `keys_url` again, unless it was fetched moments ago, and then calls `done` on any thread. The function does
+  /// not block. It is set only if `keys_url` is set.
   std::function<void(std::function<void()> done)> refresh_keys = {};
 };
 

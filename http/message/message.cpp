@@ -53,7 +53,8 @@ const std::string* uri::parameter(std::string_view name) const noexcept {
 }
 
 std::optional<uri> parse_target(std::string_view target) {
-  // RFC 3986 has no brackets in a query, but browsers send them as they are: amt[gt]=1.
+  // RFC 3986 does not allow brackets in a query, but browsers send them unescaped, as in amt[gt]=1. So they are percent-encoded before the
+  // target is parsed.
   if (const auto bracket = target.find_first_of("[]", target.find('?')); bracket != std::string_view::npos) {
     const auto rest = percent_encoded(target.substr(bracket), [](unsigned char c) { return c != '[' && c != ']'; });
     return parse_target(std::string(target.substr(0, bracket)) + rest);

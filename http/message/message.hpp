@@ -68,9 +68,9 @@ struct request {
   time_format times = time_format::rfc3339;  ///< the format of `now` in an error response
   std::int64_t ticks_ms = 0;                 ///< monotonic, for time-based limits
   client_id network;                         ///< the client's id by address; set only for a guest
-  /// The principal of the request's stored session; null if the request has no valid stored session.
+  /// The principal of the client's sign-in session, if that session is stored in an aggregate and is valid. Otherwise null.
   std::shared_ptr<const identity::principal> session_principal;
-  /// Set if the session has already fetched the requested row from another node. The inner value is nullopt if that row does not exist.
+  /// Set if the connection has already fetched the requested row from another node. The inner value is nullopt if that row does not exist.
   std::optional<std::optional<stored_row>> fetched;
   /// The shards that are unavailable for this read. Their rows are omitted, or read from a copy in another shard (site::fallback_for).
   shard_mask missing_shards;
@@ -102,7 +102,8 @@ struct response {
   std::string_view constant = {};                    ///< if not empty, these bytes in static storage are sent instead of `body`
   std::string_view encoding = {};                    ///< the value of Content-Encoding; empty if the body is not compressed
   std::optional<std::string> signed_in_or_out = {};  ///< the name of the user that signed in or out, for the audit log
-  /// The timeline and the context version that `version` belongs to; both go into the ETag.
+  /// The timeline (the data's history since the last restore) and the version of the context's logic under which `version` is valid. Both
+  /// go into the ETag.
   version_scope scope = {};
 
   std::string_view content() const noexcept { return constant.empty() ? std::string_view(body) : constant; }

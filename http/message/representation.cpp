@@ -44,7 +44,8 @@ int specificity_of(std::string_view range, std::string_view type, std::string_vi
   return equal_ignoring_case(range, subtype) ? 3 : 0;
 }
 
-// How much `accept` wants a media type: the q of the most specific range that matches, and how specific that was.
+// How strongly an Accept header prefers a media type: the q-value of the most specific media range that matches the type, and how specific
+// that range is.
 struct preference {
   double q = 0;
   int specificity = 0;  // 0 nothing matched, 1 */*, 2 type/*, 3 exact
@@ -60,7 +61,7 @@ preference preference_for(std::string_view accept, std::string_view type, std::s
   return best;
 }
 
-// Whether the type is listed explicitly, and the other type is not preferred to it.
+// Whether Accept lists the media type of `named` explicitly, and does not prefer the media type of `other` to it.
 bool is_preferred(const preference& named, const preference& other) noexcept {
   if (named.specificity < 3 || named.q <= 0) return false;
   return other.specificity < 3 || named.q > other.q || (named.q == other.q && named.order < other.order);
@@ -75,8 +76,8 @@ bool prefers_text(std::string_view accept, std::string_view subtype) {
 
 std::string_view state_of(std::string_view tag) noexcept { return tag.substr(0, tag.find('-')); }
 
-// An ETag normally also identifies the timeline (the history since the last restore). A tag without that part, such as a bare version
-// number, is treated as current.
+// Whether the tag was issued in the current scope: the same timeline (the history since the last restore) and the same version of the
+// context's logic. A tag that names no timeline, such as a bare version number, is treated as current.
 bool is_in_scope(std::string_view tag, version_scope scope) noexcept {
   take(tag, '-');
   auto named = state_of(tag);

@@ -41,9 +41,13 @@ std::string compress(coding c, std::string_view text);
 /// `has_zstd`: whether zstd is available.
 coding preferred_coding(std::string_view accept_encoding, bool has_zstd = true);
 
-// An entity tag is `"<version>-<scope>-<hash>"` for an aggregate, and `"<hash>"` otherwise, plus `-gzip` or `-zstd` for a compressed
-// body. The hash covers media type and body. So each representation has its own tag, and a restored or rebuilt row does not get an old tag
-// just by reusing a version. If-Match compares the version, whichever representation was read. A tag from another scope matches no version.
+// An entity tag is `"<version>-<scope>-<hash>"` for an aggregate, and `"<hash>"` otherwise. A compressed body adds `-gzip` or `-zstd`.
+//
+// The hash covers the media type and the body. So each representation has its own tag, and a restored or rebuilt row does not get an old
+// tag just by reusing a version.
+//
+// If-Match compares the version and not the hash, so the client may have read any representation. The scope (version_scope.hpp) changes
+// with a restore or a new version of the context. A tag from another scope matches no version.
 
 /// Returns the entity tag for this body, without quotes. `version` is given only for an aggregate.
 std::string make_tag(std::optional<std::uint64_t> version, std::string_view media_type, std::string_view body, version_scope scope = {});

@@ -153,7 +153,8 @@ void replace_references(json& part, const std::map<json, json>& renamed) {
     for (auto& inner : part) replace_references(inner, renamed);
 }
 
-// A row's schema has the row's name, or gets the suffix "Row" if that is taken.
+// Gives the schemas of rows their final names. Each schema is named after its row. If another schema already has that name, the suffix
+// "Row" is added.
 void name_row_schemas(json& document) {
   auto& schemas = document["components"]["schemas"].get_ref<json::object_t&>();
   std::map<json, json> renamed;

@@ -71,8 +71,8 @@ std::string operation_id(std::string method, const std::string& path) {
 }
 
 json as_json(const json& schema) { return content("application/json", schema); }
-// Lists only HAL, which is the default of the two JSON types. If both types are listed, oapi-codegen compares the whole Content-Type, and
-// the charset makes both comparisons fail.
+// The server can respond with HAL or plain JSON, but this lists only HAL, the default. If both media types were listed, a client that
+// oapi-codegen generates would compare the whole Content-Type with each of them. Neither would match, because the server adds a charset.
 json as_hal(const std::string& name) { return content("application/hal+json", schema_ref(name)); }
 json or_csv(json media) {
   constexpr auto options = "`text/csv;items=LIST` has a line for each item of a list. `text/csv;decimal=comma` has decimal commas.";
@@ -214,8 +214,8 @@ operation finder_operation(const system_declaration& system, const resource_decl
   return o;
 }
 
-// All PATCH commands of a resource share one schema. An action's schema gets a suffix, because a PATCH may offer the same command with an
-// additional `status`.
+// Returns the name of the schema of a command's request body. All PATCH commands of a resource share one schema. The schema of an action
+// gets the suffix "Action", because a PATCH may offer the same command with a different body, which also has `status`.
 std::string schema_name(const resource_declaration& r, const verb_declaration& v) {
   if (v.on == verb::patch && std::ranges::count(r.verbs, verb::patch, &verb_declaration::on) > 1) return r.singular + "Patch";
   return std::string(v.command->name) + (v.on == verb::action ? "Action" : "");
@@ -330,7 +330,7 @@ void add_collection(json& document, const system_declaration& system, const reso
       conditional({r.collection, "Get a resource from " + all, ok("The resource.", as_hal(row_component(r.singular))), {404}});
   add_head_and_options(paths[all]);
   add_head_and_options(paths[item]);
-  // Added last, because the filters are too many to repeat for HEAD.
+  // The filters are added to GET only after HEAD has been derived from it, because they are too many to repeat for HEAD.
   paths[all]["get"] = with(with_filters(list, r), "x-crema-indexed", indexed_fields(r));
   for (const auto& [on, method] : verb_methods)
     if (offers(r, on)) paths[on == verb::create ? all : item][method] = command_operation(r, on);
@@ -357,7 +357,8 @@ void add_response_header(json& paths, const resource_declaration& r, const char*
     if (v.on == verb::action) add(paths[item + "/" + v.action]["post"]);
 }
 
-// Adds the headers about pending and stale shards to each operation that reads rows of the context's collection.
+// Adds the response header Crema-Pending-Shards to each operation that reads rows of the context's collection. For reference data, which is
+// copied to every shard, also replaces Crema-Missing-Shards with Crema-Stale-Shards.
 void add_headers_of_reads(json& paths, const context_declaration& c) {
   std::vector<std::string> below{"", "/{id}"};
   for (const auto& f : c.resource->finders)
@@ -700,8 +701,8 @@ operation operator_report(const std::string& summary, json media) { return {"ope
 
 operation health_probe(const char* summary, const char* schema) {
   const auto media = as_json(schema_ref(schema));
-  // A 503 is either the probe's result, or a problem if the request was rejected before the probe ran. With two JSON types, each must be
-  // spelled exactly as it is sent: see as_hal().
+  // The body of a 503 is either the probe's result, or a problem document if the request was rejected before the probe ran. So this
+  // response has two JSON media types, and each must be spelled exactly as the server sends it. as_hal() explains why.
   const json down = {{std::string(http::content::json), media.front()}, {"application/problem+json", {{"schema", schema_ref("problem")}}}};
   return {"operations", summary, with(ok("UP.", media), "503", answer("DOWN.", down))};
 }

@@ -43,8 +43,8 @@ result<csv_format> csv_format::of(const record_type& row, std::string_view accep
   auto tables = flat_tables_of(row);
   const auto table = std::ranges::find(tables, std::string(media_parameter(accept, "items").value_or("")), &flat_table::list);
   if (table == tables.end()) return unknown_list(tables);
-  // Omit the row's amounts that would be repeated on each item's line, because a sum would count them once per item. Integers are kept,
-  // because they may identify the row.
+  // If the file has one line for each item of a list, the row's own fields are repeated on each line. Omit the amounts among those fields,
+  // because a sum in a spreadsheet would count them once per item. Integers are kept, because they may identify the row.
   std::erase_if(table->columns, [&](const auto& c) {
     return table->repeats(c) && !c.is_key() && (c.is != flat_table::role::plain || c.holds(field_kind::decimal));
   });

@@ -13,7 +13,7 @@ namespace crema::http {
 
 namespace {
 
-// Caches the text of the last second, because consecutive events usually have their timestamps in the same second.
+// Formats a timestamp to the second. The last result is cached, because consecutive events are usually in the same second.
 std::string_view compact_text_of(timestamp t) {
   thread_local std::int64_t second = 0;
   thread_local std::string text;
@@ -21,7 +21,7 @@ std::string_view compact_text_of(timestamp t) {
   return text;
 }
 
-// Members that the feed adds, unless the event has one of that name.
+// Which JSON members the feed adds to an event. A member is not added if the event has its own field of that name.
 struct added_members {
   bool timestamp = true, id = true, offset = true, trace_id = true, context = true, principal = true;
 

@@ -26,7 +26,9 @@ void append_partial_entry(std::string& out, const query_port& facade, const stor
 /// Appends the notice `{"missingShards":[3],"detail":"…"}`, as a line of NDJSON or as the SSE event "missing-shards".
 void append_missing_shards(std::string& out, const system_declaration& system, shard_id shards, shard_mask missing, bool sse);
 
-/// Formats a position, as in "0123456789abcdef-17,2:8": the timeline id, the next offset, and each lagging shard with its own next offset.
+/// Formats the position at which a stream resumes, as in "0123456789abcdef-17,2:8". The text begins with the id of the timeline (the
+/// history since the last restore) and the next offset to read, here 17. An entry follows for each shard that the stream skipped while the
+/// shard was unavailable: "2:8" means that shard 2 resumes at offset 8.
 std::string position_text(const query_port& facade, const event_position& position);
 /// Formats a position as an SSE id. Last-Event-ID names the last event received, so the offset in the id is one less than `position.from`.
 std::string event_id_before(const query_port& facade, event_position position);

@@ -70,8 +70,9 @@ inline const field_spec& operand_field(const field_spec& f) { return f.is_money 
 /// list if there is no such field.
 std::vector<sort_key> order_of_range(const resource_declaration& resource, const std::vector<row_filter>& filters);
 
-/// Returns the index of the first field of a finder (a declared query) whose value the client must supply. It is normally 0. It is 1 if the
-/// finder is limited to one status, because the first field then has that fixed value.
+/// A finder (a declared query) searches a list of fields. This returns the position, in that list, of the first field whose value the
+/// client must supply. The position is normally 0. It is 1 if the finder is limited to one status: the status is then at position 0, and
+/// its value is fixed by the declaration.
 inline std::size_t first_parameter(const finder_declaration& f) noexcept { return f.up_to && !f.among.empty() ? 1 : 0; }
 
 }  // namespace crema::http

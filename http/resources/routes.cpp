@@ -76,7 +76,7 @@ const resource_entry* route_table::find(std::string_view collection) const noexc
 
 std::optional<bool> route_table::reads_data(std::string_view path) const noexcept {
   const auto first = path.substr(0, path.find('/', 1));
-  // /search only lists the finders, and reads no data.
+  // /{collection}/search only lists the collection's finders (declared queries), and reads no data.
   if (first.size() > 1 && by_collection_.contains(first.substr(1))) return path.substr(first.size()) != "/search";
   for (const auto& fixed : fixed_)
     if (fixed.path.substr(0, fixed.path.find('/', 1)) == (first.empty() ? "/" : first)) return has(fixed.traits, path_trait::reads_data);

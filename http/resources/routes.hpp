@@ -52,7 +52,7 @@ struct site;
 struct call;
 using handler = action (*)(const site&, const std::shared_ptr<const call>&);
 
-/// Describes a path that every system has: a row of handlers/paths.cpp.
+/// Describes a path that every system has: an entry of the table in handlers/paths.cpp.
 struct fixed_path {
   std::string_view path;  ///< "/actuator/faults/{id}"
   path_trait traits = path_trait::none;
@@ -86,7 +86,8 @@ struct resource_entry {
   std::string collection_allow = {}, item_allow = {};  ///< the values of the Allow header for the collection and for one row
   const resource_declaration* parent = nullptr;        ///< for a child aggregate, the resource of its parent
 
-  /// Returns the declaration for this verb, or nullptr. `status` selects among the commands of a PATCH.
+  /// Returns the declaration for this verb, or nullptr. A PATCH may send different commands, depending on the "status" in its body; pass
+  /// that value as `status`.
   const verb_declaration* find(verb v, std::string_view status = {}) const noexcept;
   bool offers_verb(verb v) const noexcept;
 };
@@ -108,8 +109,8 @@ class route_table {
   const fixed_path* find_fixed(std::span<const std::string> segments) const noexcept;
   route_id id_of(const fixed_path& p) const noexcept { return static_cast<route_id>(&p - fixed_.data()); }
   /// Whether the path serves the system's data. In a cluster, such a read waits until this node is up to date, and gets 503 if there is no
-  /// majority. Any node serves the other paths at any time. `path` is the path as it was sent, without the system's prefix. Returns nullopt
-  /// if no path has this exact spelling.
+  /// majority. Any node serves the other paths at any time. `path` is the path as it was sent, without the system's prefix. Only the first
+  /// segment is looked up, without percent-decoding; returns nullopt if that segment is unknown.
   std::optional<bool> reads_data(std::string_view path) const noexcept;
   const std::vector<resource_entry>& resources() const noexcept { return resources_; }
   const std::vector<std::string>& templates() const noexcept { return templates_; }

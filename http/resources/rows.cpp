@@ -81,7 +81,8 @@ void append_link(std::string& out, std::string_view name, std::string_view url) 
 
 std::vector<page_link> page_links(std::string_view url, std::string_view other_query, const paging& p, const page& found) {
   const bool backwards = p.is_backwards();
-  // Whether there are rows before this page in the direction of reading. When reading backwards, those rows are on the next page.
+  // Whether this page is not the first page in the direction in which the client is paging. If the client pages forwards, a previous page
+  // then exists. If the client pages backwards, a next page exists.
   const bool has_rows_behind = p.cursor ? !p.cursor->from.empty() : p.number > 0;
   const bool has_prev = backwards ? found.has_more : has_rows_behind, has_next = backwards ? has_rows_behind : found.has_more;
   if (!has_prev && !has_next) return {};

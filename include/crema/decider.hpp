@@ -81,8 +81,9 @@ struct given {
 
   /// Returns all aggregates of this type, ordered by id. Their context must be declared with is_reference_data().
   ///
-  /// The rows include every change that was acknowledged before this command arrived. The exception is a change whose response said that
-  /// this shard had not received the change yet (a pending shard, ADR 105).
+  /// The rows include every change that was acknowledged before this command arrived. There is one exception. Each shard has its own copy
+  /// of the reference data, and a change waits only briefly for the copies. If the response to a change listed this shard as pending (in
+  /// the header Crema-Pending-Shards), the rows may still lack that change. See ADR 105.
   ///
   /// Every call of decide() for one command sees the same rows. If the transaction also changes reference data, the rows are the latest,
   /// and stay locked until the transaction ends (docs/transactions.md#lookups).
@@ -187,12 +188,14 @@ value value_of(From&&... from) {
 }
 }  // namespace detail
 
-/// The result of a successful decision. It has either asks, or any of events, timers, calls and an answer. Create an outcome with
-/// record_event(), nothing() or ask(), and add to it with the methods below. Invalid combinations do not compile.
+/// The result of a successful decision. An outcome either has asks, or is final. Only a final outcome may have events, timers, calls and an
+/// answer. Create an outcome with record_event(), nothing() or ask(), and add to it with the methods below. Invalid combinations do not
+/// compile.
 struct outcome {
   std::vector<value> events;
   std::vector<ask_request> asks;
-  /// Events that the transaction's coordinator records if one of the asks is rejected. The client still receives the rejection.
+  /// Events to record if one of the asks is rejected. Only the coordinator (the aggregate at which the transaction began) records them. The
+  /// client still receives the rejection.
   std::vector<value> if_rejected;
   std::vector<timer_request> timers;
   std::vector<call_request> calls;
@@ -329,8 +332,8 @@ ask_builder<> ask(From&&... from) {
   return ask_builder<>(std::move(o));
 }
 
-/// Sends several asks concurrently, as in ask_all(ask<a>(c), ask<b>(c)). Each ask uses one slot in the bulkhead of its participant's
-/// context. If any ask is rejected, the command is rejected with the first rejection that arrives.
+/// Sends several asks concurrently, as in ask_all(ask<a>(c), ask<b>(c)). Each ask counts separately against the concurrency limit (the
+/// bulkhead) of the context that receives it. If any ask is rejected, the command is rejected with the first rejection that arrives.
 template <class First, class... More>
 ask_builder<true> ask_all(First first, More... more) {
   outcome o;

@@ -72,8 +72,8 @@ struct event_handler {
   void (*evolve)(void* state, const void* event) = nullptr;
 };
 
-/// Handles the rejection of a command of type `type`: `make` builds a command of type `answer`, which goes back to the aggregate that sent
-/// the rejected command. See context_builder::on_rejected.
+/// Declares what happens when the receiver rejects a command of the type `type`. The function `make` then builds a new command of the type
+/// `answer`, and that new command goes to the aggregate that sent the rejected command. See context_builder::on_rejected.
 struct rejection_handler {
   const record_type* type = nullptr;
   const record_type* answer = nullptr;
@@ -91,8 +91,9 @@ struct finder_declaration {
   /// Makes this a partial index, if not empty. The first searched field is then an enumeration, and only rows that have one of these values
   /// (given by position) are indexed. For example, the cost of finding open orders then does not grow with the number of closed orders.
   std::vector<std::int64_t> among{};
-  /// If set, this declaration is a sum query (see stored.hpp), and has no index of its own. The value is the position of another finder
-  /// (query) of the collection, whose rows are added up. If `fields` is empty, all rows are added up.
+  /// If set, this declaration is a query that sums rows (see stored.hpp), and has no index of its own. `sum_of` is the position of another
+  /// finder of the collection, and the sum covers the rows that this other finder returns. If `fields` is empty, the sum covers all rows of
+  /// the collection instead.
   std::optional<std::size_t> sum_of{};
   std::vector<std::size_t> group_by{};  ///< a sum has one result for each combination of values of the fields at these positions
 
@@ -177,7 +178,7 @@ struct context_declaration {
   const record_type* state = nullptr;            ///< the type of the aggregates' state; null if the context has no aggregates
   std::vector<command_handler> commands;
   std::vector<event_handler> events;
-  /// Computes the key of a command's receiver. If set, commands find their aggregate by this key instead of the sender's id.
+  /// Computes the key of a command's receiver. If set, commands find their aggregate by this key instead of by an id.
   detail::callback<std::string(const value& command)> key_of;
   /// Computes the number that selects an aggregate's shard (its "home" in placement.hpp). The argument is a command that creates the
   /// aggregate or addresses it by key, or the aggregate's state. If the result is nullopt, any shard may store the aggregate.
@@ -224,10 +225,10 @@ struct context_declaration {
   bool may_ask(const record_type& command) const noexcept;
   bool may_overlap(const record_type& command) const noexcept;
   bool is_import_only(const record_type& command) const noexcept;
-  /// Whether an import may choose the id of an aggregate that this command creates. An import may not if the context has a key or a
-  /// placement rule: the key or the rule determines the shard, and the id must belong to that shard.
+  /// Whether `crema import` may choose the id of an aggregate that this command creates. Returns false if the context has a key or a
+  /// placement rule. The key or the rule then determines the aggregate's shard, and a freely chosen id might belong to another shard.
   bool lets_import_choose_id(const record_type& command) const noexcept;
-  /// Returns the HTTP action (such as "refund") that sends this command, if that action is not available in the aggregate's state
+  /// Returns the HTTP action (such as "refund") that sends this command, if that action is not available in the aggregate's current state
   /// `present`. Otherwise returns nullptr.
   const verb_declaration* impossible_action(const record_type& command, const void* present) const;
   /// Returns the shard of a command's receiver. Pass 0 as `id` for a new or keyed aggregate. Returns nullopt if the command creates an
@@ -427,11 +428,11 @@ struct view_declaration {
   bool is_global() const noexcept { return !placement && !source && !projections.empty(); }
   /// Returns the first shard of the view's microservice, in a system with `all` shards.
   shard_id first_shard(shard_id all) const noexcept { return microservice.shards(all).first; }
-  /// Returns the id of the next row that the shard `in` appends, given the id `last` of its previous row.
+  /// Returns the id for the next row that is appended in the shard `in`. `last` is the id of the previous row that this shard appended.
   std::uint64_t next_row_id(std::uint64_t last, shard_position in) const noexcept {
     return is_global() ? last + 1 : next_id_in_shard(last, microservice.within(in));
   }
-  /// Whether the projection chooses the ids of the rows. If it does, a row's shard cannot be computed from the row's id.
+  /// Whether the view's projections may choose any id for a row. If they may, a row's shard cannot be computed from the row's id.
   bool chooses_ids() const noexcept {
     return is_global() || adds_up() || (placement && placement->kind == placement_kind::of_one_aggregate);
   }
@@ -452,7 +453,7 @@ struct setting_declaration {
 
 enum class invariant_side : std::uint8_t { left, right };
 
-/// The effect of one event type on one side of an invariant.
+/// Describes what the events of one type add to, or subtract from, the left or the right side of an invariant (see invariant_declaration).
 struct invariant_entry {
   const record_type* event = nullptr;
   invariant_side side = invariant_side::left;

@@ -18,8 +18,8 @@ inline bool has_own_evolve = false;
 template <class State, class Fields>
 inline const bool own_evolve_is_noted = (has_own_evolve<State, Fields> = true);
 
-// The conversion operators of these probe types are never called. The operator of any_state is instantiated only for the state type of the
-// overload that the compiler chooses, and that instantiation sets has_own_evolve.
+// The conversion operators of these probe types are never called. If the compiler finds an evolve() overload for the event, it instantiates
+// the operator of any_state for the state type of that overload. This instantiation alone sets has_own_evolve.
 template <class Fields>
 struct any_state {
   template <class State>

@@ -36,9 +36,11 @@ struct literal {
     changed.replaced.at(changed.replaced_count++) = removed_text;
     return changed;
   }
-  /// Declares that this value used to be the enumeration's first value. A member without an explicit default gets the first value, so a new
-  /// first value changes that default. This call keeps the old default for stored data, as if field_spec::formerly_defaulted_to were called
-  /// on every member that defaults to the first value.
+  /// Declares that this value used to be the enumeration's first value. Call it when you put another value first.
+  ///
+  /// A struct member without an explicit default gets the first value of its enumeration, so a new first value changes the member's
+  /// default. With was_default(), stored data keeps the old default, as if field_spec::formerly_defaulted_to were called on every member
+  /// that defaults to the first value.
   constexpr literal was_default() const {
     auto changed = *this;
     changed.is_former_default = true;

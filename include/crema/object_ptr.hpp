@@ -12,8 +12,8 @@ namespace crema {
 class object_ptr {
  public:
   object_ptr() = default;
-  /// Allocates `bytes` of memory, aligned as by `new`, and calls construct(void*) to create the object there. When the last owner is
-  /// destroyed, it calls `destroy` on the object.
+  /// Allocates `bytes` of memory, aligned as by `new`, and calls construct(void*) to create the object there. `destroy` is called on the
+  /// object when the last pointer to the object is destroyed.
   template <class Construct>
   object_ptr(std::size_t bytes, Construct construct, void (*destroy)(void*)) : object_ptr(bytes) {
     construct(object_);

@@ -24,7 +24,7 @@ inline constexpr std::array<std::string_view, 8> principal_kind_names{"unknown",
 constexpr std::string_view name_of(principal_kind kind) noexcept { return principal_kind_names[static_cast<std::size_t>(kind)]; }
 
 /// Identifies who or what made a change. Each journal record stores its principal, and the asks, messages and calls that the record causes
-/// inherit it. A timer does not inherit it: the principal of a timer's command is the timer. A principal grants no permissions; see
+/// inherit it. Timers are the exception: the principal of a timer's command is the timer itself. A principal grants no permissions; see
 /// sender.hpp for roles. Immutable, and cheap to copy.
 class principal {
  public:

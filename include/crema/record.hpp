@@ -115,8 +115,9 @@ struct field_spec {
   std::size_t offset = 0;  ///< the offset of the member in its struct, in bytes
   scalar (*read)(const field_spec&, const void* member) = nullptr;
   void (*write)(const field_spec&, void* member, const scalar& value) = nullptr;
-  /// The value that the field has if a stored record lacks it, and in a state before the first event. It equals the member's default,
-  /// unless that default was changed after data was stored (see formerly_defaulted_to). A field with this value is not written to disk.
+  /// The default for stored data. A field that has this value is not written to disk, and a stored record that lacks the field is read with
+  /// this value. An aggregate that has no event yet also starts with this value. It equals the default of the C++ member, unless that
+  /// default was changed after data was stored (see formerly_defaulted_to).
   scalar stored_default;
   stored_id id{};  ///< the hash of stored_key()
   field_kind kind = field_kind::integer;
@@ -237,9 +238,9 @@ struct field_spec {
   /// must accept every value of Old, including Old{}. Call upcast_from() once for each former type, beginning with the oldest.
   template <class Old, class Convert>
   field_spec&& upcast_from(Convert convert) &&;
-  /// Declares that the member used to have the default `former`. Stored records and new states keep that default, while a request that
-  /// omits the field gets the current default. `former` is a value of the member's type, std::nullopt, or the text of an enumeration's
-  /// value.
+  /// Declares that the member used to have the default `former`. The field keeps the former default in stored records that lack the field,
+  /// and in an aggregate that has no event yet. A request that omits the field gets the current default. `former` is a value of the
+  /// member's type, std::nullopt, or the text of an enumeration's value.
   template <class T>
   field_spec&& formerly_defaulted_to(T former) &&;
 
@@ -278,8 +279,8 @@ struct former_type {
 using field_list = std::vector<field_spec>;
 
 /// Returns a placeholder for the list in fields(), which declares that the record used to have a field with this key. Stored values of that
-/// field are skipped when they are read. If the removed field was a struct of its own that records list as a base, use `removed_fields`
-/// instead.
+/// field are skipped when they are read. If the removed field had its own struct, which records include as a part (like `qty` in
+/// event<"Ordered", qty>), replace that struct with `removed_fields` instead.
 field_spec removed_field(std::string_view stored_key);
 
 namespace detail {
@@ -430,7 +431,8 @@ inline std::size_t offset_in(const void* object, const void* part) noexcept {
   return static_cast<std::size_t>(static_cast<const std::byte*>(part) - static_cast<const std::byte*>(object));
 }
 
-/// Keeps a value together with its description, because a scalar of a nested value points to both.
+/// Owns a value together with the field_spec that describes it. If the value is a record or a list, the `scalar` that is read from it
+/// points to both the value and the field_spec, so both must stay alive.
 template <class T>
 struct described {
   T member;

@@ -10,8 +10,8 @@
 
 namespace crema {
 
-/// The reasons why a request can fail. Each comment begins with the HTTP status, to which http/message/problem maps the kind.
-/// completion.hpp says for each kind whether the command may have been executed.
+/// The reasons why a request can fail. The comment on each kind begins with the kind's HTTP status; http/message/problem implements that
+/// mapping. completion.hpp says for each kind whether the command may have been executed.
 enum class rejection_kind : std::uint8_t {
   malformed,        ///< 400: the request cannot be parsed
   invalid,          ///< 422: the value of a field is not acceptable

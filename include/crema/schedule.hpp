@@ -28,13 +28,15 @@ struct due_time {
   const system_settings* settings = nullptr;
 };
 
-/// The progress of the work that a schedule starts. Health uses it to report overdue work; see schedule_builder::progress_from.
+/// The progress of the work that a schedule starts. The health endpoint uses it to report overdue work; see
+/// schedule_builder::progress_from.
 struct work_progress {
-  /// The time up to which the scheduled work has succeeded. The work is overdue one hour after the next due time of the schedule, counted
-  /// from this time.
+  /// The time up to which the scheduled work has succeeded. The work becomes overdue one hour after the schedule's first due time that
+  /// follows `succeeded_until`.
   std::optional<timestamp> succeeded_until{};
   std::optional<timestamp> due_at{};  ///< an optional deadline that makes the work overdue earlier
-  /// The error that health shows for the work; if empty, health shows the error of a call that is being retried.
+  /// The error that the health endpoint shows for the work. If this is empty, the endpoint shows the error of an external call that is
+  /// being retried.
   std::string last_error{};
 };
 

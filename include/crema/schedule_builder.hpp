@@ -20,9 +20,9 @@ class schedule_builder : detail::builder_base {
     self().to = id;
     return *this;
   }
-  /// Sets how many missed due times are made up for, after no node was running or the clock has jumped. The commands for the latest `most`
-  /// due times are sent, oldest first. The default is 1, and the maximum is 1,000. A due time counts as missed if it is more than a minute
-  /// in the past.
+  /// Due times can be missed while no node is running, or when the clock jumps. This sets how many of the missed commands are sent late.
+  /// The commands for the latest `most` due times are sent, oldest first. The default is 1, and the maximum is 1,000. A due time counts as
+  /// missed if it is more than a minute in the past.
   schedule_builder& catches_up(std::uint32_t most) {
     once("catches_up or skips_missed");
     if (!self().has_calendar) report("has no due times; remove catches_up or skips_missed");
@@ -36,8 +36,9 @@ class schedule_builder : detail::builder_base {
     self().fires_after_restore = true;
     return *this;
   }
-  /// Tracks the work that the command starts as a background job with the schedule's name, so that health reports when the work is overdue.
-  /// read(const State&) returns the work_progress. The receiver's context must have only one aggregate, whose state is passed to `read`.
+  /// Makes the health endpoint report when the work that the command starts is overdue. The work appears there as a background job with the
+  /// schedule's name. read(const State&) returns the work_progress. The receiver's context must have only one aggregate, whose state is
+  /// passed to `read`.
   template <record State, class Read>
   schedule_builder& progress_from(Read read) {
     once("progress_from");

@@ -22,7 +22,7 @@ struct sender {
   /// Whether the sender may send the command without a declared permission (grant). True for a manager, and for every client if the node
   /// requires no token.
   bool is_trusted() const noexcept { return sender_roles.empty(); }
-  /// Whether `role` is one of the sender's roles whose grants allow this command.
+  /// Whether the sender has this role, and the role has a permission (grant) for this command.
   bool acts_as(std::string_view role) const { return sender_roles.find(listed(role)) != std::string::npos; }
 
   static field_list fields() { return {field<&sender::sender_roles>(field_name).hide()}; }

@@ -26,7 +26,8 @@
 namespace crema {
 
 namespace detail {
-// If there is no such field, system_declaration::check() reports it later.
+// Returns the position of the row's field that has this byte offset. If there is no such field, returns the number of fields, and
+// system_declaration::check() reports the mistake later.
 std::size_t position_at(const record_type& row, std::size_t offset);
 template <record Row, class T, class Facts>
 requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member) {
@@ -302,9 +303,9 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return *this;
   }
 
-  /// Makes commands find their aggregate by a key instead of the sender's id. `key` is a member or a function of the listed commands that
-  /// gives a string, such as the customer and the month of a sale. The first command with a new key creates the aggregate, which also gets
-  /// the URL /COLLECTION/key/KEY. A command with an empty key is rejected.
+  /// Makes commands find their aggregate by a key instead of by an id. `key` is a member or a function of the listed commands that gives a
+  /// string, such as the customer and the month of a sale. The first command with a new key creates the aggregate, which also gets the URL
+  /// /COLLECTION/key/KEY. A command with an empty key is rejected.
   ///
   /// List every command that on_create(), a policy, an ask, a schedule or a webhook sends. You can call keyed_by() several times for
   /// different commands.
@@ -349,11 +350,14 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     detail::add_types(self().asks, {&type_of<Command>()...});
     return *this;
   }
-  /// Lets several transactions run these commands at one aggregate at the same time: a command need not wait while the aggregate has
-  /// uncommitted steps (intents) of the listed commands. A popular aggregate is then not blocked by slow participants of other
-  /// transactions. decide() may run again for each step when it commits. You must guarantee that:
+  /// Lets several transactions run these commands at one aggregate at the same time, so that a popular aggregate is not blocked by the slow
+  /// participants of other transactions.
+  ///
+  /// A command that a transaction has run but not yet committed is an uncommitted step (an intent). Normally, other commands wait until
+  /// that step is committed or aborted. A command that is listed here does not wait for the uncommitted steps of commands that are also
+  /// listed here. decide() may run again for each step when the step commits. You must guarantee that:
   /// - the steps commute, so their order does not matter;
-  /// - steps that were accepted together are still accepted if some of them are aborted;
+  /// - if several steps were accepted together and some of them are aborted, decide() still accepts the remaining steps;
   /// - no asking aggregate depends on a running total in the replies.
   ///
   /// See docs/transactions.md.
@@ -432,8 +436,8 @@ class context_builder : public resource_builder<State, context_builder<State>> {
       this->report("has an evolve of", type_of<Event>(), "that cannot change the state; take the state as a non-const reference");
     return {&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); }};
   }
-  // Sets the function `home`, which computes from a command the number that selects the aggregate's shard. If the state also has the
-  // member, `home` is used for the states of existing aggregates, too.
+  // Stores the function `home`, which computes the number that selects an aggregate's shard from the `Member` of a command. If the state
+  // also has that member, `home` is used for the states of existing aggregates, too.
   template <class Member, record... Command, class Home>
   context_builder& with_placement(Home home) {
     static_assert(sizeof...(Command) > 0,
@@ -759,8 +763,9 @@ inline constexpr detail::invariant_line<detail::default_amount, Event...> adds{1
 template <record... Event>
 inline constexpr detail::invariant_line<detail::default_amount, Event...> subtracts{-1, {}};
 
-/// For invariant_builder::right(): names the member of the right side's events that contains the id of the matching aggregate on the left
-/// side. Without matched_by(), the aggregates of both sides are matched by having the same id.
+/// An argument for invariant_builder::right(). The two sides of an invariant are compared separately for each aggregate id. With
+/// matched_by(), an event of the right side is counted under the id in this member of the event. By default, an event is counted under the
+/// id of the aggregate that recorded it.
 template <class Member>
 constexpr detail::id_member<Member> matched_by(Member member) {
   return {member};

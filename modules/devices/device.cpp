@@ -52,7 +52,8 @@ std::vector<std::string> roles_in(const system_settings& settings) {
 
 result<outcome> decide(const device&, const invite_device& c, const given& g) {
   if (g.exists) return rejection::already("device", "invited");
-  // Without this check, anybody could create a link while the node requires no sign-in, and use the link after sign-in has been enabled.
+  // The command has no timeline if sign-in with devices is disabled. Without this check, anybody could create a sign-in link while the node
+  // requires no sign-in, and use the link after sign-in has been enabled.
   if (c.timeline.empty()) return rejection::conflict("Sign-in with devices is disabled. Start the node with security.devices=true.");
   if (!c.is_owner_link && std::ranges::count(roles_in(*g.settings), c.role) == 0)
     return rejection::invalid("role", "Field 'role' must be one of " + g.setting<std::string>(roles_setting) + " (devices.roles).");
@@ -76,8 +77,8 @@ result<outcome> decide(const device& s, const note_device_use&, const given& g) 
   return is_last_seen_stale(s, g.now, *g.settings) ? record_event<device_seen>(s, last_seen_at{g.now}) : nothing();
 }
 
-// A revocation is final, so the device is checked a second time after a delay. Otherwise a clock that briefly jumps far ahead would revoke
-// every device.
+// The device seems to have been idle for too long. A revocation is final, so the device is checked a second time after a delay. Otherwise a
+// clock that briefly jumps far ahead would revoke every device.
 result<outcome> decide(const device& s, const check_idle_device&, const given& g) {
   if (s.status != device_status::active) return nothing();
   return nothing().then_after(expiry_timer, std::chrono::milliseconds(idle_ms_max(*g.settings) / 100), expire_idle_device{});
@@ -123,8 +124,9 @@ void declare(system_builder& system, const std::vector<std::string>& roles) {
       .finder_among(status_finder, &device::status, {"Invited", "Active"})
       .used_when([](const system_settings& settings) { return settings.contains("security.devices"); });
 
-  // Every start of a node may have printed an owner's link, so the unused links are revoked when the owner signs in. Devices from before a
-  // restore can no longer sign in; revoking them also removes them from the list of devices.
+  // At startup, a node may print a sign-in link for the owner (the first manager), so several such links can exist. When the owner signs in
+  // with one link, the unused links are revoked. Devices from before a restore are revoked at the same time: they can no longer sign in,
+  // and revoking removes them from the list of devices.
   system.whenever<device_signed_in>()
       .when([](const auto& e) { return e.is_owner_link; })
       .tell_all<revoke_owner_link>(status_finder, "Invited")

@@ -86,8 +86,8 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
     }
   }
 
-  // An offset beyond the end may come from a node that is ahead of this node. The error OFFSET_OUT_OF_RANGE makes a client reset its
-  // position, so it is returned only after a linearizable read has confirmed the end.
+  // A client may request an offset beyond the partition's end because it has read from a node that is ahead of this node. The error
+  // OFFSET_OUT_OF_RANGE makes a client reset its position, so the error is returned only after a linearizable read has confirmed the end.
   void start() {
     const auto is_beyond = [this](const fetched_partition& p) {
       return p.why == error::none && events_.is_beyond(*p.of, p.partition, p.offset);
@@ -114,8 +114,8 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
     return waiting * usual_record_bytes >= bytes_min_ && waiting > 0;
   }
 
-  // Waits for new events. A node that is cut off from the cluster sees no new events either, so after an empty wait the node checks that it
-  // is up to date. If it is not, the client is sent to another node.
+  // Waits for new events. A node that is cut off from the cluster sees no new events either, so if the wait ends without events, the node
+  // checks that it is up to date. If the node is not, the client is sent to another node.
   void wait() {
     const auto wait_ms = std::min(r_->body["max_wait_ms"].get<std::int64_t>(), events_.settings().wait_ms_max);
     const auto has_enough = [this] { return is_ready(); };
@@ -146,8 +146,8 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
     return fits;
   }
 
-  // A client fetches again only after it has consumed a response. If the client is behind, its next response is prepared in the meantime
-  // (read-ahead).
+  // A client sends its next Fetch request only after it has consumed the previous response. If the client has not caught up with the latest
+  // event, the node uses that time to prepare the client's next response (read-ahead).
   void read() {
     // The client may have disconnected, or its token may have expired, during the wait.
     if (r_->from->is_closed || !identify(*r_)) return;

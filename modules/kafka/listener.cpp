@@ -212,7 +212,7 @@ class connection : public std::enable_shared_from_this<connection> {
   sockets& owner_;
   http::transport socket_;
   http::timer deadline_;
-  // The client's state, which the feed's thread uses from the first request on.
+  // The client's state. Once the first request has been dispatched, the thread of the event feed uses this state.
   const std::shared_ptr<client> client_ = std::make_shared<client>();
   std::string bytes_;  // the size prefix or the request that is being read
   http::payer payer_;

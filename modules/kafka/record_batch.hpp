@@ -1,7 +1,7 @@
 // Encodes events of one partition as a Kafka record batch: https://kafka.apache.org/documentation/#recordbatch. No I/O.
 //
-// The Rust crate encodes all other parts of the protocol. Record batches are encoded here for speed, because this code runs for each event
-// (docs/adr/0077).
+// The Rust crate kafka-protocol (see codec/) encodes all other parts of the protocol. Record batches are encoded here for speed, because
+// this code runs for each event (docs/adr/0077).
 #pragma once
 
 #include <string>
@@ -13,8 +13,8 @@ namespace crema::kafka {
 
 class record_batch {
  public:
-  /// Appends an event, and returns by how many bytes the batch has grown. The events' offsets must be consecutive. `timeline` becomes part
-  /// of the record's `position` header.
+  /// Appends an event, and returns by how many bytes the batch has grown. The events' offsets must be consecutive. `timeline` identifies
+  /// the journal's history since the last restore or recovery, and becomes part of the Kafka record's `position` header.
   std::size_t add(const system_declaration& system, const feed::partition_event& e, std::string_view timeline, bool shows_principal);
   void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
   /// The size of the batch in bytes, before compression.

@@ -18,7 +18,8 @@ constexpr const char* writing_is_rejected =
 
 tree& node(void* handle) { return *static_cast<tree*>(handle); }
 
-// These callbacks must not throw, even for a node of an unexpected type, because an exception cannot unwind through Rust code.
+// The Rust codec reads and builds the JSON tree of a message through these callbacks. They must not throw, even for a JSON value of an
+// unexpected type, because an exception cannot unwind through Rust code.
 constexpr crema_kafka_tree tree_access{
     .add_member = [](void* n, crema_kafka_bytes name) -> void* { return &node(n)[std::string(name.data, name.size)]; },
     .set_list = [](void* n, std::size_t size) { node(n) = tree::array_t(size); },
@@ -172,8 +173,8 @@ node_list nodes_in(const feed::event_feed& events, const std::vector<node_respon
   return nodes;
 }
 
-// Collects the nodes' addresses and leaderships, and passes them to `Answer`. A node that cannot reach a majority sends no response: it
-// would list only itself, and its clients would forget the other brokers.
+// Collects the address of each node and the shards that it leads, and passes this list to `Answer`. A node that cannot reach a majority
+// sends no response: it would list only itself, and its clients would forget the other brokers.
 template <void (*Answer)(request&, const node_list&)>
 void with_nodes(const request_ptr& r) {
   const auto finish = [r](const std::vector<node_response>& of_others) {
@@ -266,8 +267,8 @@ void handle_metadata(request& r, const node_list& nodes) {
             {"topics", std::move(topics)}});
 }
 
-// A key type other than 0 (a group) asks for a transaction coordinator. It is rejected with an authorization error, because librdkafka
-// retries any other error until its timeout.
+// Handles FindCoordinator. The key type 0 asks for a group coordinator. Any other key type asks for a transaction coordinator, and is
+// rejected with an authorization error, because librdkafka retries any other error until its timeout.
 void handle_coordinator(request& r, const node_list& nodes) {
   const auto none = [](const tree& code, const char* why) {
     return tree{{"error_code", code}, {"error_message", why}, {"node_id", -1}, {"port", -1}};

@@ -78,7 +78,8 @@ struct fetched_partition {
   std::string records = {};
   std::uint64_t count = 0;  ///< the number of events in `records`
   std::uint64_t next = 0;   ///< the offset that follows the last event in `records`
-  /// The revision of the shard's index when the records were read ahead. The records are discarded if the revision has changed.
+  /// The value of shard_index::revision() when `records` was read ahead of the client's next fetch. If an erasure, a restore or a recovery
+  /// has changed the revision since then, the records are discarded.
   std::uint64_t revision = 0;
 };
 

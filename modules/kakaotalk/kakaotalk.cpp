@@ -99,7 +99,8 @@ http_request make_message(const notification& n, const call_context& x) {
 // The reason omits the service's resultMessage, because that text may quote the phone number, and reasons are logged.
 std::string reason_of(int code) { return "KakaoTalk answered with the result code " + std::to_string(code); }
 
-// Handles the responses common to all requests. Returns nullopt if the body has a specific result.
+// Handles the errors that any request can get: rejected credentials, and temporary failures of the service. Returns nullopt for any other
+// response, which the caller must then interpret.
 std::optional<call_result> general_result(const http_response& r, const json& body) {
   const auto answered = "KakaoTalk answered with HTTP status " + std::to_string(r.status);
   if (r.status == 401 || r.status == 403) return call_result::unauthorized(answered + "; check kakaotalk.secretKeyFile");

@@ -83,7 +83,8 @@ class notifications_module final : public node_module {
     }
     if (adapter_ == "webhook") {
       adapters.sink = std::make_shared<webhook_sink>(client(), webhook_);
-      // An external service delivers the notifications that have a recipient in `to`. The other notifications are sent by e-mail.
+      // The adapter is "smtp" or an external service. If it is an external service, this e-mail sink gets only the notifications whose `to`
+      // is empty, because the service delivers the others.
     } else if (adapter_ != "log" && !smtp_.url.empty()) {
       adapters.sink = std::make_shared<smtp_sink>(client(), smtp_, std::make_shared<log_sink>());
     } else {

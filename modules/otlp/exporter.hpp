@@ -1,8 +1,9 @@
 // Periodically exports recent spans to a collector, in batches, as OTLP/HTTP with JSON.
 //
-// A slow or failing collector must never delay a request. So the exporter pulls new spans from the rings into its own queue, on the
-// client's thread. A batch is retried with backoff after 429, 502, 503, 504 or no response, and dropped after tries_max or any other error.
-// Spans are also dropped if the queue is full or the ring has overwritten them. All drops are counted.
+// A slow or failing collector must never delay a request. So the exporter pulls new spans from the trace rings (the ring buffers of recent
+// spans) into its own queue, on the thread of the outbound HTTP client. A batch is retried with backoff after 429, 502, 503, 504 or no
+// response, and dropped after tries_max or any other error. Spans are also dropped if the queue is full or the ring has overwritten them.
+// All drops are counted.
 //
 // The trace rings, and the strings that their spans refer to, must outlive the exporter.
 #pragma once

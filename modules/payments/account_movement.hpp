@@ -1,5 +1,6 @@
-// The aggregate for a movement of the account's balance that belongs to no payment, such as a payout or a fee. A payout is compared with
-// the sum of its parts. A difference, a failed payout or an unexpected movement becomes an open item.
+// The aggregate for a change (movement) of the merchant's balance at the payment provider that belongs to no payment, such as a payout or a
+// fee. A payout is compared with the sum of its parts, such as the payments and fees that it covers. A difference, a failed payout or an
+// unexpected movement becomes an open item: an inconsistency that a person must resolve.
 //
 // Pure; called by its entity, one message at a time.
 #pragma once
@@ -44,12 +45,13 @@ void evolve(account_movement&, const movement_excluded&);
 void evolve(account_movement&, const account_item_resolved&);
 
 struct note_movement : command<"note_account_movement", provider, mode, movement> {};
-/// Sent after a reconciliation. It requests the parts of a payout again, if the provider could not list them before.
+/// Sent after a reconciliation (a comparison with the provider's list of balance movements). The command requests the parts of a payout
+/// again, if the provider could not list them before.
 struct audit_movement : command<"audit_account_movement"> {};
 struct resolve_account_item : command<"resolve_account_item", resolution_request> {};
 
-/// Returns the aggregate's id, a hash of the provider's id. No checkout has an id in this range, so the list of open items and the
-/// invariants cannot confuse a movement with a checkout. FROZEN: the ids are stored.
+/// Returns the aggregate's id, a hash of the id that the provider gave the movement. The hashes lie in a range that no checkout's id uses,
+/// so the list of open items and the invariants cannot confuse a movement with a checkout. FROZEN: the ids are stored.
 std::uint64_t movement_id(const note_movement&);
 
 result<outcome> decide(const account_movement&, const note_movement&, const given&);

@@ -25,7 +25,8 @@ struct source {
 /// report of the call's result.
 using subject = facts<source, provider, reference, session_id, payment_id, price>;
 
-/// Whether a confirmation was requested for the current payment session, even if its result is not known yet.
+/// Whether the checkout has asked the provider to confirm the current payment session, and so to charge the customer. It is true even if
+/// the result is not known yet.
 struct is_confirmed {
   bool is_confirmed = false;
   static field_list fields() { return {field<&is_confirmed::is_confirmed>("isConfirmed").hide()}; }
@@ -45,13 +46,13 @@ struct fetch_session : call<"fetch_payment_session", subject> {};
 struct confirm_session : call<"confirm_payment_session", subject> {};
 /// Ends the session if it is still open, and reports its outcome.
 struct close_session : call<"close_payment_session", subject, is_confirmed> {};
-/// Asks the provider to make a refund. The idempotency key is the refund's own key, because a restore from a backup can cause a second call
-/// for the same refund.
+/// Asks the provider to make a refund. The idempotency key is the key that is stored with the refund, not the key of this call. A restore
+/// from a backup can cause a second call for the same refund, and the provider must recognize that call as a duplicate.
 struct create_refund : call<"create_refund", subject, refund> {};
 struct fetch_refunds : call<"fetch_refunds", subject> {};
 struct fetch_disputes : call<"fetch_disputes", subject> {};
-/// Finds out whether a payment in the provider's list was made in this checkout's session. The result is the given `statement`, with the
-/// session's id added if the payment belongs to the session.
+/// Finds out whether a payment in the provider's list of balance movements was made in this checkout's session. The result is the given
+/// `statement`, with the session's id added if the payment belongs to the session.
 struct identify_payment : call<"identify_payment", subject, statement> {};
 
 inline constexpr std::size_t page_size = 100;  ///< entries per page of a list; Stripe allows no more
@@ -93,8 +94,8 @@ struct breakdown {
   }
 };
 
-/// Lists one page of a payout's parts. The call carries the running totals, and its result adds the page to them. If the last result has no
-/// breakdown, the payout does not exist.
+/// Lists one page of the parts of a payout, such as its payments and fees. `breakdown` has the sums of the earlier pages, and the call's
+/// result has those sums with this page added. If the result for the last page has no `breakdown`, the payout does not exist.
 struct list_payout : call<"list_payout", movement, breakdown, cursor> {};
 struct note_payout_page : command<"note_payout_page", movement, breakdown, cursor> {};
 /// The parts of a payout could not be listed. An empty reason means that the provider has not itemized the payout yet.

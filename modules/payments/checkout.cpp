@@ -26,13 +26,15 @@ constexpr milliseconds confirm_pause{3000};
 bool is_call_result(const provider_statement& reported) { return reported.source != by::webhook && reported.source != by::list; }
 bool needs_polling(const checkout& s) { return s.has_live_session || s.has_unsettled(); }
 
-// The polling interval grows for operations that take days.
+// Returns the delay until the provider is polled again. The delay grows with the time that the checkout has been waiting, because a payment
+// or a refund can take days.
 milliseconds poll_delay(const checkout& s, const given& g) {
   const auto since = s.refunds.empty() ? s.expires_at : s.refunds.back().requested_at;
   return milliseconds(std::max(g.setting<std::int64_t>(poll_setting), std::min((g.now.ms - since.ms) / 4, poll_ms_max)));
 }
 
-// The next poll is scheduled after a response, not after a request, so polls do not pile up while a provider is down.
+// Returns the decision, with the necessary changes to the poll and expiry timers. The next poll is scheduled after a response, not after a
+// request, so polls do not pile up while a provider is down.
 outcome with_timers(const checkout& before, checkout_step&& d, bool was_answered = false) {
   auto o = std::move(d.decided);
   if (is_waiting(before) && !is_waiting(d.s)) o = std::move(o).cancelling_timer(expiry_timer);
@@ -51,8 +53,10 @@ void request_session(checkout_step& d) {
 }
 
 // Whether the provider's report is about a payment that this checkout must not accept as its own. A checkout accepts only one payment,
-// which must have the checkout's price and come from the page that the checkout has shown. A payment from another page means that a restore
-// has lost events, so its order may already have been delivered.
+// which must have the checkout's price and come from the payment page that the checkout has shown.
+//
+// A payment from another page means that a restore from a backup has lost events. The order that this payment was for may already have been
+// delivered.
 bool is_other_payment(const checkout& s, const provider_statement& reported) {
   if (reported.reference != s.reference || reported.provider != s.provider) return true;
   if (reported.payment_id.empty()) return false;
@@ -140,7 +144,8 @@ result<outcome> note_unmatched(const checkout& s, const provider_statement& repo
   if (g.exists && reported.payment_id != s.payment_id)
     return rejection::conflict("The payment " + reported.payment_id + " cannot be recorded: its id hashes to that of " + s.payment_id +
                                "; check it at the provider.");
-  // A report that does not show the payment as paid creates no checkout. A later reconciliation finds the payment in the provider's list.
+  // A report that does not show the payment as paid creates no checkout, unless it comes from the provider's list of balance movements. The
+  // payment is not lost: a later reconciliation reads that list and finds it.
   if (!g.exists && reported.state != session_state::paid && reported.source != by::list) return nothing();
   checkout_step d(s, g);
   const bool lists_sale = reported.source == by::list && !reported.mentions_refunds() && reported.disputes.empty();
@@ -217,7 +222,8 @@ result<outcome> decide(const checkout& s, const poll_checkout&, const given& g) 
   if (is_left_from_testing(s, g)) return nothing();
   checkout_step d(s, g);
   if (s.has_live_session && !is_waiting(s) && s.provider == toss_name)
-    // Closes the session, because a fetch may never report the end of a payment window that the customer did not approve.
+    // Closes the session instead of fetching its status. If the customer did not approve the payment, Toss may never report that the
+    // session has ended.
     d.call<close_session>(by::close);
   else if (s.has_live_session)
     d.call<fetch_session>(by::fetch);
@@ -231,9 +237,9 @@ result<outcome> decide(const checkout& s, const renew_session&, const given& g) 
   return std::move(d.decided);
 }
 
-// Confirms the payment again after an error. The new call has a new idempotency key, so the provider does not replay the error. That is
-// safe, because the provider confirms a session only once. After the last attempt, the checkout keeps polling the session, and refunds a
-// payment that still arrives.
+// Asks the provider again to confirm the payment, after an error. The new call has a new idempotency key, so the provider does not replay
+// the error. The new key cannot cause a second charge, because the provider confirms a session only once. After the last attempt, the
+// checkout keeps polling the session, and refunds a payment that still arrives.
 result<outcome> decide(const checkout& s, const repeat_confirm&, const given& g) {
   if (!g.exists || s.status != checkout_status::open || !s.has_live_session || !s.is_confirmed) return nothing();
   checkout_step d(s, g);
@@ -255,8 +261,9 @@ result<outcome> decide(const checkout& s, const note_declined& c, const given& g
                        {.session_id = c.attempt == s.attempt ? s.session_id : "", .state = session_state::declined, .reason = c.reason}, g);
 }
 
-// A hint is not authenticated. That is safe, because only the customer and the provider know the checkout's random reference, and hints_max
-// limits the requests to the provider that hints can trigger.
+// A hint (a returning browser or an unsigned webhook) makes the checkout query the provider. A hint is not authenticated. That is safe,
+// because only the customer and the provider know the checkout's random reference, and hints_max limits the requests to the provider that
+// hints can trigger.
 result<outcome> decide(const checkout& s, const follow_hint& c, const given& g) {
   if (!g.exists || c.reference != s.reference) return rejection::no_such("checkout");
   if (s.hints >= hints_max || !(s.has_live_session || (is_paid(s) && c.is_about_refund))) return nothing();

@@ -21,8 +21,9 @@ inline constexpr std::int64_t confirms_max = 3;
 /// The most times that one checkout queries the provider because of a hint (a returning browser or an unsigned webhook). Later hints are
 /// ignored, and regular polling continues.
 inline constexpr std::int64_t hints_max = 30;
-/// A payment may name this checkout without matching it, for example in its price. The checkout forwards such a payment to a separate
-/// checkout. After forwarding this many, it accepts no payment at all.
+/// A payment may carry a checkout's reference and still not match that checkout, for example because its price differs. The checkout
+/// forwards such a payment to a separate checkout. After it has forwarded this many payments, the checkout no longer accepts any payment as
+/// its own.
 inline constexpr std::size_t passed_on_max = 10;
 /// The most partial refunds that refund_checkout can make for one payment. The limit is below refunds_max, to leave room for a cancellation
 /// and for retries.
@@ -100,7 +101,8 @@ struct checkout
     : state<"checkout", payment_ledger, provider, reference, description, expires_at, page_url, session_id, payment_id, reason,
             ledger_summary, comparison, open_items, checkout_progress, mode, failure, tax_free, tax_free_due, attempt, is_confirmed> {};
 
-/// A checkout without a provider was never opened, and has only forwarded reports about other payments. It is therefore archived.
+/// A checkout is archived if it was never opened, and so has no provider. Such a checkout exists only because it has forwarded reports
+/// about other payments.
 inline bool archived(const checkout& s) { return s.provider.empty(); }
 /// Whether the checkout still waits for a payment: it has recorded neither checkout_paid nor checkout_closed.
 inline bool is_waiting(const checkout& s) { return s.status <= checkout_status::expiring; }
@@ -109,8 +111,8 @@ inline bool was_forwarded(const checkout& s, const std::string& payment) {
   return s.passed_on.size() >= passed_on_max || std::ranges::count(s.passed_on, payment) > 0;
 }
 
-/// Returns the id of the checkout for a payment without an order. The id is a hash of the provider's payment id, because the id of an order
-/// that a restore has lost may be reused. FROZEN: the ids are stored.
+/// Returns the id of the checkout for a payment without an order. The id is a hash of the provider's payment id. The order id that the
+/// payment names cannot be used: if a restore has lost that order, a new order may get the same id. FROZEN: the ids are stored.
 std::uint64_t unmatched_id(const provider_statement& reported);
 
 void evolve(checkout&, const checkout_requested&);
@@ -163,8 +165,9 @@ struct follow_hint : command<"follow_payment_hint", reference, is_about_refund> 
 /// Makes the checkout query the provider about its payment. It is sent if a reconciliation (a comparison with the provider's list of
 /// movements) found no matching entry.
 struct audit_checkout : command<"audit_checkout", period> {};
-/// Paces a reconciliation, which reads the provider's list of movements page by page. This command is sent after the entries of one page.
-/// Its arrival shows that the checkouts have kept up, so the next page can be requested.
+/// Paces a reconciliation, which reads the provider's list of movements page by page. Each entry of a page is sent to its checkout, and
+/// this command then goes to the checkout of the last entry. The next page is requested only after that checkout has handled the command,
+/// so the reconciliation cannot run far ahead of the checkouts.
 struct acknowledge_page : command<"acknowledge_movements_page", run, cursor> {};
 struct resolve_item : command<"resolve_open_item", resolution_request> {};
 

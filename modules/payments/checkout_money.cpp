@@ -13,8 +13,11 @@ namespace {
 
 using by = statement_source;
 
-// Returns the tax-free part of a refund of `amount`. It is the part that the system has requested, limited by the taxed and tax-free
-// amounts that remain, because Toss rejects a refund that exceeds either.
+// Returns how much of a refund of `amount` is tax-free. Normally, that is the tax-free amount that is due (`tax_free_due`) and not yet
+// refunded.
+//
+// A payment consists of a tax-free amount and a taxed amount. Toss rejects a refund that exceeds what is left of either amount, so the
+// result is adjusted to stay within both.
 std::int64_t tax_free_part(const checkout& s, std::int64_t amount) {
   std::int64_t returned = 0;
   for (const auto& r : s.refunds) returned += r.status == refund_status::failed ? 0 : r.tax_free;
@@ -84,8 +87,8 @@ void note_refunds(checkout_step& d, const provider_statement& reported) {
   if (has_failed) ask_for_disputes(d);
 }
 
-// An entry of the provider's list may be older than the checkout's state. So an entry reopens a decided dispute only if it shows that the
-// bank has moved money again.
+// A report about a dispute may be older than what the checkout already knows, for example if it comes from the provider's list of balance
+// movements. So a report reopens a decided dispute only if it shows that the bank has moved money again.
 void note_dispute(checkout_step& d, const dispute_entry& reported) {
   const auto progress = [](const dispute_entry& e) { return std::pair(e.movements, !is_undecided(e.status)); };
   const auto known = std::ranges::find(d.s.disputes, reported.provider_id, &dispute_entry::provider_id);
@@ -100,9 +103,11 @@ void compare_payment(checkout_step& d, const provider_statement& reported) {
   if (d.s.charged != found) d.record<payment_compared>(charged{found});
 }
 
-// Records one takings_adjusted event for each cause (such as a dispute) whose amount has changed. The last event also carries the change of
-// the loss, which is the money that the customer has received beyond the price. For example, a refund after a chargeback changes only the
-// loss.
+// Records the corrections to the takings (the money counted as received). One takings_adjusted event is recorded for each cause, such as a
+// dispute, whose amount has changed.
+//
+// The last of these events also carries any change of the merchant's loss. A loss arises when the customer gets back more than the price.
+// For example, a refund after a chargeback changes only the loss.
 void post_adjustments(const checkout& before, checkout_step& d) {
   const auto earlier = adjustments_of(before), now = adjustments_of(d.s);
   std::vector<adjustment> all;
@@ -130,7 +135,8 @@ outcome with_changes_posted(const checkout& before, checkout_step&& d) {
   return std::move(d.decided);
 }
 
-// Makes the whole price due for a refund. Money that the customer has already received from the dashboard or the bank counts toward it.
+// Raises the amount to refund to the whole price. Money that the customer has already got back, by a refund in the provider's dashboard or
+// by a chargeback, counts as part of that refund.
 void make_price_due(checkout_step& d) {
   raise_due(d, d.s.price.amount, 0);
   if (outside_money(d.s) > 0) d.record<refund_offset>();
@@ -154,8 +160,8 @@ void apply_resolution(checkout_step& d, const resolution_request& c) {
 
 }  // namespace
 
-// Only the increase is sent. An amount that an earlier failure left outstanding is not sent again, because the merchant may have repaid it
-// in another way.
+// Refunds only the difference between `total` and the order's previous total refund. If an earlier refund has failed, its amount is not
+// refunded again here, because the merchant may have repaid the customer in another way.
 void refund_up_to(checkout_step& d, std::int64_t total, refund_cause cause) {
   if (total <= d.s.refund_due - d.s.granted) return;
   exclude_if_left_from_testing(d);
@@ -168,8 +174,8 @@ void note_money(checkout_step& d, const provider_statement& reported) {
   for (const auto& entry : reported.disputes) note_dispute(d, entry);
   if (reported.source == by::list || reported.source == by::audit) compare_payment(d, reported);
   if (reported.source == by::check) send_checked_refund(d, reported);
-  // Fetches the refunds again if the last fetch ended without a result. The provider's list names a refund only once, so a fetch may be the
-  // only way to learn the refund's amount.
+  // Fetches the refunds again if the last fetch ended without a result. The provider's list of balance movements names a refund only once,
+  // so a fetch may be the only way to learn the refund's amount.
   if (reported.source == by::fetch && reported.is_unknown && !d.s.is_excluded) d.call<fetch_refunds>(by::fetch);
 }
 

@@ -64,7 +64,8 @@ std::int64_t to_stripe_units(const money& m) {
 
 money from_stripe_units(std::int64_t amount, std::string currency) {
   for (auto& c : currency) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  if (has_extra_decimals(currency) && amount % 100 != 0) throw std::runtime_error("an amount has a fraction of one " + currency);
+  if (has_extra_decimals(currency) && amount % 100 != 0)
+    throw std::runtime_error("an amount has a fraction of one " + currency + ", but this currency allows only whole units");
   return {has_extra_decimals(currency) ? amount / 100 : lacks_decimals(currency) ? amount * 100 : amount, currency};
 }
 

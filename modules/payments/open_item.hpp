@@ -13,8 +13,8 @@
 
 namespace crema::payments {
 
-/// The lowest id of the aggregates that are identified by a hash of the provider's id. All these ids are below 2^53, so JavaScript
-/// represents them exactly.
+/// Account movements and payments without an order get their aggregate id from a hash of the provider's id. This constant is the lower
+/// bound of such ids. All these ids are below 2^53, so JavaScript represents them exactly.
 inline constexpr std::uint64_t hashed_id_min = std::uint64_t{1} << 48U;
 
 enum class item_kind : std::uint8_t {
@@ -98,7 +98,8 @@ struct resolved {
   static field_list fields() { return {field<&resolved::resolved>("resolved")}; }
 };
 
-/// Returns nullopt if one of the items can be resolved as requested.
+/// Checks a manager's request to resolve an open item. Returns nullopt if one of the items can be resolved as requested, and otherwise the
+/// rejection.
 std::optional<rejection> check_resolution(const open_items& of, const resolution_request& wanted);
 
 struct item_change {

@@ -27,10 +27,12 @@ std::int64_t due_less_returned(const payment_ledger& b) {
   return b.refund_due - b.waived - (b.committed() - b.unrequested()) - b.offset_refunds - b.offset_disputes - b.offset_missing;
 }
 
-// By how much the customer would get more than the price, if all that is due were sent.
+// Returns the amount by which the customer would get back more than the price, if the whole refund that is due were sent. This can happen
+// if the customer already has money from another source, such as a chargeback.
 std::int64_t beyond_price(const payment_ledger& b) { return std::max<std::int64_t>(0, b.refund_due + outside_money(b) - b.price.amount); }
 
-// The three differences from the provider's records that a manager can accept. Each includes the part that has already been accepted.
+// The next three functions return the differences from the provider's records that a manager can accept: in the amount charged, in refunds,
+// and in disputes. Each result includes the part that a manager has already accepted.
 std::int64_t payment_difference(const payment_ledger& b) { return b.offset_missing - not_charged(b); }
 std::int64_t refund_difference(const payment_ledger& b) { return std::min<std::int64_t>(0, due_less_returned(b)) - outside_refunds(b); }
 std::int64_t dispute_difference(const payment_ledger& b) { return -outside_disputes(b); }
@@ -43,7 +45,8 @@ std::vector<item_resolution> ways_to_repay(const payment_ledger& b) {
   return ways;
 }
 
-// Returns the latest stalled refund. Returns null if there is none, or if a manager has already accepted its open item.
+// Returns the latest stalled refund: a refund that cannot proceed at the provider until a person acts. Returns null if there is none, or if
+// a manager has already accepted the open item that reports this refund.
 const refund_entry* stalled_refund(const payment_ledger& b) {
   const auto last = std::find_if(b.refunds.rbegin(), b.refunds.rend(), [](const refund_entry& r) { return !r.stall_reason.empty(); });
   return last == b.refunds.rend() || last->provider_id == b.seen_stall ? nullptr : &*last;

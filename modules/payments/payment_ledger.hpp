@@ -3,6 +3,9 @@
 //
 //   takings + open items = the provider's net - our refunds that have no result yet
 //
+// The takings are the money that the system counts as received. An open item is a difference from the provider's records that a manager has
+// not resolved yet.
+//
 // "Outside money" is money that the customer has without a refund by Crema: from a refund in the provider's dashboard, from a dispute, or
 // because the customer was never charged. Outside money never changes what is due. Amounts are in minor units of the price's currency. All
 // functions are pure.
@@ -84,14 +87,16 @@ inline bool is_unclaimed(const payment_ledger& b) { return !has_order(b) && b.ac
 std::int64_t outside_money(const payment_ledger&);
 /// Returns the amount that is due to the customer, and is neither refunded nor being refunded.
 std::int64_t outstanding(const payment_ledger&);
-/// Whether a refund needs a manager's decision, since the customer may have that money already.
+/// Whether refunds are held back until a manager decides. That is the case if the customer may already have got the money back in another
+/// way, such as by a chargeback.
 bool holds_refunds(const payment_ledger&);
-/// Whether refunds that were made directly at the provider equal exactly the part of the price that was not refunded yet.
+/// Whether the whole remainder of the price has been refunded directly at the provider, for example in its dashboard. The remainder is the
+/// price minus the refunds that are due through Crema, and the amounts must match exactly.
 bool is_rest_refunded_outside(const payment_ledger&);
 
 payment_balance balance_of(const payment_ledger&);
-/// Returns the loss: by how much the customer has received more than the price, as after both a refund and a chargeback. It is zero or
-/// negative.
+/// Returns the merchant's loss as a negative amount, or 0 if there is no loss. A loss arises if the customer has got back more than the
+/// price, for example through both a refund and a chargeback.
 std::int64_t loss_of(const payment_ledger&);
 refund_balance refund_balance_of(const payment_ledger&);
 std::vector<open_item> open_items_of(const payment_ledger&);
@@ -104,8 +109,8 @@ void accept_item(payment_ledger&, item_kind);
 /// Deducts from the outstanding refund the money that the customer already has, such as from a chargeback. If a manager had accepted that
 /// money as an adjustment of the amount received, the adjustment is reversed.
 void offset_outstanding(payment_ledger&);
-/// Makes a refund outstanding again if it was settled by money that the customer has since lost. For example, a chargeback counted as the
-/// refund, and then the merchant won the dispute.
+/// Makes a refund outstanding again if the customer has lost the money that was counted in place of that refund. For example, a chargeback
+/// was counted as the refund, and then the merchant won the dispute.
 void release_offsets(payment_ledger&);
 
 }  // namespace crema::payments

@@ -188,7 +188,8 @@ provider_statement blank_statement(const subject& c) {
 }
 
 provider_statement answer_to(const subject& c, provider_statement reported) {
-  if (reported.reference != c.reference) throw std::runtime_error("the response is about another reference");
+  if (reported.reference != c.reference)
+    throw std::runtime_error("the provider's response is about another reference than that of the requested checkout");
   reported.source = c.source;
   return reported;
 }

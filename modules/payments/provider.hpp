@@ -63,7 +63,8 @@ std::optional<std::uint64_t> checkout_id_in(std::string_view reference_text);
 std::string title_of(const session_request& c);
 /// Returns the URL of this system to which the provider's page redirects the customer's browser.
 std::string return_url_of(const subject& c, const system_settings& settings);
-/// Handles a browser's request to return_url_of(): sends a hint to the checkout, and redirects the browser to payment.returnPath.
+/// Handles a browser's request to return_url_of(). Tells the checkout that the payment may have changed, and redirects the browser to
+/// payment.returnPath.
 webhook_result read_return(const webhook_context& x);
 
 /// Checks whether the node may use an API key of the mode `of_key`. Returns "" if it may, and otherwise an error message that names the
@@ -81,7 +82,8 @@ call_result succeeded_with(const Call& c, provider_statement reported) {
   return call_result::succeeded(compose<note_statement>(statement{answer_to(c, std::move(reported))}));
 }
 
-/// The provider definitely did not execute the call. `state` is the resulting session state.
+/// Returns the result for a call that the provider definitely did not execute. `state` is the state of the payment session to report to the
+/// checkout.
 template <class Call>
 call_result failed_with(const Call& c, const std::string& why, session_state state = session_state::unstated) {
   auto reported = blank_statement(c);
@@ -91,8 +93,8 @@ call_result failed_with(const Call& c, const std::string& why, session_state sta
   return call_result::failed(compose<note_statement>(statement{std::move(reported)}), why);
 }
 
-/// Returns the result for a payment that the provider has rejected. If neither the customer nor the amount is the cause, the result is
-/// `rejected`, so that the node's health check alerts operators.
+/// Returns the call's result for a payment that the provider did not accept. If neither the customer nor the amount is the cause, the
+/// result is call_result::rejected(), so that the node's health check alerts operators.
 call_result not_payable(const subject& c, payment_failure cause, const std::string& why);
 /// Decides how create_session continues after an inconclusive response: it is retried, or ends as unknown so that the checkout requests a
 /// new session. `is_stored_error` means that the provider would replay the error under the same idempotency key.
@@ -111,9 +113,9 @@ call_builder<Call> declare_call(service_builder& service, Make make, Read read) 
   });
 }
 
-/// Decides how create_refund continues after an inconclusive response. If the API key is rejected and the refund certainly was not made,
-/// the refund fails instead of waiting for a valid key. Otherwise the merchant might refund in the dashboard during the wait, and the
-/// customer would be refunded twice.
+/// Decides how create_refund continues after an inconclusive response. If the provider has rejected the API key, and no earlier attempt can
+/// have made the refund, the refund fails instead of waiting for a valid key. If the refund waited, the merchant might meanwhile refund the
+/// payment in the provider's dashboard, and the customer would be refunded twice.
 inline call_result unsettled_refund(const create_refund& c, const call_result& result, const call_context& x) {
   return result.is == call_result::kind::unauthorized && !x.may_have_executed ? failed_with(c, result.reason) : result;
 }
@@ -125,8 +127,8 @@ void declare_list(service_builder& service, Make make, Read read, Unsettled unse
   const auto read_response = [=](const Call& c, const http_response& r, const call_context&) -> call_result {
     const auto result = unsettled(r);
     const bool lacks_permission =
-        // After a 403 (no permission to read the list), fail at once. Otherwise successful calls with the same API key would hide the
-        // problem.
+        // A 403 means that the API key may not read this list, so the call fails at once. If the error were treated as a rejected API key,
+        // other calls that succeed with the same key would hide the problem.
         r.status == 403 && result && result->is == call_result::kind::unauthorized;
     if (result && !lacks_permission) return *result;
     return r.status == 200 ? read(c, parse_json(r.body)) : call_result::failed(compose<Failure>(c, reason{describe(r)}), describe(r));

@@ -91,8 +91,9 @@ result<outcome> decide(const reconciliation& s, const reconcile_soon& c, const g
   return s.next_provider == c.provider ? nothing() : record_event<rerun_requested>(next_provider{c.provider});
 }
 
-// Handles a report for which no checkout exists. A payment is listed at once as an open item for a manager. A refund lacks the details of
-// its payment, so a reconciliation run reads them from the provider's list.
+// Handles a provider's report for which no checkout exists. If the report is about a completed payment, that payment is listed at once as
+// an open item for a manager. A report about a refund lacks the details of the refunded payment, so a reconciliation run is requested,
+// which reads those details from the provider's list.
 result<outcome> decide(const reconciliation& s, const note_stray_statement& c, const given& g) {
   if (c.statement.state == session_state::paid) return record_event<stray_statement_noted>(c);
   return decide(s, compose<reconcile_soon>(provider{c.statement.provider}), g);

@@ -14,13 +14,15 @@
 namespace crema::payments {
 
 inline constexpr std::int64_t day_ms = 24L * 3'600'000;
-/// Each run reads the provider's list from this long before the last completed run began, because a provider may list a movement late.
+/// Consecutive runs overlap by this time, because a provider may list a movement late. A run reads the provider's list from the start time
+/// of the last completed run, minus this overlap.
 inline constexpr std::int64_t overlap_ms = 2 * day_ms;
 
 enum class reconciliation_status : std::uint8_t { running, completed, failed };
 constexpr auto texts(reconciliation_status) { return one_of("Running", "Completed", "Failed"); }
 
-/// A requested run is overdue after this time. The deadline does not move when another run replaces it.
+/// A run is overdue if it has not completed this long after it was requested. If a new run replaces an unfinished run, the earlier deadline
+/// still applies.
 inline constexpr std::int64_t run_ms_max = 3'600'000;
 
 /// How far the completed runs have compared the provider's list. Health uses it to report an overdue reconciliation.
@@ -41,8 +43,9 @@ struct is_former_provider {
   static field_list fields() { return {field<&is_former_provider::is_former_provider>("isFormerProvider").hide()}; }
 };
 
-/// The time from which the next run must read the list of the other provider, which the current run does not read. Null if that provider's
-/// list was never read in the current mode (test or live).
+/// Crema supports two providers, and a run reads the list of only one. This field remembers the position for the provider that the current
+/// run does not read: the time from which its list must be read next. Null if that provider's list was never read in the current mode (test
+/// or live).
 struct other_since {
   std::optional<timestamp> other_since{};
   static field_list fields() { return {field<&other_since::other_since>("otherSince").hide()}; }

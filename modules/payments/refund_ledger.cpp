@@ -16,8 +16,10 @@ bool is_same_refund(const refund_entry& a, const refund_entry& b) {
   return !a.key.empty() && a.key == b.key;
 }
 
-// Whether the reported status replaces the known status. Normally only a later status in the enum does. The exception is a known failure
-// without a provider id: Crema only inferred that failure, so the provider's report overrides it.
+// Whether the provider's report replaces the known entry of a refund. It does so in three cases:
+// - The reported status comes later in the enum.
+// - Only the report has a provider id. Crema may merely have inferred the known status, such as a failure, so the report overrides it.
+// - The status is the same, but the reason why the refund is stalled has changed.
 bool moves_forward(const refund_entry& known, const refund_entry& reported) {
   return reported.status > known.status || (known.provider_id.empty() && !reported.provider_id.empty()) ||
          (reported.status == known.status && reported.stall_reason != known.stall_reason);

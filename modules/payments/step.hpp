@@ -20,7 +20,7 @@ struct step {
     evolve(s, e);
     decided.events.push_back(value::of(std::move(e)));
   }
-  /// Calls this payment's provider, even if the settings have changed since.
+  /// Adds a call to the provider that is stored in the aggregate's state, even if the settings now name another provider.
   template <class Call, class... From>
   void call(statement_source answered_as, const From&... from) {
     decided.calls.push_back({value::of(compose<Call>(s, source{answered_as}, from...)), s.provider});

@@ -22,7 +22,8 @@ using form = std::vector<std::pair<std::string, std::string>>;
 constexpr char api_version[] = "2026-08-26.dahlia";  // stripe-mock checks requests against this version
 constexpr char reference_key[] = "crema_reference", refund_key[] = "crema_refund";
 constexpr std::int64_t signature_tolerance_s = 300;
-// Stripe requires a session to live for 30 minutes from when the request arrives, which may be as late as the checkout's expiry.
+// The time by which a Stripe session outlasts its checkout. Stripe requires a session to last at least 30 minutes from the arrival of the
+// request that creates it. That request may arrive as late as the checkout's expiry.
 constexpr std::int64_t session_margin_s = 3600;
 
 std::int64_t seconds_of(timestamp t) { return t.ms / 1000; }
@@ -87,7 +88,7 @@ session_state state_of(const json& session) {
   if (required_text(session, "payment_status") == "paid") return session_state::paid;
   if (status == "open") return session_state::open;
   if (status == "expired") return session_state::expired;
-  if (status != "complete") throw std::runtime_error("a session has an unknown status");
+  if (status != "complete") throw std::runtime_error("a Stripe Checkout Session has an unknown status");
   return intent == "requires_payment_method" || intent == "canceled" ? session_state::declined : session_state::processing;
 }
 
@@ -196,7 +197,8 @@ call_result read_session(const Call& c, const http_response& r, const call_conte
   // An attempt to expire a session fails if the session is no longer open.
   if (r.status != 200) return call_result::look_up(rejection_reason(r));
   auto reported = of_session(parse_json(r.body));
-  if (reported.session_id != c.session_id) throw std::runtime_error("the response is about another session");
+  if (reported.session_id != c.session_id)
+    throw std::runtime_error("Stripe's response is about another session than the requested session");
   return succeeded_with(c, std::move(reported));
 }
 
@@ -207,7 +209,8 @@ http_request refunds_of(const subject& c, const std::string& after = {}) {
 call_result refunded(const create_refund& c, const json& item) {
   auto reported = blank_statement(c);
   add_own_refund(reported, c, item);
-  if (reported.refunds.front().key != c.refund.key) throw std::runtime_error("the response is about another refund");
+  if (reported.refunds.front().key != c.refund.key)
+    throw std::runtime_error("Stripe's response is about another refund than the requested refund");
   return succeeded_with(c, std::move(reported));
 }
 
@@ -260,9 +263,11 @@ dispute_status dispute_status_of(std::string_view status) {
   return status == "lost" ? dispute_status::lost : dispute_status::under_review;
 }
 
-// Returns the net amount that the bank has withdrawn, in the dispute's currency. The account may settle in another currency; the first
-// withdrawal equals the disputed amount, and so gives the conversion factor. If Stripe states no exchange rates, only the status
-// distinguishes a change of the rate from a partial return.
+// Returns the net amount that the bank has withdrawn, in the dispute's currency.
+//
+// The balance transactions may be in another currency. The first withdrawal corresponds to the disputed amount, and so gives the conversion
+// factor. If Stripe states no exchange rates, the amounts cannot show whether the rate has changed or only a part of the money was
+// returned. The dispute's status then decides: a won dispute counts as fully returned.
 std::int64_t withdrawn_in(const json& transactions, const money& disputed, dispute_status status) {
   double net = 0, first = 0, rounding = 0;
   bool is_converted = false, has_rates = true;
@@ -337,7 +342,7 @@ std::optional<provider_statement> of_listed(const json& object) {
   return reported;
 }
 
-// The part of a payout that a balance transaction belongs to.
+// Returns the member of payout_breakdown (such as payments, refunds or fees) under which a balance transaction is counted.
 std::int64_t payout_breakdown::*part_of(const json& transaction) {
   const auto category = text_or_empty(transaction, "reporting_category"), source = text_or_empty(member(transaction, "source"), "object");
   if (source == "refund" && category != "fee") return &payout_breakdown::refunds;  // Stripe may list a failed refund as an `adjustment`
@@ -380,8 +385,9 @@ movement of_account(const json& transaction) {
           .explanation = provider_message(type, text_or_empty(transaction, "description"))};
 }
 
-// Whether this balance transaction is already counted by a checkout. That is so if `source` (a charge, refund or dispute) names the
-// transaction. Only if `source` names no transaction are the transaction's type and category used, because Stripe may add new ones.
+// Whether a checkout already counts this balance transaction. That is the case if `source` (a charge, refund or dispute) refers to the
+// transaction. If `source` refers to no transaction at all, the transaction's category decides. The category is only a fallback, because
+// Stripe may add new categories.
 bool is_explained_by(const json& source, const json& transaction) {
   std::vector<std::string> named{id_of(source, "balance_transaction"), id_of(source, "failure_balance_transaction")};
   for (const auto& own : member(source, "balance_transactions")) named.push_back(required_text(own, "id"));
@@ -408,8 +414,8 @@ movement of_unreadable(const json& item, timestamp now, const std::exception& wh
   return m;
 }
 
-// The cursor is "b" or "d", for balance transactions and then disputes, followed by the last id of the page before. Disputes are listed,
-// too, since an inquiry has a deadline but moves no money.
+// Lists the balance transactions first, and then the disputes. The cursor is "b" (balance transactions) or "d" (disputes), followed by the
+// last id of the previous page. Disputes need their own list, because a bank's inquiry has a deadline but causes no balance transaction.
 http_request make_list(const list_movements& c, const call_context&) {
   const auto after = c.cursor.empty() ? "" : c.cursor.substr(1), since = std::to_string(seconds_of(c.since));
   if (c.cursor.starts_with('d'))

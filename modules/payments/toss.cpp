@@ -124,11 +124,12 @@ provider_statement of_payment(const json& payment) {
 
 provider_statement of_response(const http_response& r, const std::string& payment_key) {
   auto reported = of_payment(parse_json(r.body));
-  if (reported.session_id != payment_key) throw std::runtime_error("the response is about another payment");
+  if (reported.session_id != payment_key)
+    throw std::runtime_error("the response of Toss Payments is about another payment than the requested payment");
   return reported;
 }
 
-// Returns nullopt if the response contains the payment.
+// Returns the call's result if the response to a payment lookup is an error. Returns nullopt if the response contains the payment.
 template <class Call>
 std::optional<call_result> not_fetched(const Call& c, const http_response& r) {
   if (auto result = unsettled(r)) return result;
@@ -173,8 +174,8 @@ call_result read_fetch(const fetch_session& c, const http_response& r, const cal
   return succeeded_with(c, of_response(r, c.session_id));
 }
 
-// Toss has no request that closes a payment window. But the checkout never confirms a session after closing it, so an unconfirmed session
-// charges nothing and counts as expired.
+// Toss has no request that closes a payment window. But Toss charges the customer only after a confirmation request, and the checkout never
+// sends that request for a session that it has closed. So a session that was not confirmed is reported as expired.
 call_result read_close(const close_session& c, const http_response& r, const call_context&) {
   if (!c.is_confirmed && is_rejection(r)) return failed_with(c, rejection_reason(r), session_state::expired);
   if (auto result = not_fetched(c, r)) return *result;

@@ -25,7 +25,8 @@ class numbering_plan {
 
   result<std::string> canonical(std::string_view text) const {
     if (is_like_example(text)) return std::string(text);
-    // libphonenumber would skip leading words and convert other letters to keypad digits.
+    // A text with letters is rejected without parsing. Otherwise libphonenumber would skip leading words, and convert other letters to
+    // keypad digits.
     const bool has_letters = std::any_of(text.begin(), text.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
     const auto number = has_letters ? std::nullopt : parse(text);
     // Rejects a number that would change if it were parsed again. Each parse strips one trunk prefix (such as a leading 0), so this happens
@@ -36,7 +37,8 @@ class numbering_plan {
   }
 
  private:
-  // Fast path for the common case: libphonenumber takes 10 µs per number.
+  // Whether the text has only digits, and has the same length and leading digits as the country's example number. Such a text is accepted
+  // without parsing. This is a fast path for the common case, because libphonenumber takes 10 µs per number.
   bool is_like_example(std::string_view text) const {
     const auto head = trunk_prefix_.size() + 2;
     return text.size() == example_.size() && text.compare(0, head, example_, 0, head) == 0 &&
@@ -62,7 +64,9 @@ class numbering_plan {
     return read && e164(*read) == e164(number);
   }
 
-  // Avoids libphonenumber's national format, which varies by version. Uses E.164 if the national digits would parse as another number.
+  // Returns the form in which the number is stored. A domestic number is written as the trunk prefix (such as 0) followed by its national
+  // digits; libphonenumber's own national format is not used, because it varies between versions. E.164 is used for a foreign number, and
+  // for a domestic number whose national form would be parsed as a different number.
   std::string spelled(const PhoneNumber& number) const {
     auto international = e164(number);
     if (number.country_code() != code_) return international;

@@ -37,7 +37,8 @@ struct libpq_deleter {
 using result_ptr = std::unique_ptr<PGresult, libpq_deleter>;
 using connection_ptr = std::unique_ptr<PGconn, libpq_deleter>;
 
-// The first line has the error; the rest is detail for the statement's author.
+// Returns the first line of a PostgreSQL error message, which states the error. The other lines have details that only help the author of
+// the SQL statement.
 std::string first_line(const char* message) {
   const std::string text = message == nullptr ? "" : message;
   return text.substr(0, text.find('\n'));
@@ -343,8 +344,8 @@ std::string table_definition(const view_declaration& view, const std::string& sc
   return sql;
 }
 
-// The table of one view. Recently used rows are cached, so most changes need no query. This is the table's only writer. Runs on its
-// connection's thread; throws copy_failed.
+// Reads and writes the PostgreSQL table of one view. This object is the table's only writer, and caches recently used rows, so most changes
+// need no query. It runs on the thread of its connection. Its methods throw copy_failed.
 class view_table final : public row_store {
  public:
   // `schema` is already quoted. `last_id` is the highest id that next_id() has ever returned. write() clears the cache if it has more than
@@ -460,7 +461,8 @@ class view_table final : public row_store {
   const std::size_t cached_rows_max_;  // limits both rows_ and last_ids_
   const shard_position in_;
   std::uint64_t last_id_;
-  // The highest row id overall, and the highest row id that is stored in PostgreSQL. A row with a higher id is new, so it needs no query.
+  // `highest_` is the highest row id, including the rows that have not been written yet. `highest_stored_` is the highest row id in
+  // PostgreSQL. A row with an id above `highest_stored_` cannot be in PostgreSQL, so it need not be queried.
   std::uint64_t highest_ = 0, highest_stored_ = 0;
   std::unordered_map<std::uint64_t, entry> rows_;
   std::vector<std::uint64_t> changed_;  // the ids of the rows that have changed since the last write()
@@ -481,8 +483,9 @@ constexpr auto events_columns =
 // a similar name.
 constexpr auto mark = "made by crema, and replaced by it";
 
-// Returns the shard's part of a schema's or a lock's name, such as "shard_2_". It is empty if the system has only one shard.
-// FROZEN: the schema of the only shard has no number.
+// Returns the part of a schema's name or a lock's name that identifies the shard, such as "shard_2_". It is empty if the system has only
+// one shard.
+// FROZEN: in a system with one shard, the schema's name must not contain a shard number.
 std::string shard_prefix(shard_position in) { return in.shards == 1 ? "" : "shard_" + std::to_string(in.shard) + "_"; }
 
 // Formats bytes in the hex format of PostgreSQL's type bytea.
@@ -501,7 +504,8 @@ std::string union_of(const std::string& table, const std::vector<std::string>& s
   return sql;
 }
 
-// Adds up the shards' parts of a row. Money in several currencies gives NULL.
+// Returns the SQL expression that sums a column over the shards' copies of one row. For money, the sum is NULL if the amounts have
+// different currencies.
 std::string total_of(const field_spec& f) {
   const auto column = sql_name(f.name), none = "'" + std::string(no_currency) + "'";
   if (!f.is_money) return "sum(" + column + ")::bigint";

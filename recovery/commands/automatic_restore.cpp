@@ -35,8 +35,8 @@ void automatic_restore::restore(const std::stop_token& stop) try {
                                                  "\nTo begin without the backup's data, set backup.autoRestore=false.")));
 }
 
-// The folder with the restored data is renamed once it is complete. If the process dies while it moves the files into the data directory,
-// the next start finds that folder and finishes the move.
+// The backup is restored into a temporary folder, which is renamed to "complete" when the restore has finished. Its files are then moved
+// into the data directory. If the process dies during the move, the next start finds the folder "complete" and finishes the move.
 void automatic_restore::fill_empty_directory(const std::function<bool()>& is_cancelled) {
   const auto complete = work_ / "complete";
   if (has_been_used(parts_.directory) && !fs::exists(work_)) return;

@@ -140,7 +140,8 @@ class recovery_plan {
     const auto now = env_.now();
     for (const auto& [shard, source] : chosen_)
       if (source != nullptr) make_shard(*source, source != &own_[shard], folder_of(shard), now);
-    // A new replica that has not received any data yet has only a log, which is needed to verify it.
+    // Finds the new replicas that are still waiting for their data. Such a replica cannot be verified without its log. If the node's log is
+    // dropped, the replica is therefore replaced by an empty folder.
     for (const auto& [shard, own] : own_) {
       const bool is_waiting = !own.is_used() && fs::exists(own.directory / storage::data_file_name);
       if (is_waiting && !is_log_needed_ && !storage::lacks_replica(own.directory)) storage::make_private_directories(folder_of(shard));
@@ -207,7 +208,8 @@ class recovery_plan {
       if (own.data && (sample == nullptr || storage::stored_digest(*own.data->read()) != 0)) sample = &own;
     is_new_directory_ = std::ranges::none_of(own_, [](const auto& own) { return own.second.is_used(); });
     if (sample == nullptr && backup_) {
-      // The shard to download. In a system with microservices, shard 0 is the smallest.
+      // Only one shard needs to be downloaded. Prefer a shard that the operator has asked to recover. Otherwise use shard 0, which is the
+      // smallest shard in a system with microservices.
       shard_id first = 0;
       for (shard_id s = 0; s < backup_->timeline()->shards().size(); ++s)
         if (std::ranges::count(options_.shards, std::to_string(s)) > 0) first = s;
@@ -344,8 +346,9 @@ class recovery_plan {
   //
   // If they are on different timelines, the later timeline wins. If neither timeline descends from the other, the higher log index wins.
   //
-  // Within one timeline, length alone does not decide. A backup contains only acknowledged commits. The directory's log may be longer and
-  // still lack some of them, because it ends with entries of a deposed leader or was reverted.
+  // Within one timeline, the longer log does not always win. A backup contains only acknowledged commits. The directory's log may be longer
+  // and still lack some of those commits: the log may end with entries of a deposed leader, or the disk may have been reverted to an
+  // earlier state.
   bool is_ahead(const shard_source& stored, const shard_source& own) const {
     require_related(stored, own);
     if (stored.descends_from(own) != own.descends_from(stored)) return stored.descends_from(own);
@@ -385,9 +388,11 @@ class recovery_plan {
         std::ranges::copy(other->ancestry(), std::back_inserter(best->replaces));
   }
 
-  // Returns the source to recover from, which is usually `latest`. The exception is a source with events that an earlier recovery
-  // discarded. Choosing that source loses all events since that recovery, so the operator must decide if there are any. Events that a
-  // restore left out on purpose are not considered.
+  // Returns the source to recover from, which is usually `latest`.
+  //
+  // Another source may still have events that an earlier recovery discarded. Choosing that source brings those events back, but loses all
+  // events that were written since the earlier recovery. So that source is chosen only if no events were written since, or if the operator
+  // has passed --earlier-timeline. Events that a restore left out on purpose are not considered.
   shard_source& reconsider_recoveries(shard_id shard, shard_source& latest) {
     std::vector<std::string> errors;
     auto sources = backup_ ? backup_->before_recoveries(shard, latest, errors) : std::vector<shard_source*>();
@@ -494,10 +499,14 @@ class recovery_plan {
     return false;
   }
 
-  // Decides whether a shard that is not being recovered keeps its files, or is set aside and copied again from other nodes.
+  // Decides what happens to this node's replica of a shard that is not being recovered. The replica either keeps its files, or is set aside
+  // and copied again from other nodes.
   //
-  // A replica that shares its shard with other nodes may have been reverted with the rest of the directory, and so may have forgotten its
-  // Raft votes and log entries. It could then form a majority with a lagging voter. So it is kept only if every majority needs all voters.
+  // The whole directory may have been reverted to an earlier state, so the replica may have forgotten Raft votes and log entries. Together
+  // with a lagging voter, the replica could then form a majority that lacks committed entries. So if other nodes also have the shard, the
+  // replica is kept only if both of these conditions hold:
+  // - The shard has fewer than three voters. Every majority then includes all voters.
+  // - No majority of the voters is running, so the replica cannot be copied from them.
   void plan_other_shard(shard_id shard) {
     const auto& own = own_[shard];
     if (is_cluster_ && !own.is_used()) return;
@@ -537,15 +546,16 @@ class recovery_plan {
       const auto tx = state->write();
       storage::add_ancestors(*tx, source.replaces);
       storage::begin_recovery(*tx, env_.random(), now);
-      // The log index of a standalone node jumps to the current time in microseconds. The continuous backup may contain later commits, and
-      // would reject different commits with the same indexes. No log makes one commit per microsecond, so the new indexes are unused.
+      // On a standalone node, advance the log index to the current time in microseconds. The continuous backup may contain commits that the
+      // recovered data lacks, and would reject new commits that reuse their indexes. No log makes one commit per microsecond, so the
+      // indexes from the current time on are unused.
       const auto index = storage::read_state_position(*tx).value().index;
       const auto ahead = std::max(index, static_cast<std::uint64_t>(now.ms) * 1000);
       storage::put_state_position(*tx, {.index = is_cluster_ ? index : ahead, .closed = true});
       tx->commit();
     }
     if (!is_cluster_) return;
-    // At its start, the node moves the entries of this log into its shared log.
+    // The shard gets a log of its own here. At its next start, the node moves the entries into the log that all its shards share.
     storage::make_private_directories(storage::log_directory_of(to));
     auto parts = cluster::replica_dependencies_of(to, settings_.store);
     parts.consensus.id = parts.storage.new_log_id = env_.random() | 1U;
@@ -599,7 +609,8 @@ int recover(const system_catalog& systems, const offline_environment& env, const
       if (options.yes) recovery.prepare();
     } catch (const std::exception&) {
       std::error_code ignored;
-      // An erasure would not remove personal data from these copies.
+      // Delete the temporary copies, because a later erasure of a person's data would not reach them. If the replacement of the files has
+      // already begun, the copies are still needed to finish it.
       if (!is_replacing_files(directory)) fs::remove_all(work, ignored);
       throw;
     }

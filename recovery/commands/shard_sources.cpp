@@ -46,9 +46,11 @@ void open_download(shard_source& stored, const storage::node_store_options& opti
   stored.term = term_of_state(*stored.data);
 }
 
-// Returns the sequence of the first record in `data` whose transaction lacks a step in another shard. `ends` has, for each shard, the first
-// sequence that is not kept. The search starts at the lowest end, because a record has a higher sequence than the records on which it
-// depends.
+// Returns the sequence of the first record in `data` whose transaction is incomplete, because one of its steps is missing from another
+// shard. `ends` has, for each shard, the first sequence that is not kept.
+//
+// The search can start at the lowest sequence in `ends`. No record before that sequence is missing, and a record always has a higher
+// sequence than the records on which it depends.
 std::optional<std::uint64_t> first_incomplete_step(const storage::snapshot& data, shard_id own,
                                                    const std::map<shard_id, std::uint64_t>& ends, const type_catalog& types) {
   const auto is_lost = [&](const storage::record_ref& r) {
@@ -94,7 +96,8 @@ bool shard_source::is_same_shard(const shard_source& other) const {
 
 std::uint64_t shard_source::events_beyond(const shard_source& other, const type_catalog& types) const {
   const auto own = data->read(), others = other.data->read();
-  // Two journals diverge at the first recovery that only one of them has had. They diverge earlier if a node ran on a reverted directory.
+  // Two journals diverge at the first recovery that only one of them has gone through. They diverge earlier if a node wrote new records
+  // after its directory had been reverted to an earlier state.
   auto diverges_at = storage::read_epoch_history(*own).common_end(storage::read_epoch_history(*others)).value_or(1);
   const auto own_jumps = storage::read_offset_jumps(*own), other_jumps = storage::read_offset_jumps(*others);
   const auto [a, b] = std::ranges::mismatch(own_jumps, other_jumps, {}, &feed::offset_jump::offset, &feed::offset_jump::offset);
@@ -150,7 +153,8 @@ std::set<shard_id> cut_between_transactions(const std::map<shard_id, shard_sourc
   std::map<shard_id, std::uint64_t> ends;
   for (const auto& [shard, source] : sources)
     if (source != nullptr) ends[shard] = storage::next_sequence(*source->data->read());
-  // For each shard: how many of its last commits, which are not yet in its data file (`held_back`), are kept.
+  // For each shard that is shortened: how many of the commits in `held_back` are kept. `held_back` has the shard's last commits, which are
+  // not yet in its data file.
   std::map<shard_id, std::size_t> kept;
   for (bool has_shortened = true; std::exchange(has_shortened, false);)
     for (auto& [shard, end] : ends) {
@@ -208,7 +212,8 @@ shard_source& backup_shards::download(const storage::stored_timeline& from, shar
   return stored;
 }
 
-// Searches all timelines, because a recovery of shard 0 starts a new folder, and the earlier objects stay in the old timeline's folder.
+// Searches all timelines of the backup. A backup has one folder for each timeline, and a recovery of shard 0 starts a new timeline. The
+// objects that were written before that recovery stay in the folder of the old timeline.
 std::optional<storage::stored_timeline> backup_shards::last_timeline_before(shard_id shard, std::uint64_t index) const {
   std::optional<storage::stored_timeline> last;
   for (const auto& whole : storage::timelines_in(keys_)) {
@@ -219,8 +224,9 @@ std::optional<storage::stored_timeline> backup_shards::last_timeline_before(shar
   return last;
 }
 
-// Each recovery makes the offsets and the log index jump to the current time in microseconds. So backup objects with an index below a jump
-// are from before that recovery. Their data may reveal further jumps, from recoveries that are no longer in the history of `latest`.
+// Each recovery makes the event offsets and the log index jump forward, to the current time in microseconds. So the backup objects whose
+// log index is below a jump were written before that recovery. The data in those objects may record further jumps, from recoveries that are
+// no longer in the history of `latest`. Those jumps are followed as well.
 std::vector<shard_source*> backup_shards::before_recoveries(shard_id shard, const shard_source& latest, std::vector<std::string>& errors) {
   std::vector<shard_source*> found;
   std::set<std::uint64_t> followed;

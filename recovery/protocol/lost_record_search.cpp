@@ -23,9 +23,12 @@ class piece_builder {
  public:
   piece_builder(const lost_record_search& search, const storage::snapshot& data) : search_(search), data_(data) {}
 
-  // Adds to the response whatever in this record is affected by the other shard's loss. The search can start at the first lost sequence,
-  // because a record always has a higher sequence than the records on which it depends. That includes a record that marks messages as
-  // delivered: it comes after their arrival.
+  // Adds to the response what the recovering shard must know about this record: a commit decision, a dependency on a lost record, or the
+  // messages that the record marks as delivered to that shard.
+  //
+  // The search can start at the first sequence number that the recovering shard has lost, because a record always has a higher sequence
+  // than the records on which it depends. This also covers delivered messages: the sender's record that marks a message as delivered has a
+  // higher sequence than the receiver's record of the message's arrival.
   void add(const storage::journal_record& r) {
     // An intent is only provisional. If its transaction committed, the journal has the committed step as well.
     if (r.intent) return;
@@ -33,8 +36,8 @@ class piece_builder {
     if (r.commit_decision && search_.inquiry.pending.contains(*r.commit_decision)) add_commit_decision_for_intents(r, loss);
     if (loss && loss->part == storage::lost_part::coordinator) add_commit_decision_of_lost_coordinator(r);
 
-    // Only a shard's first record of a transaction lists the participants. The transaction's other records follow directly, so they are
-    // treated as depending on the same lost records as the first.
+    // A transaction may have several consecutive records in this shard, but only the first of them lists the participants. So if the first
+    // record depends on a lost record, that loss is remembered in `broken_` and applied to the transaction's following records.
     const auto coordinator = r.coordinator.value_or(storage::record_ref{search_.here.shard, r.sequence});
     if (loss && loss->part >= storage::lost_part::step) broken_ = {coordinator, *loss};
     if (broken_ && broken_->first == coordinator) loss = broken_->second;
@@ -63,8 +66,9 @@ class piece_builder {
            std::ranges::any_of(ranges->second, [&](const storage::sequence_range& lost) { return lost.contains(r.sequence); });
   }
 
-  // The intents are committed only if no step of their transaction is lost. Committing only some steps would create a state that never
-  // existed, such as a credit without its debit.
+  // Adds the outcome of a transaction for which the recovering shard still has intents (provisional changes). The intents are committed
+  // only if no step of the transaction is lost. Committing only some steps would create a state that never existed, such as a credit
+  // without its debit.
   void add_commit_decision_for_intents(const storage::journal_record& coordinator, std::optional<storage::loss>& loss) {
     const auto lost =
         std::ranges::find_if(coordinator.participant_steps, [this](const auto& p) { return is_lost(p) || is_lost_elsewhere(p); });
@@ -73,8 +77,8 @@ class piece_builder {
     piece.commit_decisions.push_back({*coordinator.commit_decision, is_whole ? coordinator.sequence : 0, coordinator.participants});
   }
 
-  // A committed step proves that its transaction committed, even though the coordinator's record is lost. The transaction's id is in the
-  // intent that the step consumed.
+  // Adds the commit decision of a transaction whose coordinator's record is lost. `step` is a participant's committed record, which proves
+  // that the transaction committed. The transaction's id is read from the intent (the provisional record) that `step` has committed.
   void add_commit_decision_of_lost_coordinator(const storage::journal_record& step) {
     if (step.participants.empty()) return;
     const auto pending = read_existing_record(data_, step.consumed.at(0).id.sequence, search_.types);
@@ -82,8 +86,8 @@ class piece_builder {
       piece.commit_decisions.push_back({*pending.intent->transaction, step.coordinator->sequence, step.participants});
   }
 
-  // Adds entries that report the record to the operator as depending on lost data (open items). If the record stores messages that arrived
-  // from another shard, only the messages whose sender's record is lost get an entry.
+  // Adds open-item entries, which tell the operator that this record depends on lost data. If the record stores messages that arrived from
+  // another shard, a message gets an entry only if the record that sent the message is lost.
   void add_entries(storage::journal_record r, storage::loss loss) {
     if (r.arrived_from) std::erase_if(r.messages, [&](const auto& m) { return !is_lost({*r.arrived_from, m.first_id.sequence}); });
     std::ranges::move(storage::open_item_entries(r, search_.here, loss, search_.system), std::back_inserter(piece.new_entries));
@@ -101,7 +105,8 @@ class piece_builder {
 
   const lost_record_search& search_;
   const storage::snapshot& data_;
-  // The coordinator of the last incomplete transaction, and what that transaction has lost.
+  // Describes the most recently seen transaction that has lost a record: the reference to its coordinator's record, and which part of the
+  // transaction is lost.
   std::optional<std::pair<storage::record_ref, storage::loss>> broken_;
 };
 

@@ -7,8 +7,9 @@ namespace crema::actors {
 
 namespace {
 
-// This searches from the front, so erasing many entries of one busy aggregate is fast only in the order in which they were added.
-// Settlements and repeated messages arrive in about that order.
+// Removes one entry from an index. The entries under the key are searched from the front. So if a key has many entries, removing them is
+// fast only in the order in which they were added. Entries are normally closed in about that order, by an operator's settlement or by a
+// repeated message.
 template <class Index, class Key, class Entry>
 void erase_from_index(Index& index, const Key& key, Entry which) {
   const auto [first, end] = index.equal_range(key);
@@ -73,7 +74,9 @@ open_item_guard::ruling open_item_guard::find_ruling(const delivery& d, std::uin
   return {};
 }
 
-// A message counts as a repetition of an already delivered message if either its content or its trace id matches. Requiring both would miss
+// Removes the messages that were already delivered before a loss of data from the steps, and then appends the steps.
+//
+// A message counts as a repetition of a delivered message if either its content or its trace id matches. Requiring both would miss
 // repetitions: a step that runs again may see a different time, and a client that repeats its request may start a different trace.
 bool open_item_guard::append_without_repeats(std::span<append_request* const> steps, named_timers& journal) {
   const lock_guard lock(mutex_);

@@ -1,13 +1,14 @@
-// Prevents a loss of records from doing further harm, until an operator has settled the open items (docs/adr/0165). Each shard has one
-// guard, which its actors consult for each delivery. Thread-safe.
+// Prevents a loss of records from doing further harm, until an operator has settled the open items: the inconsistencies that the loss has
+// left (docs/adr/0165). Each shard has one guard, which its actors consult for each delivery. Thread-safe.
 //
 // The guard keeps the shard's open-item entries (recovery/tables/open_items.hpp) in memory, and enforces three rules:
 // - The aggregates of an incomplete transaction are fenced: they reject commands, and their durable messages wait.
-// - An aggregate may have lost a step whose message has already arrived elsewhere. That aggregate rejects new work, but still accepts
-//   durable messages, because one of them may repeat the lost step. The repeated step's message is then not sent again, and the entry is
-//   closed, because the conversation is complete again.
-// - If the record of a transaction's coordinator is lost, the message that began the transaction may be delivered again. So the durable
-//   messages of that conversation become dead letters, and the operator decides whether to replay them.
+// - An aggregate may have lost the record of a step, although the message that the step sent has already arrived elsewhere. That aggregate
+//   rejects new work. It still accepts durable messages, because handling such a message may repeat the lost step. The repeated step does
+//   not send its message again, and the open-item entry is closed, because sender and receiver now agree.
+// - If the record of a transaction's coordinator is lost, the message that began the transaction may be delivered again, and could take
+//   effect twice. So the durable messages of the same conversation (the work that began at the same aggregate) become dead letters. The
+//   operator decides whether to replay them.
 //
 // While there are no open items, rule_on() and append_steps() cost only one atomic load.
 #pragma once
@@ -44,8 +45,8 @@ class open_item_guard {
 
   /// Decides what to do with a delivery to the aggregate with this id.
   ruling rule_on(const delivery& d, std::uint64_t id) const { return has_any_ ? find_ruling(d, id) : ruling{}; }
-  /// Appends the steps like named_timers::append_all. If a step repeats one whose record was lost, its messages may already have been
-  /// delivered. Those messages are removed from the step, and their open-item entries are closed in the same commit.
+  /// Appends the steps like named_timers::append_all. A step may repeat an earlier step whose record was lost, but whose messages were
+  /// already delivered. Such messages are removed from the new step, and their open-item entries are closed in the same commit.
   bool append_steps(std::span<append_request* const> steps, named_timers& journal) {
     return has_any_ ? append_without_repeats(steps, journal) : journal.append_all(steps);
   }
@@ -71,8 +72,8 @@ class open_item_guard {
   std::atomic<bool> has_any_{false};
   mutable mutex mutex_;
   entry_map entries_ GUARDED_BY(mutex_);
-  // Two indexes of the entries: by the aggregate that an entry blocks, and by the aggregate that began the work of a transaction whose
-  // coordinator record is lost.
+  // `by_fenced_` finds the entries that block a given aggregate. `by_lost_coordinator_` has only the entries of transactions whose
+  // coordinator's record is lost. Its key is the conversation: the aggregate at which the work that led to the transaction began.
   entry_index<storage::aggregate_id> by_fenced_ GUARDED_BY(mutex_), by_lost_coordinator_ GUARDED_BY(mutex_);
   entry_index<std::uint64_t> by_route_ GUARDED_BY(mutex_);
 };

@@ -83,9 +83,11 @@ std::optional<std::string> partner_shards::stamp_for(shard_id to, message_kind k
   return stamp;
 }
 
-// Checks the stamp of a message from another shard: the header that says how far the sender knows both journals. This shard has lost
-// records if the stamp names a point that its journal lacks. Points up to `resumed_at` are ignored, because the sender may not have learned
-// of this shard's last recovery yet.
+// Checks the stamp of a message from another shard. The stamp is a header that says how far the sender's own journal has come, and which
+// position of this shard's journal the sender has last seen. If this shard's journal lacks that position, this shard has lost records.
+//
+// A position up to `resumed_at`, the sequence at which the journal resumed after this shard's last recovery, is not checked. The sender may
+// not have learned of that recovery yet.
 partner_shards::stamp_status partner_shards::read_stamp(shard_id from, std::string_view stamp) try {
   wire::reader in(stamp);
   const auto generation_there = in.fixed64();
@@ -134,15 +136,17 @@ partner_shards::stamp_status partner_shards::read_stamp(shard_id from, std::stri
 bool partner_shards::admit(shard_id from, message_kind kind, std::string_view stamp) {
   const auto found = read_stamp(from, stamp);
   if (found == stamp_status::dropped || phase_ == phase::not_current) return false;
-  // Answer only the greetings of a shard with a different generation id. The reply reveals the mismatch, which may make that shard stop.
+  // From a shard with a different generation id, accept nothing but greetings. The reply to a greeting reveals the mismatch, which may make
+  // that shard stop.
   if (found == stamp_status::foreign) return kind == message_kind::greet;
   if (is_recovery_message(kind)) return true;
   if (found == stamp_status::rejected) ports_.greet(from, {});
   return found == stamp_status::accepted && serves();
 }
 
-// Merges the epoch history that another shard has sent into what is known about that shard. Returns false if that shard lacks records that
-// it is known to have had, or if the history omits epochs that this shard does not know.
+// Merges the epoch history that another shard has sent into what this shard knows about the sender. Returns false if the sender lacks
+// records that it is known to have had. Also returns false if the history leaves a gap, because it omits epochs that this shard has not
+// seen yet.
 bool partner_shards::merge_epoch_history(partner& p, const storage::epoch_history& presented) {
   auto& known = p.known;
   const auto before = known.last(), now = presented.last();
@@ -163,9 +167,9 @@ bool partner_shards::merge_epoch_history(partner& p, const storage::epoch_histor
   return true;
 }
 
-// Gives this shard its generation id, which all shards of a system share. Usually it adopts the id of the shard `from`. In a new system,
-// shard 0 chooses the id once all other shards have reported that they have none. It uses its timeline id, which is already durable, so
-// that it makes the same choice after a crash.
+// Gives this shard its generation id, which all shards of a system share. Usually, this shard adopts the id that the shard `from` has
+// presented. In a new system, shard 0 chooses the generation id once all other shards have reported that they have none. Shard 0 derives
+// the generation id from its timeline id, which is already durable, so it makes the same choice after a crash.
 void partner_shards::adopt_generation(shard_id from, std::uint64_t presented, bool is_recovering_there) {
   unique_lock lock(mutex_);
   partners_[from].lacks_generation = presented == 0;
@@ -196,7 +200,9 @@ storage::epoch_history partner_shards::own() {
 void partner_shards::inform_witness() {
   const auto now_ms = shared_.time.steady_ms();
   if (now_ms < next_witness_at_ms_ || !serves()) return;
-  // Half the delay, so that each commit has time to become durable before a greeting is sent.
+  // The witness is informed by a greeting (an empty message), which is sent after witness_delay. The commits in the first half of that
+  // delay share this greeting, and a later commit schedules a new greeting. So every commit has at least half the delay to become durable
+  // before its greeting is sent.
   next_witness_at_ms_ = now_ms + witness_delay.count() / 2;
   const auto place = shared_.settings.place;
   for (shard_id left = place.shards; left > 0; --left) {
@@ -218,11 +224,12 @@ void partner_shards::add_to(storage::write_transaction& commit) {
 
 std::string partner_shards::name_of(shard_id shard) const { return describe_shard(shared_.system, {shard, shared_.settings.place.shards}); }
 
-// Stops this shard, because its data are outdated. The node is notified only after a further commit has succeeded. A deposed leader also
-// looks outdated, but its commit fails, so its node keeps running.
+// Stops this shard, because its data are outdated. The callback `on_not_current` tells the node, but only after one more commit of this
+// shard has succeeded. That commit rules out a false alarm: a deposed Raft leader also looks outdated, but its commit fails, so its node
+// keeps running.
 //
-// If the cause is lost records, it is stored (`is_remembered`), so that every later start fails. A mismatch of timelines is not stored,
-// because the other shard may be the wrong one.
+// If this shard has lost records, the cause is stored (`is_remembered`), so that every later start fails. A mismatch of generation ids is
+// not stored, because it may be the other shard that has the wrong data.
 void partner_shards::stop_as_not_current(const std::string& cause, bool is_remembered) {
   if (phase_.exchange(phase::not_current) == phase::not_current) return;
   append_request mark{.on_durable = {std::bind_front(ports_.on_not_current, std::string(storage::not_current(cause).what()))}};

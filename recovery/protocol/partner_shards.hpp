@@ -1,13 +1,14 @@
 // Decides whether a shard is current, that is, whether it has all the records that other shards know of. A shard that is not current is
 // isolated from the other shards, which are called its partners (docs/adr/0089). Thread-safe.
 //
-// Every message between shards carries a stamp. The stamp contains the sender's epoch history, and the latest point of the receiver's
-// journal that the sender knows of. With each commit, a shard stores what it knows about its partners. A shard accepts no messages from a
-// partner that lacks such a known point. If the shard itself lacks a point that a partner knows of, the shard stops permanently.
+// Every message between shards carries a header, called a stamp. The stamp says how far the sender's journal has come (its epoch history,
+// see recovery/tables/epoch_history.hpp). It also names the latest point of the receiver's journal that the sender knows of. With each
+// commit, a shard stores how far each partner's journal is known to have come. If a partner later falls behind that point, the shard
+// accepts no messages from the partner. If the shard itself lacks a point that a partner knows of, the shard stops permanently.
 //
-// The stamp also contains the sender's generation. Shards with different generations are on different timelines, so their knowledge of each
-// other proves nothing. They accept no messages from each other, and only the shard with the lower priority stops: see
-// generation_priority_of().
+// The stamp also contains the sender's generation: an id that all shards of a system share, and that a restore replaces. Shards with
+// different generations have different histories, so their knowledge of each other proves nothing. They accept no messages from each other,
+// and only the shard with the lower priority stops: see generation_priority_of().
 //
 // This class owns the shard's endpoint in the request layer, so no message of the shard's actors can bypass the stamps.
 #pragma once
@@ -47,8 +48,8 @@ class partner_shards {
     std::function<void(const std::string& why)> on_not_current;
     /// Sends an empty message to another shard after `delay`. Its header tells that shard how far this shard's journal has come.
     std::function<void(shard_id, std::chrono::milliseconds delay)> greet;
-    /// If this callback is set, the shard must first confirm with the other shards that it has lost no records. The callback is then
-    /// called, on any thread.
+    /// If this callback is set, the shard checks with the other shards that it has lost no records (see is_confirmed()). The callback is
+    /// called on any thread when that check has finished.
     std::function<void()> on_confirmed;
   };
 

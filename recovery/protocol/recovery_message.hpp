@@ -27,8 +27,8 @@ struct greeting_reply {
   static greeting_reply decode(std::string_view bytes);
 };
 
-/// A request without content. Like every message between shards, the request and its reply have a header (partner_shards.hpp) that shows
-/// the receiver how much of its journal the sender knows.
+/// A request without content. Like every message between shards, the request and its reply have a header (partner_shards.hpp). From that
+/// header, the receiver learns how much of its own journal the sender knows of.
 struct shard_greeting {
   static constexpr auto kind = message_kind::greet;
   using response = greeting_reply;
@@ -40,20 +40,21 @@ struct shard_greeting {
 /// The outcome of a transaction that spans shards.
 struct recovered_commit_decision {
   storage::transaction_id transaction;
-  /// The sequence of the coordinator's record. It is 0 if a step is lost, and the intents must then be dropped.
+  /// The sequence of the coordinator's record, which committed the transaction. It is 0 if a step of the transaction is lost. The
+  /// transaction's intents (the participants' provisional changes) must then be dropped.
   std::uint64_t coordinator = 0;
   std::vector<storage::participant> participants{};
 };
 
-/// A message that a partner had delivered to the recovering shard after the fork, the point at which the lost records begin.
+/// A message that another shard had delivered to the recovering shard, but whose arrival was stored in a record that is now lost.
 struct lost_message {
   stored_id context{};         ///< the context of the message's receiver
   std::uint64_t sequence = 0;  ///< the sequence of the record that sent the message
   std::string encoded{};       ///< the message, as encode_message() writes it
 };
 
-/// Another shard's response to a recovering shard: what one part of its journal contains about the records that the recovering shard has
-/// lost.
+/// Another shard's response to a recovering shard. The other shard searches its own journal piece by piece. Each response reports what one
+/// piece shows about the records that the recovering shard has lost.
 struct recovery_piece {
   std::uint64_t position = 0;   ///< the sequence at which the next piece begins
   std::string entries_after{};  ///< the key of the last open-item entry (a stored inconsistency) that was read
@@ -76,7 +77,7 @@ struct recovery_inquiry {
   using response = recovery_piece;
 
   bool is_first = true;
-  /// The first sequence of the recovering shard's lost records, as far as this partner is concerned.
+  /// The sequence from which the recovering shard has lost records that this partner knew of. It may differ from partner to partner.
   std::uint64_t fork = 0;
   std::uint64_t position = 0;   ///< where the piece begins in the partner's journal
   std::string entries_after{};  ///< the piece has the partner's stored entries after this key

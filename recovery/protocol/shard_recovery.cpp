@@ -22,7 +22,8 @@ namespace crema::actors {
 
 namespace {
 
-// How many further sequences and ids a recovery skips. This margin covers values that clients have seen but no partner knows of.
+// A recovered shard resumes its sequences and aggregate ids beyond the highest values that the other shards know of. These constants are an
+// additional margin, for values that clients have seen but that no other shard knows of.
 constexpr std::uint64_t sequences_skipped = 10'000'000, ids_skipped = 1000;
 
 struct recovery_is_on_disk {};
@@ -46,7 +47,7 @@ struct partner_exchange {
   recovery_inquiry inquiry;
   bool has_begun = false, is_open = false, has_more = true;
   std::deque<lost_message> messages;  // received from the partner, and not yet passed to the arrivals actor
-  // The entries and the commit decisions that later inquiries will forward to the partner.
+  // What later inquiries will forward to the other shard: open-item entries (inconsistencies that the loss has left), and commit decisions.
   std::deque<storage::meta_entry> entries;
   std::deque<recovered_commit_decision> commit_decisions;
 };
@@ -96,7 +97,7 @@ class shard_recovery : public base_actor {
   void on_exit() override {
     greetings_.cancel_all();
     inquiries_.cancel_all();
-    // Its callback holds a reference to this actor, which would be a cycle.
+    // The callback in `redelivery_` holds a reference to this actor, so release it to break the reference cycle.
     redelivery_.reset();
   }
 
@@ -124,9 +125,9 @@ class shard_recovery : public base_actor {
     pending_->forks.empty() ? resume_journal() : begin_exchanges(*shared_.store.read());
   }
 
-  // The first step of a recovery. For each other shard, finds the fork: the sequence from which that shard knows different records than
-  // this journal has. Then makes the sequences and ids skip ahead. A fork may lie before the journal's end, if a reverted shard wrote new
-  // records before the revert was noticed.
+  // The first step of a recovery. For each other shard, finds the fork: the sequence from which the records that the other shard knows of
+  // are lost. Then makes the sequences and ids skip ahead. The fork is normally the end of the recovered journal. It lies earlier if this
+  // shard's disk was reverted, and the shard wrote new records before the revert was noticed.
   void resume_journal() {
     assert_that(shared_.partners.is_recovering() && pending_->forks.empty(), "a journal resumes once, and before its shard serves");
     const auto own = shared_.partners.own();
@@ -189,7 +190,8 @@ class shard_recovery : public base_actor {
       for (const auto& r : open) {
         if (!r->intent || !r->intent->transaction || r->intent->transaction->shard != partner) continue;
         inquiry.pending.insert(*r->intent->transaction);
-        // A coordinator's record comes after the intents of its transaction.
+        // The partner's search must find the coordinator's record, which has a higher sequence than this intent. So start the search no
+        // later than at the intent's sequence.
         inquiry.position = std::min(inquiry.position, r->sequence);
       }
       for (const auto& [other, its_reply] : replies_)
@@ -283,8 +285,9 @@ class shard_recovery : public base_actor {
       if (item.breaks_transaction() && item.fences_in({partner, place_.shards}, shared_.system)) exchange.entries.push_back(entry);
   }
 
-  // Forwards the commit decision of a transaction whose coordinator record this shard has lost. Otherwise this shard would later answer
-  // that it does not know the transaction, and the partners that still wait for the decision would drop their steps.
+  // This shard has lost the coordinator's record of a committed transaction, and has learned the decision from the shard `recorded_by`.
+  // This function forwards the decision to the transaction's other shards. Otherwise a shard that still waits for the decision would ask
+  // this shard, be told that the transaction is unknown, and drop its steps.
   void forward_to_partners(const recovered_commit_decision& commit_decision, shard_id recorded_by) {
     if (!forwarded_.insert(commit_decision.transaction).second) return;
     for (auto& [partner, exchange] : exchanges_) {
@@ -300,8 +303,8 @@ class shard_recovery : public base_actor {
     return shared_.transactions.apply_commit_decision(v.transaction, coordinator, v.participants).has_value();
   }
 
-  // The last step of a recovery: commits or drops this shard's intents. Only now is it known which of their messages had already been
-  // delivered before the loss.
+  // The last step of a recovery: commits or drops this shard's intents (provisional changes of transactions across shards). This step comes
+  // last, because only now is it known which of the intents' messages had already been delivered before the loss.
   void finish() {
     assert_that(pending_ && !pending_->forks.empty(), "a recovery ends only after its journal has resumed");
     std::ranges::sort(commit_decisions_, {}, &recovered_commit_decision::coordinator);
@@ -356,7 +359,7 @@ class shard_recovery : public base_actor {
   std::map<shard_id, partner_exchange> exchanges_;
   std::optional<lost_batches> redelivery_;  // the messages that were delivered again, kept until they are recorded
   std::uint64_t redeliveries_ = 0;
-  // The forwarded transactions, whose coordinator records this shard has lost.
+  // The transactions whose commit decisions forward_to_partners() has already handled. This shard has lost their coordinator records.
   std::set<storage::transaction_id> forwarded_;
   // The decisions for this shard's own intents.
   std::vector<recovered_commit_decision> commit_decisions_;

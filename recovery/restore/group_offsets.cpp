@@ -106,8 +106,8 @@ bool group_offsets::keeps_metadata(const reader& r, std::size_t partition) const
   return !shards_.moves() && r.committed[partition] && r.committed[partition]->offset == r.now[partition].offset;
 }
 
-// If events have moved, every partition gets an offset. In a partition without an offset, a Kafka client may start at the end and skip
-// events.
+// If the restore has moved events between partitions, the consumer group gets an offset in every partition. Otherwise a Kafka client might
+// start at the end of a partition that has no offset, and skip events.
 void group_offsets::write(write_transaction& first_shard) const {
   std::map<std::string, feed::offset_map> by_group;
   for (const auto& r : readers_)

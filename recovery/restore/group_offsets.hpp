@@ -1,8 +1,8 @@
 // Translates the committed offsets of consumer groups during a restore.
 //
 // An offset counts the events of one partition. A restore may leave events out, or move them to other partitions, so the old offsets would
-// be wrong. In each new partition, a group resumes at the first event that it has not read. The group therefore misses no event, but it
-// reads again the events that come after an unread event.
+// be wrong. In each new partition, a group resumes at the first event that it has not read. The group therefore misses no event. But events
+// that it has already read may follow that event in the new partition, and the group reads those a second time.
 #pragma once
 
 #include <cstdint>

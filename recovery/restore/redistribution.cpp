@@ -32,8 +32,8 @@ const stored_message* timer_or_call_in(const journal_record& r) noexcept {
   return at == all.end() ? nullptr : &*at;
 }
 
-// Whether the record can be dropped. A record with only an idempotency key is a copy from an earlier redistribution, and the original
-// record has the same key.
+// Whether the record can be dropped, because it changes nothing. This includes a record that has only an idempotency key. Such a record is
+// a copy that an earlier redistribution has made, and the original record still provides the key.
 bool has_no_effect(const journal_record& r) noexcept {
   return r.events.empty() && r.messages.empty() && r.consumed.empty() && r.participant_steps.empty() && r.fired.empty() && !r.intent &&
          !r.coordinator && !r.writes_row() && !r.dead_lettered && r.dead_letters_removed.empty() && r.cancelled.empty() && !r.scheduled;
@@ -95,9 +95,9 @@ class open_fan_outs {
   std::map<std::pair<shard_id, message_id>, stored_message> open_;
 };
 
-// Receives the records of all shards in the order of their events, and emits each coordinator's record together with the other steps of its
-// transaction. An intent becomes such a step once its coordinator commits it, and all other intents are left out. So every prefix of the
-// output contains only whole transactions.
+// Receives the records of all shards in the order of their events, and groups them into transactions. It emits each coordinator's record
+// together with the other steps of its transaction. An intent (a participant's provisional change) is emitted as a step if its coordinator
+// has committed it, and is left out otherwise. So every prefix of the output contains only whole transactions.
 class transaction_assembler {
  public:
   using transaction = std::vector<journal_record>;  // the coordinator comes first
@@ -280,15 +280,18 @@ class shard_merger {
   std::map<std::tuple<shard_id, shard_id, std::uint16_t>, std::deque<sent_message>> in_transit_;
   // The new outbox queue of each named timer.
   std::pmr::map<std::pair<shard_id, message_id>, outbox_queue> timers_{memory_.resource()};
-  // The new sequence of each open intent.
+  // Maps the old shard and sequence of each intent that no later record has completed yet to the intent's new sequence.
   std::map<record_ref, std::uint64_t> intents_;
   std::uint64_t next_ = 1;
   timestamp last_;
 };
 
 // A family is a set of contexts whose aggregates share their ids, and therefore their shards: for example an order, its payment and its
-// drink. Returns, for each context, the first context of its family. Two contexts are in one family if one sends the other a command under
-// the sender's own id. A policy does so by default, and an ask does so if its receiver allocates no ids.
+// drink. Returns, for each context, the first context of its family.
+//
+// Two contexts are in one family if an aggregate sends a command to the aggregate with the same id in the other context. A policy addresses
+// its command in that way by default. An ask (a command within a transaction) counts too, if the receiving context allocates no ids of its
+// own.
 std::vector<std::uint16_t> families_of(const system_declaration& system) {
   std::vector<std::uint16_t> first(system.contexts.size());
   std::iota(first.begin(), first.end(), std::uint16_t{0});
@@ -326,7 +329,8 @@ class shard_splitter {
     const auto home = context.placement_hash(value(*context.state, std::move(state)));
     if (!home)
       throw storage_error(storage_errc::unsupported,
-                          "The state of '" + context.name + "' lacks its placement field, so its data cannot be divided among shards.");
+                          "The state of '" + context.name +
+                              "' lacks the field that determines an aggregate's shard, so its data cannot be divided among shards.");
     remember(r.subject, shard_of(r.subject, *home));
   }
 
@@ -420,15 +424,15 @@ class shard_splitter {
   shard_id shard_of(const address& a, std::uint64_t home) const {
     return system_.contexts[a.context].microservice.shards(shards_).of(home);
   }
-  // Returns the shard in the aggregate's own microservice that corresponds to the shard `other`, for an aggregate that follows another
-  // aggregate.
+  // Returns the shard for the aggregate `a`, which should stay with another aggregate in the shard `other`. That shard may belong to a
+  // different microservice, so the result is the corresponding shard of the microservice of `a`.
   shard_id beside(const address& a, shard_id other) const {
     return system_.contexts[a.context].microservice.corresponding_shard({other, shards_});
   }
 
   std::uint8_t home_of(const message_id& id) const { return notes_[id.sequence].home; }
 
-  // Returns the new shard of a record's subject.
+  // Returns the new shard of the aggregate that the record belongs to.
   shard_id placement_hash(const journal_record& r) const {
     if (!r.dead_letters_removed.empty() && r.events.empty()) return notes_[r.dead_letters_removed.front()].home;
     if (const auto known = known_home(r.subject)) return *known;
@@ -481,7 +485,8 @@ class shard_splitter {
 
   static bool is_dead_creation(const journal_record& r) noexcept { return r.dead_lettered && r.dead_lettered->creates; }
 
-  // Records the shard of the idempotency key of a request that created an aggregate, if a retry would otherwise go to another shard.
+  // A retry of a request that created an aggregate must reach the shard that stores the request's idempotency key. Normally the key itself
+  // selects that shard. If the aggregate's new shard `home` is a different shard, this function records the exception.
   void remember_key(const journal_record& r, shard_id home) {
     const auto& context = system_.contexts[r.subject.context];
     const auto& key = r.dead_lettered ? r.dead_lettered->idempotency : r.idempotency;
@@ -524,11 +529,12 @@ class shard_splitter {
 
   outbox_queue queue_here(const stored_message& m) const { return queue_of(m, partitions_, shards_); }
 
-  // Splits a record that belongs to no aggregate among the new shards. Each shard gets the messages to its aggregates, and the entries for
-  // the messages that it has consumed. No message is left in transit, so later messages from the same sender cannot overtake any.
+  // Splits a record that belongs to no aggregate among the new shards. Each shard gets the record's messages that are addressed to its
+  // aggregates. Of the messages that the record marks as consumed, each shard gets the marks for the messages that it stores. No message is
+  // left in transit between shards, so a later message from the same sender cannot overtake an earlier message.
   void split_without_subject(const journal_record& r, const record_consumer& emit_record) const {
     const auto receives = [&](const stored_message& m) -> std::optional<shard_id> {
-      // Another record carries this message.
+      // Skip a message that this record itself marks as consumed. Another record carries that message to its receiver.
       if (std::ranges::find(r.consumed, m.ref) != r.consumed.end()) return std::nullopt;
       if (const auto consumer = consumed_in_.find(m.ref.id); consumer != consumed_in_.end()) return consumer->second;
       const bool is_result = m.is_external_fact && !r.consumed.empty() && r.consumed.front().is_call();
@@ -564,7 +570,7 @@ class shard_splitter {
   // The new outbox queue of each named timer.
   std::pmr::map<message_id, outbox_queue> timers_{memory_.resource()};
   std::pmr::set<message_id> waiting_{memory_.resource()};  // the messages that no record has consumed
-  // The messages that are consumed in another shard than their sender's, with that shard.
+  // For each message that is consumed in a different new shard than the shard of its sender: the shard in which it is consumed.
   std::pmr::map<message_id, shard_id> consumed_in_{memory_.resource()};
 };
 

@@ -1,8 +1,9 @@
 // Reshards records during a restore: it merges all old shards into one journal, and then splits that journal into the new shards.
 //
-// Aggregates that interact stay in the same shard. If an aggregate's context declares a placement, the aggregate's state decides its shard.
-// Otherwise the aggregate follows the aggregates that share its id, whose steps it confirmed, or that began its conversation. So
-// participants mostly stay with their caller. If none of these rules applies, the aggregate's id decides.
+// Aggregates that interact stay in the same shard. If an aggregate's context declares a placement (a field that selects the shard), that
+// field decides. Otherwise the aggregate goes to the shard of a related aggregate: an aggregate with the same id, such as the order of a
+// payment, or the aggregate at which the work began. So the participants of a transaction mostly stay with their caller. If there is no
+// related aggregate, the aggregate's id decides.
 //
 // The first node that starts forwards the messages whose receiver has moved. Ids do not change. shard_map.hpp locates the aggregates whose
 // shard can no longer be computed from their id.

@@ -43,7 +43,8 @@ namespace crema::storage {
 
 namespace {
 
-// Concurrent decisions may reach the journal out of order, and clocks are adjusted slightly. Smaller time differences are ignored.
+// The times of successive records may go backwards a little, because concurrent steps reach the journal out of order, and because clocks
+// are adjusted slightly. A restore to a point in time ignores time differences of up to this many milliseconds.
 constexpr std::int64_t jitter_ms = 1000;
 constexpr std::size_t candidates_shown = 10;
 
@@ -56,7 +57,7 @@ constexpr std::size_t candidates_shown = 10;
 std::uint64_t end_by_time(const data_source& from, const system_declaration& system, timestamp time, timestamp now,
                           timestamp complete_until) {
   const auto types = system.catalog();
-  // The candidates: the offset of a record's last event, and the record's time.
+  // The possible ends of the restore. Each is the offset of a record's last event, with that record's time.
   std::vector<std::pair<std::uint64_t, timestamp>> ends;
   auto earliest_ms = std::numeric_limits<std::int64_t>::max(), latest_ms = std::numeric_limits<std::int64_t>::min();
   bool inside = false;      // whether the scan is in a run of records that are not later than `time`
@@ -100,7 +101,8 @@ std::uint64_t end_by_time(const data_source& from, const system_declaration& sys
 }
 
 std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
-  // A time in 2001, in seconds and in milliseconds. A larger number may be a Unix time that was given by mistake.
+  // A Unix time in the year 2001, in seconds and in milliseconds. If an invalid offset is at least this large, the operator may have given
+  // a time instead of an offset.
   constexpr std::uint64_t epoch_s_from = 1'000'000'000, epoch_ms_from = 1'000'000'000'000;
   const auto last = merged_log(from).end_offset() - 1;
   if (offset >= 1 && offset <= last) return offset;
@@ -114,9 +116,9 @@ std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
   throw_format_error(asked + " is not an event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
 }
 
-// Returns the offsets of the steps that come after the target, although their coordinator's record does not. They are kept too, because a
-// transaction is restored whole. A transaction's records are consecutive, so it is enough to examine each shard's last record before the
-// target.
+// The target may fall in the middle of a transaction: the coordinator's record is at or before the target, and some steps come after it.
+// Returns the offsets of those steps. They are kept too, because a transaction is restored whole. A transaction's records are consecutive,
+// so it is enough to examine each shard's last record before the target.
 std::set<std::uint64_t> steps_beyond(const data_source& from, const type_catalog& types, std::uint64_t target) {
   std::set<std::uint64_t> offsets;
   for (shard_id shard = 0; shard < from.size() && shard < target; ++shard) {
@@ -415,7 +417,7 @@ class conversion {
   }
 
   // Whether the receiving shard's restored data may lack a message or commit decision that the sender's record `by` marks as delivered. If
-  // so, the restore removes that mark, so that it is sent again. That is safe, because a receiver discards duplicates.
+  // so, the restore removes that mark, so that the message or decision is sent again. That is safe, because a receiver discards duplicates.
   bool may_be_lost(const outbox_ref& consumed, const journal_record& by) const {
     if (consumed.is_open_record()) return by.skips() && by.sequence >= std::ranges::min(from_.cut.ends);
     const auto to = destination_shard(consumed.where);
@@ -469,9 +471,9 @@ class conversion {
   restore_report report_;
 };
 
-// Whether the shards' copies are consistent: each shard has every record that another shard has read from it, and every message that
-// another shard has seen it receive. Only the records after the lowest end need checking, because a shard's sequence is never lower than
-// that of a record on which it depends.
+// Whether the backups of the shards are consistent with each other. Each shard must have every record that another shard has read from it,
+// and every message that another shard has marked as delivered to it. Only the records after the end of the shortest journal need checking,
+// because a record's sequence is never lower than that of a record on which it depends.
 bool shards_agree(const data_source& from, const system_declaration& system) {
   const auto types = system.catalog();
   std::vector<std::unique_ptr<snapshot>> now;
@@ -594,7 +596,8 @@ restore_report restore(const data_source& from, const data_target& to, const sys
   for (auto& shard : into)
     if (auto failure = shard.finish()) view_failure = std::move(failure);
   for (shard_id s = 0; s < shards; ++s) records.write_metadata(*to[s], s, now);
-  // A single shard already has every id and all reference data.
+  // With several shards, each shard needs the complete shard map and a copy of the other shards' reference data. A single shard already has
+  // everything.
   if (shards > 1) {
     shard_map::write_list(to, system);
     copy_reference_parts(to, system);

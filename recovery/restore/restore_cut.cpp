@@ -32,8 +32,8 @@ std::string describe_inconsistency(const journal_record& r, shard_id lost, const
   return subjects + " at " + to_iso_text(r.at) + " depends on a record that shard " + std::to_string(lost) + " has lost";
 }
 
-// Lowers the ends until no kept record depends on a missing record. One pass is enough, because a record comes after its dependencies in
-// the merged order.
+// Moves each shard's end (its first sequence that is not restored) back until no kept record depends on a missing record. One pass is
+// enough, because a record comes after its dependencies in the merged order.
 void shorten(restore_cut& consistent, std::span<const store* const> shards, const system_declaration& system) {
   const auto types = system.catalog();
   auto all = consistent;
@@ -48,7 +48,7 @@ void shorten(restore_cut& consistent, std::span<const store* const> shards, cons
     if (!raw.intact()) return;
     const auto r = decode_body(raw.sequence, raw.partition, raw.body, types);
     auto needed = dependencies_of(r);
-    // Later records of the same shard are cut together with this record.
+    // Ignore dependencies on later records of the same shard. Those records are left out anyway if this record is left out.
     std::erase_if(needed, [&](const record_ref& d) { return d.shard == shard && d.sequence > r.sequence; });
     const auto lacking_in = [&](const restore_cut& cut) {
       return std::ranges::find_if(needed, [&](const record_ref& d) { return d.sequence >= cut.ends.at(d.shard); });

@@ -1,8 +1,10 @@
 // Chooses the cut: the sequence at which a restore ends in each shard, if the shards' journals end at different moments.
 //
-// A record is kept unless it depends on a record that another shard lacks. A message that its receiver lacks is sent again. If one shard
-// was lost while the others kept running, a few such dependent records would force the restore to drop all later records. In that case
-// everything is kept, and the dependent records are listed as inconsistencies.
+// A record is kept unless it depends on a record that another shard lacks. A message that its receiver lacks is sent again.
+//
+// Leaving out a record means leaving out all later records of its shard. If one shard was lost while the others kept running, a few
+// dependent records could therefore cost much later data. In that case everything is kept, and the dependent records are listed as
+// inconsistencies.
 #pragma once
 
 #include <chrono>

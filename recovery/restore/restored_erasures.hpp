@@ -15,8 +15,9 @@ namespace crema::storage {
 erasures_by_id erasures_to_restore(std::span<const store* const> backup, const std::string& list, shard_id shards,
                                    const std::string& secret);
 
-/// Stores the erasures, removes the personal data from the records, and requests a purge of its remains on disk. `now` serves as the
-/// purge's number. Returns how many erasures are unfinished and need a running node to continue.
+/// Stores the erasures, and removes the personal data from the records. It also requests a purge, which removes the deleted bytes from the
+/// files on disk. `now` is used as the number that identifies the purge request. Returns how many erasures are unfinished and need a
+/// running node to continue.
 std::size_t restore_erasures(std::span<store* const> shards, const system_declaration& system, erasures_by_id all, timestamp now);
 
 /// Continues the requested purge of a store that has no background threads. Returns true once the purge is complete.

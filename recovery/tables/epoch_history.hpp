@@ -32,7 +32,8 @@ struct epoch_history {
   std::uint64_t resumed_at = 0;
 
   shard_epoch last() const noexcept { return epochs.empty() ? shard_epoch{} : epochs.back(); }
-  /// Whether the journal has passed through this point: it has the point's epoch, up to at least the point's end.
+  /// Whether this journal has reached `point`: the history has an epoch with the id `point.id`, and that epoch ends at or after
+  /// `point.end`.
   bool contains(const shard_epoch& point) const noexcept;
   /// Returns the sequence before which both journals have the same records, or nullopt if they have no epoch in common.
   std::optional<std::uint64_t> common_end(const epoch_history& other) const noexcept;

@@ -24,8 +24,8 @@ std::uint64_t end_of_lost_records(const snapshot& s);
 /// Whether a reader of the journal that has reached `position` has read records that were later lost.
 bool has_read_lost_records(const snapshot& s, std::uint64_t position);
 
-/// This key is present if another shard knows of records that this shard lacks, so that this shard must not serve. Its value is the cause,
-/// in the form that not_current() takes. FROZEN.
+/// This key of the table `meta` is present if another shard knows of records that this shard once had but now lacks. This shard must then
+/// not serve requests. The value describes the cause, and is passed to not_current() to build the error. FROZEN.
 inline constexpr std::string_view gone_back_key = "lost.noticed";
 /// Throws not_current() if the shard has the key gone_back_key.
 void reject_if_gone_back(const snapshot& s);
@@ -36,7 +36,8 @@ struct pending_recovery {
   static constexpr std::string_view key = "lost.pending";  ///< FROZEN
 
   std::uint64_t first_lost = 1;  ///< the sequence at which the surviving journal ended
-  /// For each shard, the sequence from which that shard knows different records than this journal has. Empty until the journal has resumed.
+  /// For each partner shard, the sequence from which this shard's records, as that partner knows them, are lost. Empty until the journal
+  /// has resumed.
   std::vector<std::uint64_t> forks{};
 
   std::string encode() const;

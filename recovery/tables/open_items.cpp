@@ -96,7 +96,8 @@ std::string describe_event(const std::string& aggregate, const value& event, boo
   return text + R"(,"fields":{)" + fields + "}}";
 }
 
-// Returns, for each invariant, the ids under which this record or the lost record may have been counted.
+// The record `r` has survived, but depends on a lost record. An invariant keeps its sums per aggregate id. This function returns, for each
+// invariant, the ids to whose sums either of the two records may have added an amount.
 std::map<std::string, std::set<std::uint64_t>> affected_ids(const journal_record& r, const system_declaration& system) {
   std::map<std::string, std::set<std::uint64_t>> ids;
   invariant_sums unused(system, 0);
@@ -112,8 +113,10 @@ std::map<std::string, std::set<std::uint64_t>> affected_ids(const journal_record
   for (const auto& invariant : system.invariants)
     for (const auto* const a : named)
       if (a->context == invariant.context && a->id != 0) ids[invariant.name].insert(a->id);
-  // A lost participant may be counted under the coordinator's id in a shared invariant. It may then also have an invariant in its own
-  // context, which this record does not name. Add the coordinator's id to that invariant, too.
+  // If `r` is a coordinator's record, the lost record may be that of a participant, and `r` does not give the participant's id. But an
+  // invariant of the coordinator's context may count the participant's events under the participant's own id. That shows that the
+  // coordinator and the participant have the same id. In that case, add the coordinator's id to the invariants of the participant's context
+  // too, because the loss may affect them.
   const auto counts_by_own_id = [&](const invariant_declaration& invariant, std::uint16_t context) {
     return std::ranges::any_of(invariant.entries, [&](const invariant_entry& entry) {
       return !entry.id && std::ranges::any_of(system.contexts[context].events, [&](const auto& e) { return e.type == entry.event; });
@@ -126,7 +129,8 @@ std::map<std::string, std::set<std::uint64_t>> affected_ids(const journal_record
   return ids;
 }
 
-// Builds the entry for one record, which is either a step or an arrival with exactly one message.
+// Builds the open-item entry for one record. The record is either an aggregate's step, or stores exactly one message that arrived from
+// another shard.
 loss_item item_of_record(const journal_record& r, shard_position holder, loss what, const system_declaration& system) {
   const auto* const arrived = r.arrived_from ? &r.messages.front() : nullptr;
   const auto conversation = id_of(arrived != nullptr      ? conversation_of_message(*arrived)
@@ -167,8 +171,9 @@ std::optional<loss> find_loss(const journal_record& r, const std::function<bool(
   return std::nullopt;
 }
 
-// Hashes a message so that a repetition of it can be recognized. A step that runs again allocates different ids. So an aggregate with a key
-// is identified by that key, and a child aggregate by the aggregate that began the work, not by their ids.
+// Hashes a message so that a repetition of it can be recognized. A step that runs again may allocate different aggregate ids, so the hash
+// avoids such ids. An aggregate with a key is identified by that key. A child aggregate is identified by the aggregate at which the work
+// began.
 message_digest digest_of(const stored_message& m, const system_declaration& system) {
   wire::writer route, content;
   const auto conversation = id_of(conversation_of_message(m), system);

@@ -1,8 +1,9 @@
 // Open items: the inconsistencies that a loss of records leaves for an operator to settle (docs/operate/recover.md). They are stored in the
 // table `meta`. Format: docs/formats/tables.md.
 //
-// An entry stands for a surviving record that depends on a lost record. The entries of one conversation form one open item, with an id such
-// as "order/10". The shard that lost the record stores the entry, and so does each shard in which the entry may fence an aggregate.
+// An entry stands for a surviving record that depends on a lost record. The entries of one conversation (all work that began at one
+// aggregate) form one open item. The item is named after that aggregate, such as "order/10". An entry is stored in the shard that lost the
+// record, and in each shard in which the entry may block an aggregate.
 //
 // An entry contains no personal data, because erasures do not change entries.
 #pragma once
@@ -110,7 +111,7 @@ std::vector<loss_item> read_settled_items(const snapshot& s);
 /// The item as it was last settled in this shard.
 std::optional<loss_item> find_settled_item(const snapshot& s, const std::string& id);
 /// Returns the changes that mark an open item (an inconsistency after a loss of data) as settled. If the item is not open in this shard,
-/// returns no changes. The exception is `may_repeat`, which adds a further settlement to an item that is already settled.
+/// normally returns no changes. But if `may_repeat` is set and the item was settled before, the changes record a further settlement.
 std::vector<meta_entry> close_open_item(const snapshot& s, const std::string& id, const loss_settlement& settlement,
                                         bool may_repeat = false);
 

@@ -60,7 +60,7 @@ void erase_restore_mark(write_transaction& tx) {
 std::optional<restore_mark> read_restore_mark(const snapshot& s) {
   const auto bytes = s.get(table::meta, restored_key);
   if (!bytes) return std::nullopt;
-  if (bytes->size() != 16) throw decode_error("the mark of a restore is not 16 bytes long");
+  if (bytes->size() != 16) throw decode_error("the stored entry about an earlier restore is damaged: it is not 16 bytes long");
   return restore_mark{{static_cast<std::int64_t>(tail_number(bytes->substr(0, 8)))}, {static_cast<std::int64_t>(tail_number(*bytes))}};
 }
 

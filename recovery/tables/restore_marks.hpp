@@ -18,7 +18,7 @@ struct restore_mark {
   timestamp reaches;  ///< the time of the last record that was kept
 };
 
-/// Records that changes after the last record are lost. The caller commits.
+/// Stores the mark which says that these data were restored, so that any changes after their last record are lost. The caller commits.
 void record_restore(write_transaction& tx, const restore_mark& mark);
 /// Erases the note that the data were restored, so that calls to external services are not paused. Use this only for restored data that
 /// will never call a real service. The caller commits.

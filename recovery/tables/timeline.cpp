@@ -30,7 +30,8 @@ void replace_timeline(write_transaction& tx, std::uint64_t id, timestamp now) {
   const std::optional<std::string> before(tx.get(table::meta, "timeline"));
   if (!before) return;
   const auto ended = std::string(ended_timeline_prefix) + number_key(next_sequence(tx));
-  // If the key exists, the timeline that ends here has no records.
+  // Store which timeline ends at this sequence. If an earlier timeline has already ended at the same sequence, the current timeline has no
+  // records, so the earlier entry stays.
   if (!tx.get(table::meta, ended)) tx.put(table::meta, ended, *before);
   const auto kept = std::string(feed_notes_prefix) + group_offsets_prefix;
   std::vector<std::string> dropped;
@@ -58,8 +59,8 @@ void begin_timeline(write_transaction& tx, std::uint64_t id, timestamp now) {
   tx.erase(table::meta, gone_back_key);
 }
 
-// If an earlier recovery is unfinished, keep its value for the first lost sequence. That recovery may have found that the loss begins
-// earlier.
+// If an earlier recovery is unfinished, the first lost sequence is taken from that recovery. It may have learned from other shards that the
+// loss begins before the end of this journal.
 void begin_recovery(write_transaction& tx, std::uint64_t id, timestamp now) {
   replace_timeline(tx, id, now);
   put_offset_jump(tx, next_sequence(tx), now);

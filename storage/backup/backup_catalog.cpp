@@ -159,9 +159,9 @@ std::map<std::uint64_t, std::vector<std::string>> backup_catalog::unreferenced_b
   return keys;
 }
 
-// Small batches are redundant once they have been uploaded again as one merged batch. But a new leader may append to a small batch while
-// the merged batch is still being uploaded. So a small batch is kept until its writer has gone on writing for another minute, and for as
-// long as a kept batch has it as its parent.
+// Small batches are redundant once they have been uploaded again as one merged batch. But while the merged batch is still being uploaded, a
+// new leader may continue the backup from one of the small batches. So a small batch is kept until its writer has written another batch at
+// least a minute after the merged batch. It is also kept for as long as it is the parent of a kept batch.
 std::vector<std::string> backup_catalog::superseded(const commit_batch& tip) const {
   constexpr std::uint64_t settled_after_ms = 60'000;
   std::set<std::uint64_t> kept;

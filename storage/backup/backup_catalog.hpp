@@ -82,8 +82,8 @@ class backup_catalog {
   /// Returns the keys of the objects that are no longer needed to restore to `keep_from_ms` or later. These are the objects older than the
   /// last base backup before that time. The result never includes an object that the base backup `in_use`, or a later one, needs.
   std::vector<std::string> expired(const base_backup& in_use, std::uint64_t keep_from_ms) const;
-  /// Returns the object keys of the base backups that no batch refers to, by base backup id. The caller may delete them. So if nothing else
-  /// can be restored, the result omits complete base backups.
+  /// Returns the object keys of the base backups that no batch refers to, by base backup id. The caller may delete these objects. If the
+  /// catalog has nothing else to restore from, complete base backups are left out of the result, so that the only copy is not deleted.
   std::map<std::uint64_t, std::vector<std::string>> unreferenced_bases() const;
   /// Returns the keys of the redundant batches: those whose commits are also in `tip` or its predecessors, usually because small batches
   /// were merged into one.

@@ -56,7 +56,7 @@ void backup_scheduler::follow_leadership(std::size_t shard) {
   const auto& from = parts_.shards[shard];
   const auto timeline = from.leads() ? parts_.timeline() : std::string();
   if (const auto writer = state_of(shard).writer; timeline == (writer ? writer->timeline() : std::string())) return;
-  // This writer is ending. Upload its last commits now, because there may be no next leader to upload them.
+  // The current writer, if there is one, must end. Upload its last commits now, because there may be no next leader to upload them.
   finish(shard);
   shard_state next;
   if (!timeline.empty())
@@ -73,14 +73,15 @@ void backup_scheduler::send_commits(std::size_t shard, bool is_last) {
   const auto began_ms = parts_.steady_ms();
   bool is_restorable = false;
   auto error = attempt([&] {
-    // Read the end of the system's journals before reading the clock, so that every record before that end is older than the batch's time.
+    // `system_end` is the offset after the last record of any shard. Read it before reading the clock, so that every record before that
+    // offset is older than the time that the batch gets.
     const auto system_end = parts_.shards.size() > 1 && parts_.system_end ? parts_.system_end() : 0;
     is_restorable = before.writer->send_commits(wall_ms(), is_last, system_end);
   });
   const lock_guard lock(mutex_);
   auto& s = shards_[shard];
-  // If the backup was restorable and no longer is, the writer has started over, perhaps because the store has lost objects. Run the expiry
-  // at once, which checks what can still be restored.
+  // If the backup was restorable and no longer is, the writer has started over, perhaps because the object store has lost objects. In that
+  // case make expire() due at once, because expire() also finds out what can still be restored.
   const bool has_new_chain = error.empty() && s.is_restorable && !is_restorable;
   const bool is_back = error.empty() && !s.commits_error.empty() && !s.expiry_error.empty();
   if (has_new_chain || is_back) s.expires_at_ms = 0;
@@ -124,7 +125,7 @@ void backup_scheduler::send_base(std::size_t shard) {
   s.base_error = error;
   s.base_failures = error.empty() ? 0 : s.base_failures + 1;
   if (error.empty()) return;
-  // Run the expiry next, which removes the parts of the failed base backup.
+  // Make expire() due at once, so that it removes the parts of the failed base backup.
   s.expires_at_ms = 0;
   s.retries_at_ms = parts_.steady_ms() + retry_delay_ms(s.base_failures);
 }

@@ -81,7 +81,8 @@ class backup_scheduler {
 
   const parts parts_;
   const std::uint64_t writer_id_ = parts_.retries.random();
-  // For each shard, the log index of its last change as of each recent call of follow_commits().
+  // For each shard, one entry per recent call of follow_commits(): the log index of the shard's last change at that time. A follower drops
+  // its buffered commits before the oldest entry.
   std::vector<std::deque<std::uint64_t>> last_changes_;
   mutable mutex mutex_;
   std::vector<shard_state> shards_ GUARDED_BY(mutex_);

@@ -164,8 +164,8 @@ void backup_writer::check_store(std::uint64_t now_ms) {
   diverged_tip_ = is_diverged(stored) ? std::optional(stored.tips().front().end) : std::nullopt;
   if (!chain().tip) {
     if (const auto tip = find_own_tip(stored); diverged_tip_ && !tip) {
-      // Record on disk that the backup was written from another copy of the data. Otherwise this copy would take over the backup as soon as
-      // it had more commits.
+      // Record in the data directory that the backup was written from a different copy of the data. Otherwise this node would take over the
+      // backup as soon as the node had more commits than the backup.
       foreign_backup_marker.write(parts_.directory, *diverged_tip_);
     } else {
       foreign_backup_marker.remove(parts_.directory);
@@ -200,7 +200,7 @@ void backup_writer::begin_chain(std::uint64_t now_ms) {
   chain_ = {.number = chain_.number + 1, .tip = first, .has_lost_objects = chain_.has_lost_objects};
 }
 
-// If the object store refuses the periodic check of the backup's contents, the commits are still uploaded. But they are not reported as
+// If the object store rejects the periodic check of the backup's contents, the commits are still uploaded. But they are not reported as
 // restorable until a check succeeds.
 bool backup_writer::send_commits(std::uint64_t now_ms, bool is_last, std::uint64_t system_end) {
   try {
@@ -310,9 +310,9 @@ void backup_writer::send_ancestors(std::uint64_t now_ms) {
   for (const auto ancestor : missing) put(ancestor_mark{ancestor, shards, now_ms, parts_.random()}.key(), {});
 }
 
-// Records in the backup that the current timeline replaces the timeline to which this shard last uploaded. Shard 0 writes such a mark too,
-// but a mark counts only if it is newer than every upload to the old timeline. If shard 0 was recovered alone, the other shards may have
-// kept uploading to the old timeline after its mark. So each of them adds a newer mark.
+// Writes a mark into the backup, which says that the current timeline replaces the timeline to which this shard last uploaded. Shard 0
+// writes such a mark too, but a mark counts only if it is newer than every upload to the old timeline. If shard 0 was recovered alone, the
+// other shards may have kept uploading to the old timeline after shard 0 wrote its mark. So each of the other shards adds a newer mark.
 void backup_writer::mark_own_ancestor(std::uint64_t now_ms) {
   const auto timeline = last_batch::read(parts_.directory).timeline;
   if (parts_.shard == 0 || timeline.size() != parts_.timeline.size() || timeline == parts_.timeline) return;

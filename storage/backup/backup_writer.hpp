@@ -64,8 +64,9 @@ class backup_writer {
   /// Uploads all changes so far. Returns whether they can be restored, which requires a base backup.
   ///
   /// If `is_last` is set, commits that do only internal housekeeping are uploaded too, because the next leader may not have them.
-  /// `system_end` is the offset after the last record of any shard. If it has changed, even an idle shard uploads a batch, which proves to
-  /// a restore that this shard's backup is complete up to `now_ms`.
+  ///
+  /// `system_end` is the offset after the last record of any shard. If that offset has changed, even an idle shard uploads a batch. The
+  /// batch proves to a restore that this shard's backup is complete up to `now_ms`.
   bool send_commits(std::uint64_t now_ms, bool is_last = false, std::uint64_t system_end = 0);
   /// Whether the store has lost an object or does not list it, and no new base backup has replaced that object yet.
   bool has_lost_objects() const { return chain().has_lost_objects; }

@@ -24,7 +24,7 @@ struct download_options {
   std::size_t parallel_requests = 1;
   /// If set, only this shard is downloaded.
   std::optional<std::size_t> only_shard = {};
-  /// The commits from this long before the end of the backup are not applied to the data file. They are returned in
+  /// The length of a period at the end of the backup, whose commits are not applied to the data file. They are returned in
   /// downloaded_backup::held_back instead. Use this only with `only_shard`.
   std::chrono::milliseconds held_back{0};
 };

@@ -34,8 +34,8 @@ void person_search::visit_record(const journal_record& r) {
   if (is_first_pass()) last_ = r.sequence;
   // Ignore records that were written after the first pass. Otherwise the search would never end while new requests keep naming the person.
   if (r.sequence > last_) return;
-  // Find the aggregate at which this chain of messages began. If the first request addressed it by key, the correlation has no id, so use
-  // the record's own aggregate.
+  // Find the aggregate at which the work that led to this record began. `correlation` normally names that aggregate. But if the first
+  // request addressed the aggregate by key, `correlation` has no id, so the record's own aggregate is used instead.
   const auto& origin = r.correlation.id != 0 ? r.correlation : r.subject;
   const bool is_origin = aggregate_of(origin) == aggregate_of(r.subject);
   const bool is_creation = is_origin && (r.dead_lettered ? r.dead_lettered->creates : r.previous == 0 && !r.events.empty());
@@ -61,8 +61,8 @@ void person_search::visit_record(const journal_record& r) {
   if (found_.contains(aggregate_of(origin)) && (is_creation || (is_companion && r.is_asked()))) record_creator(r, origin, is_creation);
 }
 
-// Notes the user account that created one of the person's aggregates, so that it is removed from the records. When a restore repeats an
-// erasure, it knows only the list of aggregates, so it assumes that the person created each of them.
+// Notes the user account that created one of the person's aggregates, so that the account is removed from the records. An erasure that is
+// repeated after a restore has only the list of aggregates to go by. So that erasure assumes that the person created each listed aggregate.
 void person_search::record_creator(const journal_record& r, const address& origin, bool is_creation) {
   const auto& creator = r.dead_lettered ? r.dead_lettered->message.principal : r.principal;
   const bool leads = is_creation && leading_.contains(aggregate_of(origin));

@@ -8,14 +8,14 @@
 
 namespace crema::storage {
 
-/// Finds the aggregates of a person whose data are to be erased, in one shard. These are:
+/// Finds, in one shard, the aggregates of a person whose data are to be erased. These are:
 /// - the aggregates that the request names,
-/// - each aggregate whose command, directly or through later messages, first gave one of the person's texts to some aggregate, and
-/// - the aggregates that were created with one of the person's numbers, or by one of the person's user accounts.
+/// - the aggregates at which one of the person's texts entered the system, such as an order that passed an address on to a delivery, and
+/// - the aggregates that were created with a number that identifies the person, or by one of the person's user accounts.
 ///
-/// The search also widens once. If the request names an aggregate, or a value in one of its identifying fields, the search collects the
-/// account that created that aggregate, and its other identifying values. The next phase searches for those too, but does not widen again.
-/// So one shared number cannot cause the erasure of a whole series of people.
+/// The search also widens once. The request may name an aggregate directly, or by a value in one of the aggregate's identifying fields. The
+/// search then collects the account that created the aggregate, and the aggregate's other identifying values. The next phase of the erasure
+/// searches for those too, but does not widen again. So a number that several people share cannot lead from one person to the next.
 class person_search final : public journal_scan {
  public:
   person_search(const system_declaration& system, const erasure& asked);

@@ -26,7 +26,8 @@ void for_each_personal_text(const value& v, const std::function<void(const field
   });
 }
 
-// Returns the record's stored answer. The value is empty if the record has no answer, or if this program cannot decode the answer.
+// Returns the response that the record stores for a client's retry. The value is empty if the record has no response, or if this program
+// cannot decode the response.
 value answer_of(const journal_record& r) {
   try {
     return decode_answer(r.answer);
@@ -49,9 +50,9 @@ std::size_t find_component(std::string_view key, std::string_view text, std::siz
   return at;
 }
 
-// Whether the message goes to an aggregate that belongs to the same person as its sender. That is so if the message creates a child
-// aggregate, or goes from a child to an aggregate with the child's id. creates_companion() misses both cases, because the receiver does not
-// have the id of the aggregate at which the chain of messages began.
+// Whether the message goes to an aggregate that belongs to the same person as its sender. That is so in two cases: the message creates a
+// child aggregate, or a child sends the message to an aggregate that has the child's id. creates_companion() misses both cases, because it
+// recognizes only a receiver that has the id of the aggregate at which the work began.
 bool is_for_dependent(const stored_message& m, const system_declaration& system) {
   const auto& sender = system.contexts[m.from.context];
   const auto keeps_id = [&](const auto& p) { return p.command == &m.payload.type() && !p.to && sender.evolver_of(*p.event) != nullptr; };
@@ -78,8 +79,9 @@ personal_data::personal_data(const system_declaration& system, const erasure& of
   reached_ = own_;
 }
 
-// The first pass over the journal only collects the person's values. Later passes track which aggregates received them. Tracking cannot
-// begin earlier: an aggregate that got an equal value from an unrelated request would then seem to have received it from the person.
+// The first pass over the journal only collects the person's values. Later passes track which aggregates received those values. The
+// tracking must wait until all values are known. Otherwise an aggregate that got an equal value from an unrelated request would seem to
+// have received that value from the person.
 void personal_data::visit_record(const journal_record& r) {
   collect(r);
   if (!is_first_pass()) follow(r);
@@ -112,7 +114,7 @@ void personal_data::collect(const journal_record& r) {
   });
 }
 
-// Finds, by their digests, the person's texts that other shards have collected.
+// Other shards report the person's texts only as digests (hashes). This function finds the texts in the record that have those digests.
 void personal_data::recognize_texts(const journal_record& r) {
   if (texts_.empty()) return;
   const auto recognize = [&](const field_spec&, std::string_view text) {
@@ -150,7 +152,8 @@ void personal_data::follow(const journal_record& r) {
   });
 }
 
-// Returns whether `v` gives one of the person's values to `holder`.
+// Returns whether `v`, an event or a message, passes one of the person's values to the aggregate `holder`. `is_caused` says whether `v`
+// comes from a record or message that is known to concern the person. If not, only values that are part of an aggregate's key count.
 bool personal_data::follow(const value& v, const address& holder, bool is_caused) {
   bool has_value = false;
   for_each_personal_text(v, [&](const field_spec&, std::string_view text) {

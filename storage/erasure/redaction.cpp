@@ -217,7 +217,8 @@ class redaction_planner {
     return all;
   }
 
-  // Redacts the rows that contain the person's values. Returns nullopt if only the journal can show which person a row belongs to.
+  // Returns the redacted form of the view's rows that belong to the person. Returns nullopt if some row's values do not show for certain
+  // whether the row belongs to the person. Only the journal can then decide.
   std::optional<view_rows> redact_by_value(const resource_declaration& view) const {
     view_rows all;
     const auto prefix = collection_prefix(view.id);
@@ -270,9 +271,9 @@ namespace {
 
 using notification_ids = std::set<std::pair<std::string, message_id>>;  // each id is a timeline and a message id
 
-// Collects the ids of notifications (messages to people) whose recipient was erased, and which cannot be looked up by the sequence in their
-// id. That applies to a notification from another microservice or from before a restore, because its id names a record that this journal
-// does not have.
+// Collects the ids of the notifications (messages to people) whose recipient was erased, and whose id does not lead to a record of this
+// journal. A notification is normally looked up by the sequence in its id. That fails for a notification from another microservice or from
+// before a restore, because its id names a record that this journal does not have.
 notification_ids forgotten_with_foreign_ids(const snapshot& now, const type_catalog& types) {
   notification_ids all;
   journal_follower(types).for_each(now, [&](const record_ptr& r) {

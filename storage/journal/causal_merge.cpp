@@ -25,7 +25,9 @@ std::uint64_t causal_merge::position(shard_id from) const {
   return s.buffer.empty() ? s.fetched : s.buffer.front().record->sequence;
 }
 
-// Whether a cause of the record has not been released yet. Also updates `first_missed` of the source that has to deliver that cause.
+// Whether the record must be deferred, because a record that caused it has not been released to the reader yet. If the merge has not yet
+// reached that cause in its shard's journal, the cause's sequence is noted in `first_missed` for that shard. release_deferred() checks the
+// deferred records again once the merge has passed that sequence.
 bool causal_merge::lacks_cause(const journal_record& r) {
   const auto is_missing = [&](shard_id shard, std::uint64_t sequence) {
     if (sequence == 0 || shard >= sources_.size() || sources_[shard].is_ignored || (shard == r.shard && sequence >= r.sequence))
@@ -59,8 +61,8 @@ void causal_merge::release_deferred(std::vector<record_ptr>& released) {
   bool has_come = false;
   for (shard_id shard = 0; shard < sources_.size(); ++shard)
     has_come = has_come || (sources_[shard].first_missed && *sources_[shard].first_missed < position(shard));
-  // One pass in sequence order may not release everything, because a cause and its effect can have the same sequence. That happens after a
-  // restore has split a shard, and with it a record, into several parts.
+  // One pass in sequence order may not release everything, because a cause and its effect can have the same sequence in different shards.
+  // That happens if a restore into more shards has split one record into a part for each new shard.
   while (has_come) {
     for (auto& s : sources_) s.first_missed.reset();
     const auto before = released.size();

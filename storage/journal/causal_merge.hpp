@@ -1,12 +1,12 @@
 // Merges the journals of all shards into one order, for a reader that fetches them in batches (docs/adr/0137). Each shard's journal is a
 // "source". The projector of a view that spans shards uses this class. It does no I/O, and is not thread-safe.
 //
-// Records are ordered by their timestamps. A record with events is released to the reader only when every other source has delivered what
-// it had recorded by then. So if a client sends a request after the response to an earlier request, the two records are released in that
-// order. The merge does not wait for a source that is marked as unresponsive.
+// Records are ordered by their timestamps. A record with events is released to the reader only when every other source has delivered all
+// the records that it had when this record was fetched. So if a client sends a request after the response to an earlier request, the two
+// records are released in that order. The merge does not wait for a source that is marked as unresponsive.
 //
-// Whatever the clocks say, a record is released after its causes. A record whose causes have not arrived is deferred, and so are the
-// records that it has caused. All other records pass it.
+// Whatever the clocks say, a record is released after the records that caused it. A record whose causes have not arrived is deferred, and
+// so are the records that it has caused. All other records may overtake the deferred records.
 #pragma once
 
 #include <cstdint>

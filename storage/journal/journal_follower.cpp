@@ -62,8 +62,8 @@ void journal_follower::for_each(const snapshot& now, const std::function<void(co
   });
 }
 
-// While the follower is behind, offered commits can be dropped safely: the next read either finds such a commit in the journal, or the
-// commit is offered after that read.
+// While the follower is behind, it ignores offered commits. That is safe, because the follower catches up by reading the stored journal,
+// and finds those commits there. A commit that is too new for that read is offered after the read, so no commit is missed.
 void journal_follower::offer(committed_batch_ptr commit) {
   if (offered_.size() == offered_commits_max) seek(position_);
   if (!is_behind_) offered_.push_back(std::move(commit));

@@ -65,7 +65,8 @@ class journal_follower {
 
   /// Queues a commit for next_offered(). Call it with every commit, starting before the first read.
   void offer(committed_batch_ptr commit);
-  /// How many journal offsets (event positions) the commits span that offer() has queued and next_offered() has not returned yet.
+  /// The size of the queue of offered commits, measured in journal offsets (event positions). A commit stays in the queue from offer()
+  /// until next_offered() returns it.
   std::uint64_t offered() const noexcept { return offered_.empty() ? 0 : offered_.back()->next - offered_.front()->previous; }
   /// Returns the next offered commit. Returns null if none is queued, or if earlier records must first be read from the stored journal.
   committed_batch_ptr next_offered();

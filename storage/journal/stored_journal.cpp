@@ -26,7 +26,8 @@ constexpr char zstd = 1;
 
 // Blocks are small, because reading one record decompresses its whole block.
 constexpr std::size_t full_bytes = 32U << 10U;
-// Even a single transaction is worth compressing, because its records share ids, trace context and most fields.
+// A block is compressed from this size on. The threshold is low, because even the records of a single transaction compress well: they share
+// ids, trace context and most fields.
 constexpr std::size_t packed_from_bytes = 512;
 constexpr std::size_t unpacked_bytes_max = 1U << 30U;
 // The best zstd level that does not entropy-code literals. Faster levels miss many repeated ids.
@@ -214,7 +215,7 @@ std::optional<raw_record> journal_reader::next() try {
 
 void journal_reader::to_next_block() {
   block_.reset();
-  // Cleared first in case the cursor throws, so that a caller that skips unreadable blocks does not loop forever.
+  // Clear `there_` first, in case the cursor throws. Otherwise a caller that skips unreadable blocks would loop forever.
   there_ = false;
   there_ = at_->next();
 }
@@ -399,8 +400,9 @@ class journal_writer::batch {
     if (r.dead_lettered) put(table::deadletters, number_key(r.sequence), encode_dead_letter(*r.dead_lettered, log_.types_));
     for (const auto id : r.dead_letters_removed) erase(table::deadletters, number_key(id));
     if (r.arrived_from) put(table::meta, arrivals_key(*r.arrived_from, context), arrivals_value(r.messages.back().first_id));
-    // Marks as used the id of the aggregate at which this chain of messages began (`correlation`). Even if its transaction failed, intents
-    // may still refer to that id, so the id must not be given out again.
+    // `correlation` names the aggregate at which the work that led to this record began. Mark that aggregate's id as allocated. Even if the
+    // aggregate's transaction failed, intents (the participants' provisional changes) may still refer to the id, so the id must not be
+    // given out again.
     note_allocated(r.correlation);
     if (r.proves_id()) note_allocated(r.subject);
     for (const auto& m : r.messages)

@@ -11,9 +11,11 @@
 
 namespace crema::storage {
 
+/// The size of the hash with which a fan-out's cursor begins. FROZEN.
+///
 /// A fan-out sends one command to every aggregate that a finder (a declared query) finds, and its cursor records how far it has come. The
-/// cursor begins with a hash of the finder and its arguments, of this size. The hash tells apart policies that send the same command.
-/// FROZEN.
+/// hash covers the finder and its arguments. If several policies (rules that turn an event into a command) send the same command, the hash
+/// tells their fan-outs apart.
 inline constexpr std::size_t fan_out_hash_bytes = 8;
 
 inline std::string first_cursor(const fan_out_declaration& fan_out, const value& command) {

@@ -1,8 +1,9 @@
-// Which lines of an import a shard has committed: one bit for each line, in the table `meta` (docs/formats/tables.md). The bit is derived
-// from the line's record, in the same commit, so a line is either imported and marked, or neither.
+// Tracks which lines of a file `crema import` has committed in a shard. There is one bit for each line, in the table `meta`
+// (docs/formats/tables.md). The bit is set in the commit that stores the line's journal record, so a line is either imported and marked, or
+// neither.
 //
 // The bits are stored in blocks. Each block also has the sum of its lines' checksums, with which `crema import` detects that a file has
-// changed. The sum is a separate entry, so that an erasure can remove it without touching the bits.
+// changed. The sum is a separate entry, so that an erasure of personal data can remove the sum without touching the bits.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,7 @@
 
 namespace crema::storage {
 
-/// One block of one import in one shard.
+/// The bits for `per_block` consecutive lines of one import. A bit is set if this shard has committed the line.
 struct imported_lines {
   static constexpr std::uint64_t per_block = 1024;  ///< FROZEN
 

@@ -20,7 +20,7 @@ constexpr char index_by_text = 1;    // text, 0, [hash], owner, further values, 
 constexpr char index_by_number = 3;  // mark, [8 bytes, or 12 for a decimal], owner, further values, id
 constexpr char index_by_range = 4;   // owner, values, id
 
-// Marks before a value that is not a text. FROZEN.
+// In an index key, a value that is not a text begins with one of these bytes. FROZEN.
 constexpr char index_null = 0;
 constexpr char index_present = 1;
 constexpr char index_decimal = 2;
@@ -98,7 +98,8 @@ void put_index_values(wire::writer& out, const resource_declaration& resource, c
       if (const auto& f = finder.parameter(*resource.row, i); f.kind == field_kind::literal)
         s = std::int64_t{to_number(stored_id_of(f, *position))};
     if (i == 0 && !range) out.byte(std::holds_alternative<std::string_view>(s) ? index_by_text : index_by_number);
-    // A text in this position is preceded by a "not null" byte, because null and the empty text would otherwise have the same bytes.
+    // In an index that was declared with index(), a text in the last field is preceded by a "not null" byte. Otherwise null and the empty
+    // text would have the same bytes.
     if (finder.is_index && i + 1 == finder.fields.size() && std::holds_alternative<std::string_view>(s)) out.byte(index_present);
     put_index_value(out, s);
     if (i == 0 && !range) put_owner(out, owner);
@@ -169,7 +170,7 @@ outbox_ref parse_outbox_key(std::string_view key, const type_catalog& types) {
 stored_id collection_of_row(std::string_view key) { return static_cast<stored_id>(read_big_endian(key.substr(0, 2)) & 0x7FFFU); }
 
 std::uint64_t tail_number(std::string_view key) {
-  if (key.size() < 8) throw decode_error("a key has no number at its end");
+  if (key.size() < 8) throw decode_error("a stored key is damaged: it is too short to end with a number");
   std::uint64_t n = 0;
   std::memcpy(&n, key.data() + key.size() - sizeof n, sizeof n);
   return std::endian::native == std::endian::big ? n : __builtin_bswap64(n);

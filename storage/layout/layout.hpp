@@ -1,6 +1,8 @@
-// The layout of the tables other than the journal: their keys, rows, index entries and stored responses, and the changes that one step
-// makes to them. Both live steps (actors/entity) and the replay of a journal (recovery/restore/replay.cpp) derive their changes here, so
-// both produce the same bytes. Format: docs/formats/tables.md. Only the functions that take a snapshot do I/O.
+// The layout of all tables other than the journal: their keys, rows, index entries and stored responses. Format: docs/formats/tables.md.
+//
+// This file also computes the changes that one step (the handling of one message by an aggregate or view) makes to these tables. A running
+// node (actors/entity) and the replay of a journal (recovery/restore/replay.cpp) both use it, so both produce the same bytes. Only the
+// functions that take a snapshot do I/O.
 #pragma once
 
 #include <cstdint>
@@ -88,7 +90,8 @@ void put_index_key(wire::writer& out, const resource_declaration& resource, std:
 std::vector<std::string> inner_index_keys(const resource_declaration& resource, std::size_t finder, std::uint64_t id, const value& row);
 /// The row's stored keys in all indexes of its collection. Some entries need not be stored; see implicit_entry.hpp.
 std::vector<std::string> index_keys(const resource_declaration& resource, std::uint64_t id, const value& row);
-/// The index key that maps an aggregate's key to its id. The entry's value is number_key(id).
+/// Returns the key in the table `index` under which an aggregate's id is stored, as a number_key(). `key` is the text by which the
+/// aggregate can be addressed instead of by its id.
 std::string unique_key(stored_id context, std::string_view key);
 
 // The following functions return keys of the table `meta`. Each comment describes the value that is stored under the key.
@@ -115,7 +118,8 @@ message_id read_arrivals(const snapshot& s, shard_id from, stored_id context);
 std::string leader_key(std::uint64_t first_sequence);
 /// Returns the name of the node that wrote the record with this sequence, or an empty string if that is not known.
 std::string read_leader_at(const snapshot& s, std::uint64_t sequence);
-/// The checkpoint of the invariants: their totals, and their position in the journal.
+/// The checkpoint of the invariants, which are pairs of sums that must be equal (such as the amounts ordered and paid). It holds the sums,
+/// and the journal position up to which they were counted.
 std::string invariants_key();
 /// The key of a list of samples, each of which pairs a journal position with the total uptime at that position. The samples tell how old an
 /// idempotency key is.
@@ -126,7 +130,7 @@ std::string idempotency_horizon_key();
 std::string stopped_key(const context_declaration& context);
 /// The prefix of the event feed's keys in the table `meta`. FROZEN.
 inline constexpr std::string_view feed_notes_prefix = "feed/";
-/// Whether the idempotency key that the record with this sequence stored may have expired and been removed.
+/// Returns true if the record with this sequence is so old that its idempotency key may have expired and been removed.
 bool key_may_have_expired(const snapshot& s, std::uint64_t sequence);
 
 /// The smallest key beyond every key that begins with `prefix`.
@@ -174,7 +178,8 @@ struct commit_item {
   /// Writes to the table `meta`. An empty value erases the key.
   std::vector<std::pair<std::string, std::string>> meta;
   std::vector<row_replacement> replacements;
-  /// Runs in the commit's transaction, after the changes of all its steps. For writes that depend on rows that other steps may change.
+  /// Runs inside the commit's transaction, after the changes of all steps in that commit. Use it for writes that depend on rows which
+  /// another step in the same commit may change.
   std::function<void(write_transaction&)> before_commit;
   std::shared_ptr<const void> pinned;  ///< any object that must stay alive until the step is durable, such as a lock
 };
@@ -196,8 +201,8 @@ struct aggregate_before {
 /// cannot be stored.
 void derive_rows(commit_item& item, const aggregate_before& before, const value& after, std::uint64_t version);
 
-/// Adds the unchanged row of an aggregate whose record has an idempotency key but no events. At version 0 the aggregate has no state row,
-/// so the row is stored only as the response for that key.
+/// For a record that has an idempotency key but no events: adds the aggregate's unchanged row to `item`. An aggregate at version 0 has no
+/// state row. Its row is then stored only with the idempotency key, as the response to a retry.
 void derive_same_row(commit_item& item, const aggregate_before& before);
 
 /// Applies the events to the state, in place. Throws std::logic_error if the context has no `evolve` for one of the events.

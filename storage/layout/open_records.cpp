@@ -11,7 +11,8 @@ constexpr std::size_t commit_decision_key_bytes = 13, intent_key_bytes = 23;
 
 std::string intents_prefix(stored_id context) { return intent_mark + collection_prefix({false, context}); }
 
-// Each key ends with BE64 sequence, BE16 context and BE16 partition.
+// The outbox key of an intent or a commit decision ends with three big-endian numbers: the record's sequence (8 bytes), the context (2
+// bytes) and the partition (2 bytes).
 std::uint64_t sequence_in_open_key(std::string_view key) {
   if (key.size() != (key.starts_with(commit_decision_mark) ? commit_decision_key_bytes : intent_key_bytes))
     throw decode_error("the outbox key of an intent or commit decision has a wrong length");

@@ -1,6 +1,9 @@
-// The outbox entries of open records (journal_record::is_open): intents and commit decisions. Their keys sort after all outbox queues. So a
-// reader finds the intents of one aggregate, or the commit decisions of a shard, without scanning messages or reading the journal. Format:
-// docs/formats/tables.md.
+// An "open record" is a journal record of a transaction across shards that is not finished yet (journal_record::is_open). It is either an
+// intent (a participant's provisional change) or a coordinator's commit decision. Each open record has an entry in the table `outbox`,
+// until a later record completes it. Format: docs/formats/tables.md.
+//
+// The keys of these entries sort after the keys of all messages. So a reader finds the intents of one aggregate, or the commit decisions of
+// a shard, without scanning messages or reading the journal.
 #pragma once
 
 #include <cstdint>
@@ -15,16 +18,16 @@
 
 namespace crema::storage {
 
-/// In the outbox, the keys of messages sort before this key, and the keys of open records sort at or after it.
+/// In the outbox, the keys of messages sort before this key, and the keys of intents and commit decisions sort at or after it.
 inline constexpr std::string_view first_open_key = "\x80";
 
-/// Returns the outbox key of an open record. `id` is the id of the intent's aggregate, or 0 for a commit decision. In both cases it equals
-/// the subject id of the record that consumes `ref`.
+/// Returns the outbox key of an unfinished intent or commit decision. For an intent, `id` is the id of the intent's aggregate. For a commit
+/// decision, `id` is 0. A caller that has the later record which completes `ref` can pass that record's `subject.id` in both cases.
 std::string open_key(const outbox_ref& ref, std::uint64_t id, const type_catalog& types);
 std::string open_key(const journal_record& open, const type_catalog& types);
 /// The inverse of open_key(). Throws decode_error.
 outbox_ref parse_open_key(std::string_view key, const type_catalog& types);
-/// Encodes the value of an open record's outbox entry.
+/// Encodes the value of the outbox entry for a record that is an intent or has a commit decision.
 void encode_open_entry(const journal_record& open, wire::writer& out);
 
 struct open_entry {
@@ -43,7 +46,7 @@ struct open_query {
   bool all_intents = false;                 ///< selects the intents of all contexts; leave the other members unset
 };
 
-/// Returns the open records that `wanted` selects. Throws decode_error.
+/// Returns the unfinished intents or commit decisions that `wanted` selects. Throws decode_error.
 std::vector<open_entry> read_open_entries(const snapshot& s, const open_query& wanted);
 
 }  // namespace crema::storage

@@ -13,7 +13,7 @@ namespace crema::storage {
 
 namespace {
 
-// Parts of a record body, by tag: a part that is absent takes no bytes. FROZEN.
+// A record's body has optional parts, each of which begins with one of these tags. A part that is absent takes no bytes. FROZEN.
 enum part : std::uint8_t {
   part_end = 0,
   part_event = 1,
@@ -131,7 +131,8 @@ void read_request(wire::reader& in, dead_letter& d) {
   if ((flags & request_has_owners) != 0) d.owners = read_owner_claims(in);
 }
 
-// The fields of the record that carries a message. A message stores only the fields in which it differs from these.
+// The fields that a message usually has in common with the record that contains it. An encoded message stores such a field only if its own
+// value differs from the record's.
 struct bearer {
   const address& subject;
   const address& correlation;
@@ -313,7 +314,7 @@ stored_message read_message(wire::reader& in, const bearer& by, const type_catal
 // Reads a message that must have a payload. Only messages in an intent may lack one.
 stored_message read_whole_message(wire::reader& in, const bearer& by, const type_catalog& types) {
   auto m = read_message(in, by, types);
-  if (!m.payload) throw decode_error("a message has no payload");
+  if (!m.payload) throw decode_error("a stored message is damaged: it has no payload");
   return m;
 }
 

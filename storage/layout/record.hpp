@@ -1,8 +1,8 @@
 // Journal records and the durable messages that they carry. They are the source of truth: state rows, indexes, views, the outbox, timers
 // and idempotency keys can all be derived from them again. Byte format: docs/formats/journal.md.
 //
-// Start here. A record is one step of one aggregate: its events, the messages that these events cause, and the messages that the step
-// consumed. The types in this file are plain data.
+// Start here. A record stores one step, which is the handling of one message by one aggregate. It holds the aggregate's new events, the
+// messages that these events cause, and references to the messages that the step consumed. The types in this file are plain data.
 #pragma once
 
 #include <array>
@@ -47,7 +47,8 @@ inline constexpr std::uint16_t call_partition = 0xFFFE;
 inline constexpr std::uint16_t view_partition = 0xFFFD;
 /// The partition number of the outbox queue for a context's fan-outs, which are messages to every aggregate that a declared query finds.
 inline constexpr std::uint16_t fan_out_partition = 0xFFFC;
-/// Messages for the same context in another shard use the outbox queue with this number plus the shard number. FROZEN.
+/// A message for another shard waits in an outbox queue of the receiver's context. The partition number of that queue is this constant plus
+/// the number of the destination shard. FROZEN.
 inline constexpr std::uint16_t first_relay_partition = 0xF000;
 constexpr outbox_queue queue_to_shard(std::uint16_t context, shard_id shard) noexcept {
   return {context, static_cast<std::uint16_t>(first_relay_partition + shard)};
@@ -163,8 +164,8 @@ struct intent {
   std::optional<transaction_id> transaction;
   address coordinator;     ///< the coordinator's address, without its key
   record_ref reservation;  ///< the record that reserved the id of the calling aggregate
-  /// The step's command. It is stored only if the step may run concurrently with other transactions at this aggregate, because the command
-  /// must then be decided again at commit.
+  /// The step's command. It is stored only if the step may run concurrently with other transactions at this aggregate. In that case the
+  /// aggregate must compute its events from the command again when the transaction commits.
   value command;
   std::vector<value> events;            ///< the events that the participant decided
   std::vector<stored_message> effects;  ///< the step's timers and calls; its other messages are derived from the events
@@ -231,7 +232,8 @@ struct journal_record {
   std::vector<std::uint64_t> dead_letters_removed;  ///< the ids of the dead letters that this record removes
   /// Set if the record's messages arrived from this other shard. They keep the order that they had there.
   std::optional<shard_id> arrived_from;
-  /// The sequence of the record that sent the message that this step handled. 0 for a client's request.
+  /// The sequence of the record that caused this step, by sending the message that the step handled. 0 if the step handled a client's
+  /// request.
   std::uint64_t causation = 0;
   /// Further records that this record depends on, beyond those that the other members name. An example is a record that a participant has
   /// read. Used only with several shards.
@@ -249,7 +251,7 @@ struct journal_record {
   std::optional<transaction_id> commit_decision;
   /// In a participant's step: the coordinator's record, which committed the transaction.
   std::optional<record_ref> coordinator;
-  /// In a participant's step or intent: the span id of the step that sent the ask.
+  /// In a participant's step or intent: the trace span id of the caller, which is the step that sent the command to this participant.
   std::uint64_t caller_span = 0;
   /// Set if this record is an intent. The record then has no events or messages of its own.
   boxed<storage::intent> intent;
@@ -258,21 +260,23 @@ struct journal_record {
   std::vector<participant> participants{};
 
   bool is_asked() const noexcept { return caller_span != 0; }
-  /// Whether the record has an entry in the outbox until a later record consumes it. An intent is open until its transaction ends, and a
-  /// commit decision is open until all shards have applied it.
+  /// Whether the record is an intent or has a commit decision. Such a record is called "open": it has an entry in the outbox until a later
+  /// record lists that entry in `consumed`. An intent stays in the outbox until its transaction ends, and a commit decision stays until all
+  /// shards have applied it.
   bool is_open() const noexcept { return intent || commit_decision; }
-  /// Identifies the outbox entry of an open record.
+  /// Identifies the outbox entry of this record's intent or commit decision.
   outbox_ref open_ref() const noexcept { return {{subject.context, partition}, {sequence, 0}}; }
   /// The record's events, or the events of its intent if it is an intent.
   const std::vector<value>& decided_events() const noexcept { return intent ? intent->events : events; }
-  /// Whether the record writes the state row of its subject. Only such records are linked by `previous`.
+  /// Whether the record writes the state row of its aggregate (`subject`). Only such records are linked by `previous`.
   bool writes_row() const noexcept { return !events.empty() || (idempotency && version > 0); }
   /// Whether the record stores an idempotency key for an aggregate that has never recorded an event, and so has no row.
   bool has_key_without_row() const noexcept { return idempotency && !writes_row(); }
-  /// True for a filler record, which belongs to no aggregate. Sequences before it may have been skipped to catch up with other shards.
+  /// Whether the record has no events and belongs to no aggregate. Such a record may follow a gap in the sequences: a shard writes it as a
+  /// filler when it skips sequences to catch up with other shards.
   bool skips() const noexcept { return events.empty() && subject.id == 0 && subject.key.empty(); }
-  /// Whether the record proves that the subject's id is allocated. A message that recorded no event proves nothing, because it may have
-  /// been addressed to any id.
+  /// Whether the record proves that `subject.id` has been allocated to an aggregate. A record without a version or a key proves nothing,
+  /// because a message may be addressed to any id, including an id that no aggregate has.
   bool proves_id() const noexcept { return version > 0 || !subject.key.empty(); }
   /// How many sequences the record occupies: one for each event, but at least one.
   std::uint64_t width() const noexcept { return events.empty() ? 1 : events.size(); }

@@ -32,8 +32,9 @@ class surviving_entries {
       found_.try_emplace(e.index, remain{{{e.stream, e.term, e.index, {}, e.kind}, std::string(e.payload)}, follows_damage});
   }
 
-  // A damaged entry may have replaced earlier entries. So an entry after the damage is known to continue the earlier entries only if it has
-  // the same term.
+  // Moves the usable entries to `log`, and counts the other entries as lost. An entry that is now unreadable may have come from a new
+  // leader, and may have replaced earlier entries. So an entry that follows the damage is used only if it has the same term as the last
+  // usable entry before it.
   void move_to(intact_log& log) {
     for (auto& [index, r] : found_) {
       const bool is_known = !r.follows_damage || log.entries.empty() || log.entries.back().head.term == r.entry.head.term;

@@ -50,7 +50,7 @@ class merged_log {
   /// Returns the next record, or nullopt at the end. The record's body is valid until the next call. Throws the same errors as
   /// journal_reader.
   std::optional<entry> next();
-  /// The global offset of the entry's first event.
+  /// The offset of the entry's first event in the merged order of all shards.
   std::uint64_t offset_of(const entry& e) const noexcept { return e.raw.sequence * shards_.size() + e.shard; }
   /// The offset after the last event.
   std::uint64_t end_offset() const noexcept { return end_ * shards_.size(); }

@@ -29,7 +29,8 @@ void decode_records(const type_catalog& types, const job_options& job, const std
     auto& decoder = decoders[turn % decoders.size()];
     decoder.post([batch, &types] { decode_batch(*batch, types); });
     if (decoding.size() <= decoders.size()) continue;
-    // Waits until this decoder has only its newest batch left. Its earlier batch, the oldest in `decoding`, is then complete.
+    // Batches go to the decoders in turn, so this decoder also got the oldest batch in `decoding`. Wait until the decoder has only the new
+    // batch left. The oldest batch is then fully decoded.
     decoder.wait(1);
     handle(decoding.front());
     decoding.pop_front();

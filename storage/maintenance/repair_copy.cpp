@@ -15,8 +15,8 @@ namespace crema::storage {
 
 namespace {
 
-// A run of adjacent damaged rows. The lost key range is defined by the intact neighbours, because the damaged rows' keys may be damaged
-// too, and because replicas pack the index into different blocks.
+// A run of adjacent damaged rows. The key range to repair is bounded by the intact rows before and after the run. The keys of the damaged
+// rows cannot define the range: they may be damaged too, and each replica packs the index entries into different rows (blocks).
 struct damaged_rows {
   table where = table::journal;
   std::string after = {};               // the key of the last intact entry before the run; empty if there is none
@@ -50,8 +50,8 @@ std::vector<damaged_rows> find_damaged_rows(const snapshot& rows, table t, const
   return all;
 }
 
-// Returns the entries of `own` in the lost key range, as a write set. Throws storage_error (corrupt) if one of them is damaged in `own`
-// too. In the index, every entry of a damaged block counts as damaged.
+// Returns the entries that this node's replica (`own`) has in the key range to repair, as a write set. Throws storage_error (corrupt) if
+// one of these entries is damaged in `own` too. In the index, every entry of a damaged block counts as damaged.
 std::string entries_in_place_of(const damaged_rows& lost, const snapshot& own) {
   // Read each key directly, because a cursor could skip a damaged key without an error.
   for (const auto& key : lost.keys) (void)own.get(lost.where, key);

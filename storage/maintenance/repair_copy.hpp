@@ -9,8 +9,8 @@
 
 namespace crema::storage {
 
-/// Verifies the copy of another replica in `directory`, and replaces the copy's damaged entries with the entries of `own`. It only copies
-/// intact entries, and never guesses an entry.
+/// `directory` holds a copy of another replica's data file, and `own` is this node's replica. Verifies the copy, and replaces its damaged
+/// entries with the entries of `own`. It only copies intact entries, and never guesses an entry.
 ///
 /// `own` may be ahead of the copy, and may advance meanwhile. The copy is then correct only after the log entries in between have been
 /// applied to it. Those log entries overwrite or erase each entry that was taken from a later state.

@@ -84,7 +84,8 @@ class shard_upgrade_check {
                            &differences_of(v.resource, "the view '" + v.name + "'", v.version));
   }
 
-  // Loads the stored sums. Returns the sequence before which the sums were counted, or 0 if a node would count them again.
+  // Loads the invariants' stored sums, which cover the records before some sequence, and returns that sequence. Returns 0 if there are no
+  // usable sums, so that a node would count them again from the journal.
   std::uint64_t read_invariants(invariant_sums& into) {
     const auto stored = stored_invariants::read(*now_, system_);
     if (!stored) return 0;

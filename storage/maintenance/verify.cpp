@@ -95,8 +95,9 @@ std::string name_of(const outbox_ref& r) {
   return r.is_open_record() ? "record " + std::to_string(r.id.sequence) : "message " + name_of(r.id);
 }
 
-// Whether an entry of the outbox or the timers matches its journal record. An entry is a flag byte, followed by a message unless the entry
-// stands for an open record. The message is decoded and encoded again, so that an equal message in an older encoding still matches.
+// Whether an entry of the outbox or the timers matches its journal record. The entry's first byte says whether it is a message, or stands
+// for an unfinished intent or commit decision. A message is decoded and encoded again before the comparison, so that an equal message in an
+// older encoding still matches.
 bool is_as_recorded(const verify_context& in, const message_id& id, std::string_view entry) {
   const auto r = read_record(in.now, id.sequence, in.types);
   if (!r) return false;
@@ -276,7 +277,7 @@ class log_check {
   }
 
   const verify_context& in_;
-  // With several shards, sequences may have gaps.
+  // The shard's number and the number of shards. The check needs the latter, because with several shards the sequences may have gaps.
   const shard_position place_;
   // The messages, timers and dead letters that are outstanding according to the records so far.
   boost::unordered_flat_set<outbox_ref> outbox_;
@@ -285,7 +286,8 @@ class log_check {
   std::map<std::uint16_t, std::uint64_t> highest_;  // the highest id seen, by context
   // The last message that arrived, by sending shard and context.
   std::map<std::pair<shard_id, std::uint16_t>, message_id> arrived_;
-  // The sequences of steps that must still follow, each with its coordinator's sequence.
+  // The participant records that a coordinator's record has listed, and that have not been read yet. Maps the sequence of each to the
+  // sequence of the coordinator's record.
   std::map<std::uint64_t, std::uint64_t> expected_steps_;
   std::map<std::string, timestamp> last_due_;  // by schedule
   std::uint64_t next_ = 1;
@@ -303,8 +305,9 @@ bool compares_with_service(const system_declaration& system, const invariant_dec
   return std::ranges::all_of(invariant.entries, is_own) && std::ranges::any_of(system.contexts, is_called);
 }
 
-// Checks that the invariants hold, and that the node's stored totals match the journal. The first check is skipped while messages are in
-// flight or have become dead letters.
+// Checks the invariants, which are pairs of sums that must be equal once all messages are delivered. It checks that the sums which the node
+// has stored match the journal. It also checks that the two sums of each invariant are equal, unless messages are still in flight or have
+// become dead letters.
 class invariants_check {
  public:
   explicit invariants_check(const verify_context& in) : in_(in), sums_(in.system, ids_max) {
@@ -358,7 +361,7 @@ class invariants_check {
   const bool is_only_shard_ = read_shard_position(in_.now).shards == 1;
   invariant_sums sums_;
   std::string stored_;  // the sums as the node has stored them; empty if it has stored none
-  // The stored sums cover the records before this sequence. It is 0 once they have been compared.
+  // The stored sums cover the records before this sequence. It is reset to 0 once the sums have been compared with the journal.
   std::uint64_t stored_up_to_ = 0;
   bool has_dead_letter_ = false;  // whether any message has become a dead letter
 };
@@ -608,8 +611,8 @@ void throw_integrity_error(const std::string& integrity_warning, const verify_re
   throw storage_error(storage_errc::corrupt,
                       integrity_warning + ", and it is incomplete. The first of " + std::to_string(report.faults_total) +
                           " faults: " + report.faults.front() +
-                          with_program_name(" 'crema verify' lists all faults. Recover from a backup with 'crema recover', or restore the "
-                                            "readable part of the journal with 'crema restore'."));
+                          with_program_name(" 'crema verify' lists all faults. If you have a backup, run 'crema recover'. Otherwise, "
+                                            "'crema restore' creates a new data directory from the readable part of the journal."));
 }
 
 void check_integrity(store& s, const system_declaration& system, const job_options& job) {

@@ -67,8 +67,8 @@ class cross_shard_check {
   }
 
  private:
-  // Checks that no key is used in two shards. Keys with a pseudonym are skipped, because an erasure may give a key a pseudonym that belongs
-  // in another shard.
+  // Checks that no two shards have an aggregate with the same key. An erasure of personal data may replace a key with a pseudonym. Such
+  // keys are skipped, because the new key may belong in another shard than the one that holds the aggregate.
   void check_key(const journal_record& r, shard_id shard) {
     if (r.subject.key.empty() || r.events.empty() || r.version != r.events.size() ||
         r.subject.key.find(pseudonym_prefix) != std::string::npos)

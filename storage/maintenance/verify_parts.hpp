@@ -31,8 +31,8 @@ struct verify_context {
   std::uint16_t partitions;
   verify_report& report;
   derived_totals& totals;
-  /// The build states of views and indexes. If one was built for an earlier version of its declaration, it counts as being in the phase
-  /// `clearing`, and is not compared.
+  /// The build states of views and indexes. A view or index that was built for an earlier version of its declaration gets the phase
+  /// `clearing` here, and is not compared with the journal.
   std::map<derived_ref, build_state> builds{};
 
   /// Returns the build phase of a view or index, or nullopt if it has never been built in these data.
@@ -94,13 +94,15 @@ class rows_check {
 /// Makes the check of aggregates. The aggregates are divided by hash into 2 ^ `share_bits` shares, and the check covers one share.
 std::unique_ptr<rows_check> make_aggregates_check(const verify_context& in, std::size_t aggregates_max, unsigned share_bits,
                                                   std::size_t share);
-/// Makes the check of one view. The records from `position` on are ignored, because the view has not applied them yet. Beyond `rows_max`
-/// decoded rows, the check uses spill_memory. For a view that spans shards, pass only the records that the view has applied, in the same
-/// order (applied_order). If `differences` is set, it receives the rows that differ, and any error of the projection.
+/// Makes the check of one view. The records from `position` on are ignored, because the view has not applied them yet. The check keeps up
+/// to `rows_max` decoded rows, and moves further rows to spill_memory. For a view that spans shards, give the check only the records that
+/// the view has applied, in the same order (applied_order). If `differences` is set, the rows that differ and any error of the projection
+/// are added to it.
 std::unique_ptr<rows_check> make_view_check(const verify_context& in, const view_declaration& view, std::uint64_t position,
                                             std::size_t rows_max, row_differences* differences = nullptr);
 
-/// Reports a fault for each of the first ids that violate the invariant with the index `place`. Call this only if nothing is in progress.
+/// Reports a fault for each aggregate, up to ten, for which the two sums of the invariant `system.invariants[place]` differ. Call this only
+/// if no message or transaction is in progress, because the sums may differ until then.
 void report_violations(const verify_context& in, const invariant_sums& sums, std::size_t place);
 
 /// The names of the invariants that may cross shards, and whose stored sums do not follow from the journals.

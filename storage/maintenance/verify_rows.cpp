@@ -14,8 +14,9 @@ namespace crema::storage {
 
 namespace {
 
-// An aggregate stays in memory from its first record to the record that its stored row names as the last. It is then compared and dropped.
-// If more than `aggregates_max` aggregates are in memory, half of them, chosen by hash, are deferred to another pass.
+// An aggregate's stored row contains the sequence of the aggregate's last record. The check keeps the aggregate in memory until it has read
+// that record, and then compares the aggregate with the row and drops it. If more than `aggregates_max` aggregates are in memory, half of
+// them, chosen by hash, are deferred to another pass.
 class aggregates_check final : public rows_check {
  public:
   aggregates_check(const verify_context& in, std::size_t aggregates_max, unsigned share_bits, std::size_t ending)
@@ -157,7 +158,7 @@ class aggregates_check final : public rows_check {
     try {
       const auto entry = decode_idempotency(*stored);
       const auto sequence = decode_row_header(entry.row_bytes).sequence;
-      // The key expired and was used again. The later record is checked separately.
+      // The idempotency key expired, and a later record has used it again. The stored response is checked against that later record.
       if (sequence > r.sequence) return;
       ++in_.totals.idempotency_keys;
       const auto& context = in_.system.contexts[r.subject.context];

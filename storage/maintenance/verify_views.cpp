@@ -60,8 +60,9 @@ class expected_rows final : public row_store {
     const bool by_id = arguments.size() == declared->fields.size();
     std::string key;
     if (auto at = index.keys.lower_bound(std::string_view(end)); at != index.keys.begin() && (--at)->starts_with(prefix)) key = *at;
-    // The stored index supplies the keys of "matched" rows, which already equal their stored form. It is searched only if a matched row
-    // could come after the key found so far. That is rare, because a row that changes often is usually the newest.
+    // A row is "matched" if the check has already reproduced it in its stored form. `index` has only the keys of unmatched rows, and the
+    // keys of matched rows are in the stored index. The stored index is searched only if a matched row could come after the key found so
+    // far. That is rare, because a row that changes often is usually the newest.
     if (const auto matched_end = by_id ? prefix + number_key(highest_matched_) + '\0' : end; !index.has_all && key < matched_end)
       key = std::max(key, last_matched(finder, prefix, matched_end));
     if (const auto id = implicit_candidate(*declared, *resource_.row, arguments); id && has_implicit_entry(*declared, *id, get(*id)))

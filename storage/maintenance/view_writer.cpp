@@ -136,7 +136,8 @@ void rebuild_views(store& s, const system_declaration& system, const job_options
   };
   decode_records(types, job, next, [&](const auto& batch) { views.handle(batch); });
   const auto failure = views.finish();
-  // This is safe after a failure too, because every commit contained the rows together with their checkpoint.
+  // Remove the mark of an unfinished rebuild, even if a projection has failed. That is safe, because every commit contained a view's rows
+  // together with its checkpoint, from which a node can continue.
   end_initialization(s);
   if (failure) throw std::runtime_error(*failure);
 }

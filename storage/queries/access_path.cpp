@@ -65,7 +65,8 @@ std::optional<access_path> access_path::of_index(const resource_declaration& res
     const bool is_empty = operand == scalar() || operand == scalar(std::string_view());
     if (!is_empty || !confuses_null(finder, finder.parameter(*resource.row, i), i)) ++path.conditions_met;
   }
-  // Without a first value there is no range to scan, because the keys of all indexes are sorted by that value first.
+  // No filter fixes the index's first field. The keys of all indexes are sorted by their first value before their index id, so the keys of
+  // this index do not form one range. The exception is an index for an upper bound (`up_to`), whose keys begin with its id.
   if (i == 0 && !finder.up_to) return std::nullopt;
   if (i == 0 && !finder.among.empty()) return std::nullopt;  // the index omits rows whose value is not in `among`
   path.range.first = prefix_of_values(path, path.range.leading);

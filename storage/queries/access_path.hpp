@@ -32,7 +32,8 @@ struct access_path {
   static std::optional<access_path> of_index(const resource_declaration& resource, const finder_declaration& finder,
                                              const std::vector<row_filter>& conditions);
 
-  /// The prefix of all keys in the range. With `next`, the prefix of the keys whose field `ordered_by` has that value.
+  /// Returns the prefix of all keys in the range. The second overload returns the prefix of only those keys in which the field `ordered_by`
+  /// has the value `next`.
   std::string prefix() const;
   std::string prefix(const scalar& next) const;
 };

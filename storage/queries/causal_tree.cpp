@@ -51,8 +51,8 @@ struct search {
   std::size_t steps = 0;  // the number of steps in the tree that is being built
   bool complete = true;
   std::map<record_place, record_ptr> beginnings = {};  // the root records of the trees that are still to be read
-  // The records and edges that were found while following causes upward from the aggregate's records. With them, the way back down needs no
-  // scan.
+  // The search first follows the causes of the aggregate's records up to the root of each tree. These members keep the records and edges
+  // that it finds on the way, so that it can descend along the same edges without scanning the journal.
   std::set<record_place> climbed = {};
   std::map<message_place, record_ptr> consumers = {}, timer_ends = {};
 
@@ -162,8 +162,9 @@ class shard_reader {
               all_.can_read(r.coordinator->shard) ? shard_reader(all_, r.coordinator->shard).load(r.coordinator->sequence) : nullptr};
     if (r.causation == 0) return {};
     if (!r.dead_letters_removed.empty()) return {shard_, load(r.dead_letters_removed.front())};
-    // For a timer, a replay or a message from another shard, the record that carried the message is later than the record that `causation`
-    // names.
+    // The message that `r` consumed may have been enqueued a second time: as a fired timer, as a replayed dead letter, or on arrival from
+    // another shard. `causation` then names an earlier record, while `consumed` names the later record that enqueued the message again.
+    // That later record is the direct cause, so `consumed` is preferred.
     const auto consumed =
         !r.consumed.empty() && r.consumed.front().id.sequence < r.sequence ? r.consumed.front().id : message_id{r.causation, 0};
     const auto above = load(consumed.sequence);
@@ -218,8 +219,8 @@ class shard_reader {
     if (r->dead_lettered) follow_dead_letter(step, *r);
   }
 
-  // Adds each participant's step beneath the step that sent its ask. If the sender of the ask has recorded nothing, the step goes directly
-  // beneath the coordinator.
+  // Adds each participant's step beneath its caller, which is the step that sent the command to the participant. If the caller has no
+  // record, the participant's step goes directly beneath the coordinator.
   void add_participant_steps(causal_step& step, const journal_record& coordinator) {
     std::vector<std::pair<record_ptr, causal_step>> asked;
     for (const auto& [shard, sequence] : coordinator.participant_steps)
@@ -294,8 +295,8 @@ class shard_reader {
       if (next.cause == step_cause::message) next.cause = step_cause::result;
   }
 
-  // Finds the record that carries the result of an external call, when the journal scan has not reached it. It looks among the causes of
-  // the calling aggregate's records.
+  // Finds the record that carries the result of an external call, if the journal scan has stopped before that record. The result causes a
+  // later step of the calling aggregate, so this function checks the cause of each of that aggregate's later records.
   record_ptr find_by_result(const stored_message& call) {
     record_ptr found;
     (void)walk_aggregate_events(s_, all_.types, call.from.context, call.from.id, [&](const journal_record& r) {
@@ -385,7 +386,8 @@ class shard_reader {
     if (!r)
       step.state = step_state::unknown;
     else if (step.cause == step_cause::notification)
-      // Not expanded: the record that marks a notification to a person as delivered covers unrelated notifications too, and causes nothing.
+      // The search does not continue from this record. One record marks several unrelated notifications as delivered, and it causes no
+      // further steps.
       step.record = r;
     else
       expand(step, r);

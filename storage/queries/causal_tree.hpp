@@ -7,10 +7,12 @@
 //
 // A timer ends its conversation, and starts a new one when it fires (docs/adr/0016). Only the aggregate's own timers are followed.
 //
-// A backward edge is a lookup. A forward edge needs a scan of the receiving partition's journal, starting after the sender's record. A
-// message to another shard is consumed by its relay, and found in that shard by its id. So the cost does not depend on the aggregate's age.
-// `tree_limits` bounds the work, and the result reports truncation. Runs on the snapshot's thread and may take seconds, so do not call it
-// on an I/O thread.
+// Finding the cause of a record is a lookup. Finding the record that consumed a message needs a scan of the receiving partition's journal,
+// starting after the sender's record. A message to another shard is consumed by the actor that forwards it, and is then found in the other
+// shard by its id. So the cost does not depend on the aggregate's age.
+//
+// `tree_limits` bounds the work, and the result reports truncation. The search runs on the snapshot's thread and may take seconds, so do
+// not call it on an I/O thread.
 #pragma once
 
 #include <cstdint>

@@ -111,7 +111,8 @@ class page_reader {
     return key.field ? key.field == path.ordered_by : !key.by_creation && path.open_fields == 0;
   }
 
-  // For an access path that is sorted by the first effective sort key: whether rows that tie in that key are also in the wanted order.
+  // `path` must be sorted by the first sort key in which matching rows can differ (deciding_key()). Returns whether rows that are equal in
+  // that key are also in the wanted order.
   bool orders_ties(const access_path& path) const {
     if (path.open_fields != 1) return path.open_fields == 0;
     const auto first = deciding_key();
@@ -312,8 +313,10 @@ class page_reader {
     return found;
   }
 
-  // Returns a short page that continues after the row `last`. A list by creation time is walked by id, but the pages of several shards are
-  // merged by time, so the position must be in the requested order.
+  // Returns a page that ends early. The next page continues after the row `last`.
+  //
+  // A list that is sorted by creation time is scanned in id order. Its position must nevertheless be expressed in the requested order,
+  // because the pages of several shards are merged by time.
   page short_page_after(const stored_row& last, std::vector<stored_row> rows) const {
     const auto order = order_.keys().size() == 1 ? row_order(request_.sort) : order_;
     return {.rows = std::move(rows), .is_counted = false, .has_more = true, .stopped_at = order.behind(last)};

@@ -42,10 +42,11 @@ bool walk_aggregate_events(const snapshot& s, const type_catalog& types, std::ui
 
 /// Returns the events that match `query`, oldest first.
 ///
-/// A query for one aggregate returns the events that existed when its first page was read. An aggregate's records are linked from newest to
-/// oldest, so the query first follows the links back to the starting point, `scan_limit` records for each page, and these first pages may
-/// be empty. On the way it remembers every `aggregate_walk_stride`th record. Each later page starts from a remembered record, so it reads
-/// less than one stride of records that it does not return.
+/// A query for one aggregate returns the events that existed when its first page was read. An aggregate's records are linked only from
+/// newest to oldest, so the query works in two phases. First it follows the links back to the requested offset, and remembers every
+/// `aggregate_walk_stride`th record on the way. Each call follows at most `scan_limit` links, so the first pages may be empty. Then it
+/// returns the events. Each of these pages starts from a remembered record, so it reads fewer than `aggregate_walk_stride` records that it
+/// does not return.
 event_page read_events(const snapshot& s, const type_catalog& types, const event_query& query);
 inline constexpr std::uint32_t aggregate_walk_stride = 64;
 

@@ -76,7 +76,8 @@ bool state_rebuild::fold_records(std::uint64_t records_max) {
       for (std::string_view encoded = unfolded_.back().first; !encoded.empty();) events.push_back(decode_next_event(encoded, types_));
       process::run_step({"evolve", context_.name, a.id(), a.id()}, [&] {
         fold(context_, a.state.get(), events);
-        // Calls the user's rule for archiving once, so that any exception is caught here and not in a later call.
+        // Calls the application's rule that decides whether the aggregate is archived, and ignores the result. If the rule throws, the
+        // exception is thus caught here, and not later when the result is needed.
         if (context_.archived) context_.archived(a.state.get());
       });
       require_encodable(state_of(a));

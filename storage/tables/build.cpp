@@ -117,8 +117,9 @@ build_state build::clear(commit_item& item, std::uint64_t size) const {
   return state;
 }
 
-// If a projection hangs, the watchdog abandons its thread, and a snapshot on that thread's stack would stay open forever. So the records
-// are read before any projection runs, and the projection, which has its own snapshot, is a member.
+// One step of filling a view. If the application's projection code hangs, the watchdog abandons the thread without unwinding its stack, so
+// a snapshot on that stack would stay open forever. Therefore the snapshot for reading the records is released before any application code
+// runs. `view_` needs a snapshot of its own, so it is a member instead of a local variable.
 build_state build::fill_view(commit_item& item, std::uint64_t size) try {
   if (spans_shards(*declared_->view, place_)) return state_.entering(build_phase::complete);  // only the view's first shard stores rows
   if (!view_) view_ = std::make_unique<projection>(std::vector{declared_->view}, store_);
@@ -172,9 +173,9 @@ build_state build::fill_states(commit_item& item, std::uint32_t size) {
   return state;
 }
 
-// A command may change a row between this snapshot and the commit. So the snapshot only selects the rows, and proves that they can be
-// decoded. Their index entries are computed inside the commit, from the rows as they are then. Afterwards, each change of a row maintains
-// its entries.
+// One step of filling an index. A command may change a row between this step's snapshot and its commit. So the snapshot is used only to
+// select the rows, and to check that they can be decoded. The index entries are computed inside the commit, from the rows as they are then.
+// Any later change of a row also updates the row's index entries.
 build_state build::fill_index(commit_item& item, std::uint32_t size) const {
   auto state = state_;
   const auto where = state.of.collection;

@@ -93,8 +93,8 @@ std::optional<rejection> derived_catalog::rejection_for(const snapshot& s, colle
     if (auto of_view = rejection_for(s, from)) return of_view;
   const auto* const declared = find(from, finder);
   if (declared == nullptr) return std::nullopt;
-  // A context's states may be read even if another version of the context computed them, unless a rebuild is in progress. They are still
-  // the states on which the leader decides commands.
+  // A context's states may be read even if another version of the context computed them, because the leader handles commands with those
+  // same states. Reads are rejected only while a rebuild is in progress.
   const auto& of = declared->complete.of;
   const auto state = of.is_states() ? read_build_state(s, of) : state_of(s, of);
   if (!state) return of.is_states() || next_sequence(s) == 1 ? std::nullopt : std::optional(declaration_mismatch());
@@ -144,7 +144,7 @@ std::map<derived_ref, std::optional<build_state>> changed_builds(const snapshot&
   const auto finders_differ = [&](collection_id view) {
     const auto is_changed = [&](const auto& s) {
       const auto* const declared = catalog.find(s.first);
-      // An unfinished index counts as changed. It is left over if the view failed while the index was being built.
+      // An unfinished index counts as changed. An index stays unfinished if its view failed while the index was being built.
       const bool is_half_built = s.first.finder && s.second.phase != build_phase::complete;
       return s.first.collection == view && (declared == nullptr || declared->complete.fingerprint != s.second.fingerprint || is_half_built);
     };

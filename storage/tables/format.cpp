@@ -59,7 +59,8 @@ shard_id stored_reserved_ranges(const snapshot& s) {
   return static_cast<shard_id>(read_number(s, table::meta, reserved_shard_ranges_key).value_or(0));
 }
 
-// Maps each context to the first context of its group, which identifies the microservice.
+// Each group lists the contexts of one microservice, joined by '+'. The group's first context identifies the microservice. Returns a map
+// from each context to the first context of its group.
 std::map<std::string, std::string> microservices_by_context(const std::vector<std::string>& groups) {
   std::map<std::string, std::string> all;
   for (const auto& group : groups)
@@ -90,7 +91,8 @@ void record_declaration(write_transaction& tx, const system_declaration& system,
 void put_initial_metadata(write_transaction& tx, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_timeline,
                           shard_position in) {
   const bool succeeds_lost_shard = tx.get(table::meta, pending_recovery::key) && tx.count(table::journal) == 0;
-  // A store gets its format version in its first commit, so other entries without one mean damage.
+  // A store gets its format version in its first commit. So a store that has entries but no format version is damaged. The exception is a
+  // new store that replaces a lost shard, and is already marked for recovery.
   if (!is_empty(tx) && !succeeds_lost_shard)
     throw storage_error(storage_errc::corrupt, "this data is incomplete: it has no format version; restore a backup into a new directory");
   tx.put(table::meta, "format", number_key(format_version));

@@ -15,7 +15,8 @@ namespace crema::storage {
 
 inline constexpr std::uint64_t format_version = 11;
 
-/// Operations that span several commits. The first commit sets a mark and the last clears it, so partial results are recognized.
+/// The operations that fill a store in several commits: a restore, and a rebuild of the views. The first commit stores a marker and the
+/// last commit removes it, so an interrupted operation can be detected.
 enum class initialization : std::uint8_t { restored, views };
 std::optional<initialization> being_created(const snapshot& s);
 void begin_initialization(store& s, initialization what);

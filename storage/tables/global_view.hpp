@@ -1,8 +1,10 @@
-// A global view is a view that is built from the events of all shards, because it declares no placement that would keep each row within one
-// shard (docs/adr/0137). The first shard of the view's microservice stores all its rows, and builds them from the merged journals.
+// A global view is a view that is built from the events of all shards, because it declares no rule that would keep each row and its events
+// within one shard (docs/adr/0137). The first shard of the view's microservice stores all rows of the view, and builds them from the merged
+// journals.
 //
-// The order of independent records depends on when they arrived, and cannot be derived again. So the order is stored with the rows, for
-// readers that must compute the same rows: `crema verify`, and the copy of the view in another database. Format: docs/formats/tables.md.
+// If records of different shards do not depend on each other, the order in which the view applies them depends on when they arrived. That
+// order cannot be derived again, so it is stored with the rows. Two readers need it to compute the same rows: `crema verify`, and the copy
+// of the view in another database. Format: docs/formats/tables.md.
 #pragma once
 
 #include <cstdint>
@@ -30,8 +32,9 @@ bool may_have_personal_data(const view_declaration& view);
 /// Otherwise it also reads the other shards that have aggregates, to establish the causal order.
 bool reads_shard(const system_declaration& system, const view_declaration& view, shard_position shard);
 
-/// Returns a copy of the record with only what the view and the causal order need. The view's shard may store this copy while it waits for
-/// the record's causes. An erasure of personal data would not find it there, so it must carry no unnecessary personal data.
+/// Returns a copy of the record that has only what is needed to apply it to the view, and to order it after the records that it depends on.
+/// The view's shard may store this copy while it waits for those records. An erasure of personal data would not find the stored copy, so
+/// the copy must carry no unnecessary personal data.
 record_ptr reduced_for(const view_declaration& view, const journal_record& whole);
 
 /// The stored list of the records that a global view has applied, in the order in which it applied them.
@@ -41,8 +44,8 @@ struct applied_order {
 
   /// Reads the build number and the count of applied records. Throws decode_error.
   static applied_order read(const snapshot& first_shard, const view_declaration& view);
-  /// Visits the applied records from position `from` on, until `visit` returns false. Returns the position of the first record that was not
-  /// consumed. That is also less than `count` if a shard's snapshot does not have the next record yet. Throws storage_error or
+  /// Visits the applied records from position `from` on, until `visit` returns false, or until a shard's snapshot does not have the next
+  /// record yet. Returns the position of the record at which it stopped, or `count` if it reached the end. Throws storage_error or
   /// decode_error.
   static std::uint64_t visit(std::span<const snapshot* const> shards, const view_declaration& view, const type_catalog& types,
                              std::uint64_t from, const std::function<bool(const record_ptr&)>& visit);
@@ -52,8 +55,8 @@ struct applied_order {
 /// resumes from the last commit.
 class global_view {
  public:
-  /// `new_build` is the build number (applied_order::build) if the view has none yet. Throws as the constructor of projection does. All
-  /// arguments must outlive this object.
+  /// If the view has no build number (applied_order::build) yet, it gets the number `new_build`. Throws as the constructor of projection
+  /// does. All arguments must outlive this object.
   global_view(const view_declaration& view, const store& first_shard, const type_catalog& types, std::uint64_t new_build);
 
   causal_merge& sources() noexcept { return sources_; }

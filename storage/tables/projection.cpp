@@ -79,8 +79,8 @@ class projection::overlay final {
  public:
   explicit overlay(const store& s) : store_(s), in_(read_shard_position(*s.read())), keeps_times_(keeps_creation_times(*s.read())) {}
 
-  /// Takes a snapshot, unless one is open. One snapshot is enough until the next take(): nothing else writes these views, and the taken
-  /// changes are committed before more records are applied.
+  /// Takes a snapshot, unless a snapshot is already open. The same snapshot can be used until the next take(), because nothing else writes
+  /// these views. The changes that take() returns are committed before more records are applied, so the next snapshot includes them.
   void begin() {
     if (!snapshot_) snapshot_ = store_.read();
   }
@@ -158,7 +158,8 @@ class projection::overlay final {
     return e;
   }
 
-  // The ids that the view may have used. Most rows are new and have the highest id so far, so this saves looking them up in the store.
+  // Returns the set of row ids that the view may have used. An id outside the set needs no lookup in the store. That is the usual case,
+  // because most rows are new and have the highest id so far.
   used_ids& used_in(const view_declaration& view) {
     const auto [at, fresh] = used_.try_emplace(view.index);
     if (fresh) {
@@ -196,7 +197,8 @@ class projection::overlay final {
     return std::ranges::find(searched_, owner, &searched_finder::owner) != searched_.end();
   }
 
-  // Brings index_ up to date. The changed index entries are sorted only on demand, when a projection searches them.
+  // Adds the index changes since the last call to `index_`, a sorted map. To save work, this is done only when a projection runs a query,
+  // and only for the indexes that have been queried.
   void update_index(const searched_finder& asked) {
     if (!is_searched(asked.owner)) {
       searched_.push_back(asked);

@@ -35,8 +35,8 @@ struct view_failure : std::runtime_error {
 /// does not become a view_failure.
 bool is_store_failure(const std::exception& e) noexcept;
 
-/// Applies one event of the record to a view. The projection is user code, so it runs under the guard for user code in
-/// core/base/process/step.hpp.
+/// Applies one event of the record to a view. The projection is application code, so it runs as a process::step, which limits the damage if
+/// the code hangs or crashes (core/base/process/step.hpp).
 void project(const view_declaration& view, const projection_declaration& projection, row_store& rows, const journal_record& r,
              std::size_t event);
 

@@ -32,7 +32,9 @@ void read_aggregate_keys(std::span<reference_delta::entry> entries, const snapsh
   record_finder journal(now);
   for (const auto& [sequence, e] : by_sequence) {
     const auto* const last = journal.find(sequence);
-    if (last == nullptr) throw decode_error("record " + std::to_string(sequence) + ", which has the key of reference data, is missing");
+    if (last == nullptr)
+      throw decode_error("record " + std::to_string(sequence) +
+                         " is missing from the journal, and is needed to find the key of a row of reference data");
     e->key = decode_body(sequence, last->partition, last->body, types).subject.key;
   }
 }

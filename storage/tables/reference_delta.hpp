@@ -29,7 +29,8 @@ struct reference_delta {
   reference_version version{};
   std::vector<entry> entries{};
 
-  /// Whether the delta has all rows of the owning shard. Any row of that shard that the delta lacks has then been removed.
+  /// Whether the delta contains all rows of the shard that owns these reference data, instead of only the changed rows. If so, any row that
+  /// is missing from the delta has been removed.
   bool is_whole() const noexcept { return since == 0; }
 
   std::string encode() const;

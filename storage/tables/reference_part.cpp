@@ -97,8 +97,8 @@ std::optional<reference_delta> reference_part::revise(std::vector<reference_delt
   return advance(std::move(rows), number);
 }
 
-// The rows keep the version numbers that their owner gave them. If a copy assigned its own numbers, a row that two shards pass to each
-// other would look changed in every exchange.
+// Each row keeps the version number that the owning shard gave it. If each shard numbered the rows of its copy itself, a row that two
+// shards pass to each other would look changed in every exchange.
 std::optional<reference_delta> reference_part::accept(reference_delta delta) {
   if (delta.is_whole()) add_removals(delta.entries, delta.version.number);
   std::erase_if(delta.entries, [this](const reference_delta::entry& e) {

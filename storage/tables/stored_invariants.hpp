@@ -1,4 +1,7 @@
-// The checkpoint of a shard's invariants, under invariants_key(). Format: docs/formats/tables.md.
+// The checkpoint of a shard's invariants, which is stored under invariants_key(). Format: docs/formats/tables.md.
+//
+// An invariant is a pair of sums that must be equal once all messages are delivered, such as the amounts ordered and the amounts paid.
+// Events add their amounts to these sums.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +16,8 @@
 namespace crema::storage {
 
 struct stored_invariants {
-  /// The progress of the exchange of amounts between this shard and one other shard.
+  /// An event in one shard may have an amount that belongs to an invariant's sums in another shard. This struct records how far such
+  /// amounts have been exchanged between this shard and one other shard.
   struct peer {
     std::uint64_t position = 1;     ///< this shard has counted the peer's records before this sequence
     std::uint64_t amounts_end = 0;  ///< this shard's records from this sequence on have no amount for the peer
@@ -29,11 +33,12 @@ struct stored_invariants {
   std::string encode() const;
 };
 
-/// Returns the number of shards if an invariant may have amounts that another shard must count, and otherwise 0.
+/// Returns the required size of stored_invariants::peers. That is the number of shards if one shard may record an amount that another shard
+/// must count, and otherwise 0.
 shard_id invariant_peers(const system_declaration& system, shard_position in) noexcept;
 
-/// Returns the shard that counts an amount that the shard `recorder` has recorded. That is the shard of the aggregate under whose id the
-/// amount is counted.
+/// An event in the shard `recorder` adds an amount to the invariant's sums for the aggregate `id`. Returns the shard that keeps those sums,
+/// which is the shard of that aggregate.
 inline shard_id counting_shard(const shard_map& shards, const invariant_declaration& invariant, const invariant_entry& entry,
                                std::uint64_t id, shard_id recorder) {
   return entry.id || invariant.spans_microservices ? shards.of(invariant.context, id) : recorder;

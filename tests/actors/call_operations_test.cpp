@@ -207,7 +207,7 @@ TEST_CASE("operators: given a failing call, when it is resolved, then its aggreg
   n.carrier->answers = scripted_carrier::always(503);
   n.book_and_wait("a");
   const auto id = n.id_of(0);
-  CHECK_THAT(n.resolve(id, http_response{500}), Contains("does not settle the call"));
+  CHECK_THAT(n.resolve(id, http_response{500}), Contains("does not show whether the call succeeded or failed"));
   const bool knows_response = GENERATE(true, false);
   CHECK(n.resolve(id, knows_response ? std::optional(http_response{402}) : std::nullopt) == "done");
   n.wait(3min);

@@ -601,7 +601,7 @@ TEST_CASE("transactions: a busy bulkhead admits all asks of a transaction, or no
   const auto late = b.begin(2, changing(0, {change_three(3, 1, 1)}));
   CHECK(b.settle() == by_account{{2, 1}, {3, 1}, {4, 1}, {6, 1}});
   CHECK(outcome_of(admitted) == "ok");
-  CHECK(outcome_of(late) == "Too many requests wait for 'account'.");
+  CHECK(outcome_of(late) == "Too many requests wait for 'account'. Try again later.");
 }
 
 TEST_CASE("transactions: a transaction with more asks than a circuit has probes closes it") {
@@ -717,8 +717,8 @@ TEST_CASE("transactions: a command that could not get its turn in time is reject
   std::vector<answer> sent;
   for (int i = 0; i < 30; ++i) sent.push_back(b.begin(1, changing(1, {approval})));
   b.pass(4 * clerk_time);
-  CHECK(outcome_of(sent.back()) == "Too many requests wait for account 1.");
-  CHECK(outcome_of(b.begin(1, changing(1), 1s)) == "Too many requests wait for account 1.");
+  CHECK(outcome_of(sent.back()) == "Too many requests wait for account 1. Try again later.");
+  CHECK(outcome_of(b.begin(1, changing(1), 1s)) == "Too many requests wait for account 1. Try again later.");
   b.pass(2s);
   CHECK(b.settle().at(1) >= 15);
   for (const auto& one : sent) CHECK((one->ok() || one->answer.value().rejected->kind == rejection_kind::overloaded));

@@ -102,23 +102,23 @@ TEST_CASE(
       } catch (const query_rejected&) {}  // during an election
     }
   };
-  const auto orders_go_on = [&] { return at_last([&, before = granted.load()] { return granted >= before + 10; }); };
+  const auto orders_continue = [&] { return at_last([&, before = granted.load()] { return granted >= before + 10; }); };
   {
     const std::jthread first(customer, std::ref(facade(0))), second(customer, std::ref(facade(3)));
-    CHECK(orders_go_on());
+    CHECK(orders_continue());
     CHECK(succeeds([&](auto done) { host(0, 0).change_node("n3", node_change::lead, done); }));
-    CHECK(orders_go_on());
+    CHECK(orders_continue());
 
     host(0, 0).inject_connection_fault("n2", {true});
     CHECK(at_last([&] { return host(0, 1).view().relays.contains("n2"); }));
-    CHECK(orders_go_on());
+    CHECK(orders_continue());
     host(0, 0).inject_connection_fault("n2", {});
 
     CHECK(succeeds([&](auto done) { facade(3).backup({root.path / "backup"}, done); }));
     nodes[1].emplace(system, 1, join, root.path);
     CHECK(succeeds([&](auto done) { host(2, 0).change_node("n3", node_change::drain, done); }));  // it still leads
     CHECK(at_last([&] { return host(3, 0).has_replica() && !host(2, 0).has_replica(); }));
-    CHECK(orders_go_on());
+    CHECK(orders_continue());
   }
   REQUIRE(succeeds([&](auto go) { facade(1).await_linearizable(go); }));
   const auto listed = facade(1).list(orders, {});

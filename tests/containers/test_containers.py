@@ -129,7 +129,7 @@ def test_a_backup_can_be_taken_out_of_a_container(containers):
         containers.attempt("podman", "rm", "-f", "-t", "0", "crema-test_crema_1")
 
 
-def test_orders_go_on_while_the_container_of_a_microservice_is_dead(containers):
+def test_orders_continue_while_the_container_of_a_microservice_is_dead(containers):
     base = f"http://127.0.0.1:{containers.port}"
     names = [name for name, service in SERVICES.items() if service["profiles"] == ["services"]]
 

@@ -62,7 +62,7 @@ def test_a_dead_leader_is_replaced_and_comes_back(cluster, phone):
         assert total(leader, "orders") == 2 * (round_number + 1)
 
 
-def test_two_of_three_go_on_after_a_power_cut_of_all(cluster, phone):
+def test_two_of_three_continue_after_a_power_cut_of_all(cluster, phone):
     order_id = place_with_key(cluster.nodes["n1"], phone)
     founder, *others = cluster.nodes.values()  # the cluster began with n1: the others were let in by changes of the members
     cluster.end()

@@ -72,7 +72,7 @@ def place_and_back_up(node, phone):
     await_backup(node)
 
 
-def test_the_directory_remembers_its_backup_and_does_not_go_on_without_it_unasked(make_node, tmp_path):
+def test_the_directory_remembers_its_backup_and_does_not_continue_without_it_unasked(make_node, tmp_path):
     (backup := tmp_path / "backup").mkdir()
     node = make_node({"backup.url": backup})
     with reverting(node):

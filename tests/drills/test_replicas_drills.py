@@ -114,7 +114,7 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     cluster.wait_for_members(["n1"])
 
 
-def test_replicas_move_while_orders_go_on(make_cluster):
+def test_replicas_move_while_orders_continue(make_cluster):
     cluster = make_cluster(FIVE, shards=4, replicas=3, founders=3)
     n1, n2, n3, n4, n5 = cluster.nodes.values()
 

@@ -53,7 +53,7 @@ def test_filters_stand_in_the_address(node, visit, phone):
         expect(one.get_by_role("button", name="Ordered")).to_have_count(0)
 
 
-def test_an_event_is_opened_while_others_go_on(node, visit, phone):
+def test_an_event_is_opened_while_others_continue(node, visit, phone):
     order_id = place(node, phone)
     page = visit(node, "console/events")
     expect(page.get_by_text("Live", exact=True)).to_be_visible()

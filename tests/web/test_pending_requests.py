@@ -153,7 +153,7 @@ def test_a_page_that_is_loaded_anew_goes_on(make_node, tmp_path, visit, signs_in
     expect(page.get_by_role("listitem").filter(has_text="#2")).to_have_count(0)
 
 
-def test_a_page_that_is_loaded_anew_for_another_user_does_not_go_on(make_node, tmp_path, visit):
+def test_a_page_that_is_loaded_anew_for_another_user_does_not_continue(make_node, tmp_path, visit):
     people = People(tmp_path)
     node = make_node(people.settings)
     page = visit(node, "shop")

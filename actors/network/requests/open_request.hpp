@@ -34,8 +34,8 @@ struct destination {
   destination(shard_id of, role r, std::string name) : shard(of), as(r), node(std::move(name)) {}
 };
 
-/// While a shard's leader restarts, the deadline of a call with the option `follows_availability` keeps being extended. The call then has
-/// at least this much time left when the wait for the restart ends.
+/// While a shard's leader restarts, the deadline of a call with the option `follows_availability` keeps being extended. When the wait for
+/// the restart ends, the call has at least this much time left to get its response.
 inline constexpr std::chrono::milliseconds answer_after_restart_within{1000};
 
 struct call_options {
@@ -109,8 +109,8 @@ struct open_request {
     bool is_local = false;
     std::string node = {};
     std::uint64_t term = 0;
-    /// The session id of the receiving node, which changes at each start of that node. It is 0 while the id is not known. The node then
-    /// declines a request with repetition::at_most_once, and reports its id.
+    /// The session id of the receiving node, which changes at each start of that node. The value is 0 while this node does not know that
+    /// id. If a request with repetition::at_most_once carries a 0, the receiving node declines the request, and reports its session id.
     std::uint64_t session = 0;
     std::uint64_t copies = 0;  ///< how many transmissions of this attempt may have reached the node
     std::int64_t sent_ms = 0;  ///< when the last copy was sent

@@ -66,7 +66,8 @@ void shard_route::on_connection_lost(const std::string& node) {
     if (is_bound_to_process(*r) || (r->call && r->to.as == destination::role::node))
       failures.push_back(plan_failure(r, reason::lost));
     else if (r->repeats == repetition::keyed)
-      // Keep the attempt open and resend it, because the node may still have the attempt and its reply.
+      // Send the same attempt again instead of beginning a new attempt, because the other node may already have executed this attempt and
+      // stored its reply.
       r->latest.is_lost = true;
     else
       abandon_attempt(*r);
@@ -373,8 +374,8 @@ void shard_route::handle_decline(const request_header& h, completion progress) {
   if (!a.is_local && r->repeats == repetition::at_most_once && a.session != h.receiver_session) {
     sessions_[a.node] = h.receiver_session;
     has_learnt_session = a.session == 0;
-    // If the node's session id differs from the id that was known before, the node has restarted, and may have executed the request before
-    // the restart.
+    // If no session id was known for the node, the node has declined for that reason, and has not executed the request. If another id was
+    // known, the node has restarted, and may have executed the request before the restart.
     progress = has_learnt_session ? completion::not_done : completion::unknown;
   }
   end_attempt(*r, progress);

@@ -53,9 +53,9 @@ struct aggregate_lock {
 };
 using lock_ptr = std::shared_ptr<aggregate_lock>;
 
-/// A snapshot of an aggregate's lock, from the viewpoint of one transaction. The entity that takes the snapshot is the only one that may
-/// add intents and read locks (see decision_latch). While it decides a command, intents and read locks may therefore disappear, but no new
-/// ones appear.
+/// A snapshot of an aggregate's lock, from the viewpoint of one transaction. Only the entity that takes the snapshot may add intents and
+/// read locks to the aggregate (see decision_latch). So while that entity decides a command, existing intents and read locks may disappear,
+/// but no new ones appear.
 struct lock_view {
   bool has_own = false;       ///< the transaction itself has intents here
   bool has_others = false;    ///< other transactions have intents here

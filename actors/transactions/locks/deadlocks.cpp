@@ -23,8 +23,8 @@ bool is_first_visit(transaction& c, std::uint64_t search, shard_id here) {
   return !is_distributed(c, here) || c.searches.insert(search).second;
 }
 
-// A depth-first search that continues from the last decision of `path`. Returns true as soon as `path` ends with a decision that it already
-// contains.
+// A depth-first search for a cycle in `waits`. It continues from the last element of `path`, and appends the elements that it visits.
+// Returns true as soon as the last element of `path` also occurs earlier in `path`, which closes a cycle.
 bool extend_to_cycle(const decision_waits& waits, std::vector<decision_id>& path, std::set<decision_id>& visited) {
   const auto from = path.back();
   if (std::ranges::count(path, from) > 1) return true;

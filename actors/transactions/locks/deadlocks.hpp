@@ -56,8 +56,8 @@ struct decision_path {
   std::shared_ptr<const decision_path> asker;  ///< the decision that asked for this one; null for the coordinator's decision
 };
 
-/// The waits between the decisions of one transaction. In each pair, the first decision cannot end before the second. Pairs are never
-/// removed, because a decision that has ended cannot be part of a cycle.
+/// The wait-for graph within one transaction. Its nodes are decisions (one aggregate's handling of one command). In each pair, the first
+/// decision cannot end before the second. Obsolete pairs need not be removed, because a decision that has ended cannot be part of a cycle.
 using decision_waits = std::set<std::pair<decision_id, decision_id>>;
 
 /// Returns the edges of the wait-for graph that arise when an ask is blocked by its own transaction. `asker` is the chain of decisions that

@@ -28,8 +28,9 @@ bool lock_check::may_run(lock_mode mode) {
   return may_run();
 }
 
-// A reader must wait for an intent unless it gets the same answer with and without that intent. It cannot simply use the committed state,
-// because the intent's transaction may already have committed in another shard.
+// A reader must wait for another transaction's intent, unless the reader gets the same answer with and without that intent. The reader
+// cannot simply ignore the intent and use the committed state, because the intent's transaction may already have committed in another
+// shard.
 void lock_check::compare_with_pending_states(const read_lock& read) {
   for (const auto& [state, after] : transactions_.pending_states(*at_.lock)) {
     if (read.holds_on(state, rules_)) continue;
@@ -41,8 +42,9 @@ void lock_check::compare_with_pending_states(const read_lock& read) {
   }
 }
 
-// The decisions with and without the other transactions' intents need only be of the same kind, for example both rejections. Their events
-// may differ, as a running total would, because the step is decided again when it commits.
+// The command was decided twice: on the committed state, and on the state that includes the other transactions' intents. The command does
+// not depend on those intents if its rule used no lookup, and both results are of the same kind, for example both rejections. The events of
+// the two results may differ, for example in a running total, because the step is decided again when it commits.
 void lock_check::compare_with_pending_decision(const result<outcome>& on_committed, const result<outcome>& on_pending, bool has_looked_up) {
   const auto are_same_kind = [&] {
     if (!on_committed || !on_pending) return !on_committed && !on_pending;

@@ -13,7 +13,8 @@ namespace crema::actors {
 /// object. Its methods pass on any exception from the application's code.
 class lock_check {
  public:
-  /// The aggregate's lock, its decision that is waiting for replies, and its queue of waiting commands. Each pointer may be null.
+  /// What can block a command at the aggregate: the aggregate's lock, an earlier command that is waiting for the replies to its asks, and
+  /// the queue of waiting commands. Each pointer may be null.
   struct aggregate_status {
     aggregate_lock* lock = nullptr;
     const open_decision* decision = nullptr;
@@ -37,8 +38,8 @@ class lock_check {
   void compare_with_pending_decision(const result<outcome>& on_committed, const result<outcome>& on_pending, bool has_looked_up);
   /// Whether the aggregate has read locks, or its collection is locked. If not, the caller can skip check_step().
   bool has_observers() const noexcept { return seen_.has_readers || transactions_.is_collection_locked(rules_.context().index); }
-  /// Finds the read locks whose answer the step from `before` to `after` would change, and any lock on the collection that the step would
-  /// violate.
+  /// Checks whether the step that changes the state from `before` to `after` conflicts with other transactions' reads. It conflicts if it
+  /// would change the answer that the holder of a read lock has received, or if it would change a locked collection.
   void check_step(const aggregate_state& before, const aggregate_state& after);
   /// Tries to lock the context's collection, for the command `lock_collection`.
   void lock_collection();

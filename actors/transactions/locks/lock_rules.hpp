@@ -14,8 +14,8 @@ enum class lock_mode : std::uint8_t {
   exclusive,    ///< any other command, and every decision that asks participants
 };
 
-/// Whether the aggregate has an open decision, which is a decision that waits for the replies of its participants. An open decision holds
-/// an update lock, which lets only readers run.
+/// Whether the aggregate is in the middle of a command whose rule has asked other aggregates, and is waiting for their replies. That state
+/// is called an open decision. An open decision holds an update lock on the aggregate, which lets only readers run.
 enum class open_decision_is : std::uint8_t {
   absent,
   asking,
@@ -75,8 +75,8 @@ namespace lock_rules {
 constexpr bool conflicts_with_steps(const lock_request& r) noexcept {
   if (!r.others_have_overlapping_steps && !r.others_have_exclusive_step) return false;
   switch (r.mode) {
-    // If the reader's own transaction also has intents here, the reader must wait. It would have to read a state with its own intents but
-    // without the others, and that state is not computed.
+    // Other transactions have intents on this aggregate. If the reader's own transaction has intents here too, the reader must wait. The
+    // reader would need a state that includes only the intents of its own transaction, and no such state is computed.
     case lock_mode::shared: return r.depends_on_steps || r.has_own_steps;
     case lock_mode::overlapping: return r.depends_on_steps || r.others_have_exclusive_step;
     case lock_mode::exclusive: break;

@@ -8,9 +8,10 @@
 
 namespace crema::actors {
 
-/// The shared lock of an ask that recorded nothing, or was rejected. The lock protects only the ask's answer, not the aggregate's whole
-/// state. Rules are pure, so running the reader's rule on a new state shows whether a step would change the answer. For example, a reader
-/// of a product's price does not block the orders that change the product's stock.
+/// The shared lock that a reader holds. A reader is an ask that recorded nothing, or was rejected. The lock protects only the answer that
+/// the reader received, not the aggregate's whole state. Rules are pure functions, so running the reader's rule on a new state shows
+/// whether another transaction's step would change that answer. For example, a reader of a product's price does not block the orders that
+/// change the product's stock.
 struct read_lock {
   lock_ptr lock;
   std::shared_ptr<transaction> owner;

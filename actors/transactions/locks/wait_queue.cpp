@@ -41,8 +41,8 @@ bool has_same_edges(const blocker_list& before, const blocker_list& now) {
 }  // namespace
 
 bool lock_waiter::blocks(const actors::transaction* other, lock_mode mode) const {
-  // A waiter that is blocked by an in-doubt transaction (one whose coordinator does not answer) lets other commands overtake it. Holding
-  // them back would not help the waiter, and would spread the outage of one shard to all of them.
+  // A waiter that is blocked by an in-doubt transaction (a transaction whose coordinator does not answer) lets other commands overtake it.
+  // Holding those commands back would not help the waiter, and would make the outage of the coordinator's shard block them too.
   if (!attempt.blockers || waits_for_in_doubt_transaction) return false;
   // An ask that commutes with other commands (`may_overlap`) waits only for the steps that would change its decision, so other commuting
   // commands may overtake it.
@@ -88,7 +88,8 @@ bool wait_queue::add(lock_waiter& waiter, std::int64_t now_ms) {
 }
 
 void wait_queue::requeue(lock_waiter waiter) {
-  // The ages are compared by their numbers, which follow the order of arrival even if the clock is set back.
+  // Durable messages must keep their order of arrival. They are compared by `age.number` instead of by time, because that number follows
+  // the order of arrival even if the clock is set back.
   if (is_message(waiter) && has_message_) {
     const auto queued = std::ranges::find_if(waiters_, is_message);
     if (queued->age.number < waiter.age.number) return later_messages_.push_front(std::move(waiter));

@@ -23,7 +23,7 @@ constexpr milliseconds timeout_check_interval{10};
 constexpr milliseconds resend_after{250};
 constexpr milliseconds probe_interval{250};  // how long a shard may be unresponsive before it is probed, and between probes
 constexpr milliseconds repeat_during_restart_every{100};
-// After more unanswered probes than this, which takes one second, the shard's circuit opens.
+// If another shard leaves more than this number of probes unanswered, which takes one second, the circuit breaker for that shard opens.
 constexpr int unanswered_probes_max = 3;
 constexpr std::uint64_t ids_reserved = 256;  // how many ids of a context one reservation covers
 
@@ -88,7 +88,8 @@ class ask_client : public base_actor {
     outgoing_ask ask;
     std::string body;
     std::int64_t since_ms = 0, sent_ms = 0;
-    // Identifies the run of the receiving ask server to which the ask was first sent; changes when that server restarts.
+    // The incarnation of the ask server to which the ask was first sent. An incarnation is a number that changes at each start of that
+    // server.
     std::uint64_t server = 0;
   };
   struct awaited_vote {
@@ -184,9 +185,11 @@ class ask_client : public base_actor {
     }
   }
 
-  // Reservations. An ask may carry an aggregate id that this shard has allocated but not recorded yet. After a crash, that id must not be
-  // given to another aggregate, so ranges of ids are reserved in the journal in advance. The sequence of the latest reservation record also
-  // serves as the epoch in each ask_id.
+  // Reserving aggregate ids. An ask may carry an aggregate id that this shard has allocated, but that is not in any journal record yet.
+  // After a crash, this shard must not give that id to another aggregate. So the shard reserves ranges of ids in advance, by writing a
+  // record to the journal for each range.
+  //
+  // These records have a second use: the sequence of the latest durable reservation record is the epoch in each new ask_id.
 
   bool may_send(const delivery& d) {
     const bool is_asker_reserved = is_reserved(d.from), is_origin_reserved = is_reserved(d.correlation);
@@ -219,8 +222,9 @@ class ask_client : public base_actor {
     send_unsent();
   }
 
-  // Raises the epoch in the ids of this shard's asks above `other`, an epoch that another shard has seen. This is done by committing a new
-  // record, which also proves that no earlier leader of this shard still uses `other`.
+  // Each ask_id contains an epoch, which is the sequence of a record that this shard's leader has committed. `other` is the epoch that
+  // another shard has seen in asks from this shard. If `other` is higher than the current epoch, this function commits a new record to get
+  // a still higher epoch. That commit also proves that no earlier leader of this shard still uses `other`.
   void advance_epoch_past(std::uint64_t other) {
     if (other > epoch_ && reserving_.empty()) reserve({}, other + 1);
   }
@@ -279,8 +283,9 @@ class ask_client : public base_actor {
     ask.answer(std::move(reply));
   }
 
-  // Ends the wait for the vote of a participant that has replied early, before its intents were durable. The vote confirms that they are
-  // durable. If `has_come` is false, the intents may be lost, so the transaction must run again.
+  // Ends the wait for a participant's vote to commit. The participant has replied early, before its intents were durable, and its vote
+  // confirms that the intents are now durable. `has_come` is false if the wait ends without the vote. The intents may then be lost, so the
+  // transaction must run again.
   void end_vote(ask_id of, bool has_come) {
     const auto ended = awaited_votes_.extract(of);
     if (!ended) return;
@@ -299,9 +304,9 @@ class ask_client : public base_actor {
     rejected_for_now_.push_back(std::move(open.mapped()));
   }
 
-  // Answers a participant's shard that asks whether a transaction must abort. If the transaction began under a newer epoch than this
-  // leader's, this leader may be outdated, and may not know the record that committed it. The leader then does not answer, and first
-  // commits a record to prove that it is current.
+  // Answers a participant's shard that asks whether a transaction must abort. If the transaction's epoch is newer than this leader's epoch,
+  // a newer leader may exist, and may have committed the transaction without this leader's knowledge. In that case this leader does not
+  // answer. It first commits a record, which proves that it is still the leader.
   void on_inquiry(shard_id from, const ask_message::item& item) {
     if (item.transaction.epoch > epoch_) return advance_epoch_past(item.transaction.epoch);
     const bool is_known = shared_.transactions.may_commit(item.transaction, from, item.number != 0, decode_waits(item.body, shared_.types));

@@ -37,7 +37,7 @@ decision_id read_decision(wire::reader& in, const type_catalog& types) {
   return {in.fixed64(), index_of_context(types, in.varint()), in.varint()};
 }
 
-// The coordinator's decision comes first.
+// Writes the list of aggregates whose asks led to an ask, in the order of asking. The transaction's coordinator comes first.
 void put_path(wire::writer& out, const decision_path& path, const type_catalog& types) {
   if (path.asker) put_path(out, *path.asker, types);
   put_decision(out, path.last, types);

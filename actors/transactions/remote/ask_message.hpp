@@ -29,7 +29,8 @@ struct ask_message {
     /// from the asking shard.
     retry = 4,
     /// Asks the coordinator's shard whether `transaction`, which is still open in the sending shard, has aborted. `number` is 1 if the
-    /// transaction has waited for a lock. The body lists where the transaction waits for itself (decision_waits).
+    /// transaction has waited for a lock. The body lists the cases in which one ask of `transaction` waits for another part of
+    /// `transaction` itself (decision_waits), so that the coordinator's shard can detect a cycle among these waits.
     inquiry = 5,
     /// `transaction` has committed. `number` is the sequence of the coordinator's record, and the body lists the participants.
     commit = 6,
@@ -49,14 +50,15 @@ struct ask_message {
     storage::transaction_id transaction{};
     std::uint64_t number = 0;
     ask_id ask{};
-    /// An incarnation of the ask server: a number that changes at each start of that server. An item from the server carries its current
-    /// incarnation. An ask carries the only incarnation that may execute the ask.
+    /// An incarnation of the ask server: a number that changes at each start of that server. In an item from the server, this is the
+    /// server's current incarnation. In an ask, this is the incarnation to which the ask is addressed; no other incarnation may execute the
+    /// ask.
     std::uint64_t server = 0;
     std::string body{};
   };
 
-  /// The next sequence in the sender's journal. The receiver gives its further records later sequences, so that they are ordered after
-  /// their causes.
+  /// The next sequence in the sending shard's journal. The receiving shard advances its own journal to this sequence, so that a record that
+  /// the message causes is ordered after the sender's earlier records.
   std::uint64_t next_sequence = 0;
   std::vector<item> items{};
 

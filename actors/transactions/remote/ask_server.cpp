@@ -33,8 +33,9 @@ class waiting_replies {
     shard_id to = 0;
     ask_message::item item;
     transaction_ptr transaction = {};  // if set, the reply also waits for this transaction's outstanding votes
-    // The reply may be sent once the record with this sequence is durable. If the value is 0, the reply waits for `barrier`, an empty
-    // append whose commit shows that this node is still the leader.
+    // The sequence of the last record that stores the ask's intents. The reply may be sent once that record is durable. If the value is 0,
+    // the reply depends on no such record, and waits for the journal barrier with the number `barrier`. A barrier is an empty append, whose
+    // commit shows that this node is still the leader.
     std::uint64_t sequence = 0;
     std::optional<ended_span> span = {};  // the span that ends when the reply is sent
     std::uint64_t barrier = 0;
@@ -57,9 +58,12 @@ class waiting_replies {
     replies_.push_back(std::move(r));
   }
 
-  // Sends each reply whose intents are durable, or whose journal barrier (an empty append after the reply) has committed. Checking the
-  // intents as well often saves the wait for one commit. The replies are sent while the mutex is held, so that a `retry` for a duplicate of
-  // the ask cannot overtake the reply.
+  // Sends the replies that no longer need to wait for the journal. A reply is ready once its journal barrier (an empty append that was made
+  // after the reply was queued) has committed. A reply with intents is already ready once these intents are durable, which is often one
+  // commit earlier.
+  //
+  // The replies are sent while the mutex is held. Otherwise a duplicate of the ask could be answered with `retry` before the real reply has
+  // been sent.
   void send_durable(std::uint64_t passed_barrier = 0) {
     items_by_shard all;
     const lock_guard lock(mutex_);
@@ -188,8 +192,8 @@ class ask_server : public base_actor {
     shared_.dispatcher.deliver(std::move(d));
   }
 
-  // Confirms that the transaction's shared locks were still held. The reply waits for a barrier, which proves that this node was still the
-  // shard's leader when it checked the locks.
+  // Confirms to the asking shard that the transaction still held its shared locks here. The reply waits for a barrier (an empty append to
+  // the journal), whose commit proves that this node was still the shard's leader when it checked the locks.
   void confirm_reads(shard_id from, const ask_message::item& ask) {
     replies_->begin(from, ask.ask);
     reply_when_durable({from, {kind::reply, ask.transaction, 0, ask.ask, 0, encode_reply({}, {}, shared_.types)}});
@@ -213,8 +217,8 @@ class ask_server : public base_actor {
     if (must_repeat || !stored) return reply_when_durable({from, {kind::retry, transaction->id, 0, id}, nullptr, 0, span});
     auto body = encoded(reply, stored->work);
     // If the asking shard is itself a participant, both shards must write intents to disk. Replying early, before this shard's intents are
-    // durable, lets the two writes run in parallel. A shard that still awaits a vote does not reply early, because two shards could then
-    // wait for each other's votes.
+    // durable, lets the two writes run in parallel. This shard's vote to commit then follows once the intents are durable. A shard that is
+    // still waiting for another shard's vote does not reply early, because two shards could then wait for each other's votes.
     const bool is_early =
         stored->last_appended != 0 && from != transaction->id.shard && transaction->awaited_votes == 0 && !transaction->must_repeat;
     if (is_early) {

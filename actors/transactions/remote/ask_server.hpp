@@ -21,8 +21,8 @@
 
 namespace crema::actors {
 
-/// Tells the ask server that all further participants that a transaction has asked from this shard have voted. The server can now send this
-/// shard's own vote.
+/// A participant in this shard may itself ask participants in other shards. This message tells the ask server that all those participants
+/// of one transaction have voted, or that the wait for their votes has failed. The server can now send this shard's own reply.
 struct votes_complete {};
 
 struct ask_server_dependencies : shard_dependencies {

@@ -41,7 +41,8 @@ std::vector<child_address> children_created_by(const storage::journal_record& r,
 
 result<outcome> step_builder::decide(const aggregate_state& state, const value& command, given inputs, const trace_context& trace) const {
   const auto* const handler = context_.handler_of(command.type());
-  if (handler == nullptr) throw std::logic_error("no context handles " + std::string(command.type().name));
+  if (handler == nullptr)
+    throw std::logic_error("no context handles " + std::string(command.type().name) + "; add the command to a context's handles<…>()");
   const auto& s = shared_.settings;
   inputs.local = s.local_time(inputs.now);
   inputs.exists = state.exists();
@@ -145,8 +146,8 @@ void step_builder::add_consequences(storage::journal_record& r, const value& eve
     auto& m = add_message(r, {n.context, r.subject.id, {}}, {n.context, storage::call_partition}, value::of(std::move(*text)));
     if (const auto& notifier = shared_.system.contexts[n.context]; shared_.locations.is_foreign(notifier)) {
       m.ref.where = storage::queue_to_shard(n.context, notifier.microservice.corresponding_shard(here));
-      // Another shard will send the notification. Store this shard's timeline (the id of its journal's history), so that the notification
-      // keeps the id that it has here.
+      // Another shard will send the notification. The notification's id includes this shard's timeline (the id of its journal's history).
+      // Store that timeline in the message, so that the notification has the same id in the other shard.
       m.first_timeline = std::stoull(shared_.timeline, nullptr, 16);
     }
   }

@@ -29,9 +29,9 @@ struct prepared_step {
 /// The addresses of the child aggregates that the record's messages create.
 std::vector<child_address> children_created_by(const storage::journal_record& r, const system_declaration& system);
 
-/// Whether the step from `before` to `after` could change the result of a lookup in the context's collection. For reference data, any event
-/// could. For other contexts, only creating or removing the aggregate could. `before` may include intents that are later dropped, so
-/// `after` is compared with the `committed` state too.
+/// Whether the step from `before` to `after` could change what a rule finds when it looks something up in the context's collection (the set
+/// of its aggregates). In a context of reference data, any event could change that result. In other contexts, only creating or removing the
+/// aggregate could. `before` may include intents that are later dropped, so `after` is compared with the `committed` state too.
 inline bool changes_collection(const context_declaration& context, const aggregate_state& committed, const aggregate_state& before,
                                const aggregate_state& after) noexcept {
   if (after.version == before.version) return false;

@@ -19,7 +19,8 @@ void fill_in_examples(CLI::App& root, const actions& callbacks);
 
 /// Detects an unknown command, and suggests a similar name. Call it before parsing.
 std::optional<std::string> unknown_command(const CLI::App& root, int argc, const char* const* argv);
-/// Detects an unknown option. Call it after parsing has failed, because CLI11's own error is about the words that follow the option.
+/// Detects an unknown option. Call it after parsing has failed, and prefer its message to the error of CLI11. That error would be
+/// misleading, because it complains about the words that follow the unknown option.
 std::optional<std::string> unknown_option(const CLI::App& root);
 /// Detects an option with an empty value. Call it after parsing. An unset "$VARIABLE" in a script yields an empty value, and an empty
 /// filter would make the command apply to everything.

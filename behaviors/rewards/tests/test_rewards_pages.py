@@ -44,7 +44,7 @@ def test_a_mission_becomes_a_gift(node, visit, customer):
     assert str(customer) not in page.url
 
 
-def test_missions_go_on_while_no_reward_can_be_given(make_node, visit, customer):
+def test_missions_continue_while_no_reward_can_be_given(make_node, visit, customer):
     node = make_node()
     node.context("reward").stop()
     page = enter(visit(node, "missions"), customer)

@@ -22,8 +22,10 @@ void total_loss_detector::observe(const announcement& a) {
   if (a.applied != 0) begins_empty_ = false;
 }
 
-// Returns the nodes that could have the shard's data. The list is empty if this node cannot judge: the shard may be new, not all nodes are
-// known yet, or reporting the loss is the task of another microservice's nodes.
+// Returns the nodes that could have the shard's data. The list is empty if this node cannot tell whether the data are lost:
+// - The shard may be new.
+// - Not all nodes are known yet.
+// - The shard belongs to another microservice, whose own nodes must report the loss.
 std::vector<std::string> total_loss_detector::possible_holders(const shard_bootstrapper& bootstrapper) const {
   const auto& settings = shard_.settings;
   std::vector<std::string> names;
@@ -35,8 +37,8 @@ std::vector<std::string> total_loss_detector::possible_holders(const shard_boots
       if (settings.placement.admits(row)) names.push_back(name);
   } else if (settings.placement.shard == 0 && !settings.microservice.empty() && shard_.replica.cluster_id() == 0 &&
              !bootstrapper.is_searching()) {
-    // The list of nodes is stored in the coordination shard (shard 0), which is the shard that may be lost here. So the peer connections
-    // are the only source for that list. A restore has put this shard on the nodes of one microservice.
+    // This is the coordination shard (shard 0). After a restore, its data are on the nodes of only one microservice. The list of all nodes
+    // is stored in this same shard, so that list is not available here. Take the nodes from the peer connections instead.
     for (const auto& l : shard_.ports.peer_connections.port().state()) {
       if (!l.up) return {};
       names.push_back(l.reported_name);

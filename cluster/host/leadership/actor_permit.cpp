@@ -42,9 +42,11 @@ void actor_permit::receive(input::actors_failed f) {
   transfers_.end_backoff();
 }
 
-// A failure of the actors normally stops the node. It must not do so if the actors failed only because leadership was lost and their commit
-// was rejected. That case shows as a changed `leadership_version`, because the loss of leadership is always published before this check
-// runs.
+// A failure of the actors normally stops the node. But the actors also fail when the node loses its leadership, because their commit is
+// then rejected. Such a failure is expected, and is ignored.
+//
+// `leadership_version` counts the changes of the leadership state. If it has changed since the failure's version, the failure is attributed
+// to a loss of leadership. This test is reliable, because a loss of leadership is always published before this function runs.
 void actor_permit::check_failure() {
   if (!failure_) return;
   if (failure_->leadership_version != shard_.status().leadership_version) return failure_.reset();
@@ -52,8 +54,9 @@ void actor_permit::check_failure() {
   if (!awaits_rebuild) throw std::runtime_error(failure_->why);
 }
 
-// Whether this node should delay its actors during a rolling upgrade, because a voter that still runs the stored system definition
-// (declaration) may take over. Starts the transfer to that voter. Call it only on a leader that is ready to lead.
+// Whether this node should delay its actors during a rolling upgrade. That is the case if this node's system definition (declaration)
+// differs from the definition in the shard's state, and a voter that still runs the stored definition may take over. This function also
+// starts the leadership transfer to that voter. Call it only on a leader that is ready to lead.
 bool actor_permit::defers_to_stored_declaration() {
   if (const auto term = shard_.raft().term; std::exchange(deferring_term_, term) != term) defers_until_ = shard_.now + deferral_max;
   if (shard_.now >= defers_until_) return false;
@@ -85,7 +88,7 @@ bool actor_permit::withholds_actors() {
   if (shard_.now - *withholds_since_ >= wait_max) return false;
   const auto view = shard_.ports.node_health.view();
   const auto has_wrong_clock = [this](const auto& r) { return ranking_.defect_of(r.first) == defect::wrong_clock; };
-  // All clocks count as wrong, so waiting cannot help.
+  // If every node reports a wrong clock, no node can confirm this node's clock, so waiting cannot help.
   if (view->reports.size() > 1 && std::ranges::all_of(view->reports, has_wrong_clock)) return false;
   return !shard_.ports.node_health.is_clock_confirmed() ||
          (ranking_.defect_of(shard_.settings.node) > defect::slow_disk && !ranking_.healthier_candidates().empty());

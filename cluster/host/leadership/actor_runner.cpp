@@ -32,8 +32,8 @@ instant actor_runner::step(command_forwarder& forwarder, const leadership_state&
         return now + poll_every;
       enter(phase::ending_transactions, now);
       [[fallthrough]];
-    // If no node takes over, there is no leader that could tell other shards to release the locks of open transactions. So end those
-    // transactions first.
+    // A stopping node first ends its open transactions. If no other node takes over, the shard will have no leader that could tell other
+    // shards to release the locks of these transactions.
     case phase::ending_transactions:
       if (lead.is_stopping && failure.empty() && actors_.end_transactions && now - since_ < ending_max &&
           !actors_.end_transactions(now - since_ >= abort_after))

@@ -20,8 +20,8 @@ void leader_balancer::yield_to_healthier_node() {
   if (auto healthier = ranking_.healthier_candidates(); !healthier.empty()) transfers_.begin(std::move(healthier));
 }
 
-// Snapshots are not relayed, so only a voter with a direct connection to `node` can send it a snapshot. The new leader need not be the
-// relay node, which may have no replica.
+// This node reaches `node` only through a third node, the relay, and snapshots are not relayed. So leadership moves to a voter that has a
+// direct connection to `node`. That voter need not be the relay, because the relay may have no replica.
 void leader_balancer::yield_to_relay_of(const std::string& node) {
   if (!shard_.peers.routes().contains(node) || !may_yield() || transfers_.is_backing_off()) return;
   for (const auto& [name, report] : shard_.view().reports) {
@@ -30,9 +30,10 @@ void leader_balancer::yield_to_relay_of(const std::string& node) {
   }
 }
 
-// A shard can be reserved for a microservice that is added later. Once a node of that microservice has claimed the shard, leadership moves
-// there, as soon as all other replicas have moved. Until the claim, leadership moves to a node whose settings do not list the new
-// microservice yet, because such a node keeps the shard available.
+// A shard can be reserved for a microservice that is added later. There are two cases:
+// - A node of that microservice has claimed the shard. Leadership moves to the microservice once all other replicas have moved there.
+// - The shard is not claimed yet. Leadership moves to a node whose settings do not list the new microservice yet, because such a node keeps
+//   the shard available.
 void leader_balancer::yield_to_added_microservice() {
   const auto& view = shard_.view();
   if (!view.placement.is_reserved || !may_yield() || view.placement.admits(shard_.own_row())) return;

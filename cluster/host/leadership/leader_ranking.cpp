@@ -15,8 +15,8 @@ std::optional<defect> leader_ranking::defect_of(const std::string& node) const {
   return shard_.ports.node_health.view()->defect_of(node, shard_bits{1} << shard_.settings.placement.shard);
 }
 
-// A slow disk does not force a leadership transfer. A slow leader still works correctly, so it is better than an election, a drained
-// leader, or a leader that runs another version of the system definition.
+// A slow disk does not force a leadership transfer, because a slow leader still works correctly. Giving up leadership could be worse: it
+// might cause an election, or the new leader might be drained or run another version of the system definition.
 bool leader_ranking::must_transfer_leadership(const std::string& node, const std::string& to) const {
   return is_healthier(to, node) && defect_of(node) > defect::slow_disk;
 }
@@ -29,8 +29,8 @@ bool leader_ranking::has_healthier_voter() const {
                              [&](const auto& n) { return view.is_voter(n.first) && is_healthier(n.first, shard_.settings.node); });
 }
 
-// Only direct connections count. An automatic transfer requires a successor with all of the leader's connections, so leadership cannot move
-// back and forth because of a broken connection.
+// Only direct connections count, not those through a relay. An automatic transfer requires a successor that has all of the leader's
+// connections. Otherwise a broken connection could make leadership move back and forth.
 bool leader_ranking::reaches_as_many(const std::string& node) const {
   const auto& reports = shard_.view().reports;
   const auto own = reports.find(shard_.settings.node), other = reports.find(node);

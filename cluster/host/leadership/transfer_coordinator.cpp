@@ -19,8 +19,8 @@ void transfer_coordinator::begin(std::vector<replica_id> candidates, membership:
 void transfer_coordinator::choose(const std::string& node, membership::answer done) {
   const auto next = ranking_.candidate(node);
   if (!next) return done(next.why());
-  // The operator's choice of leader is stored only if there are several shards. Automatic balancing, which would undo the choice, runs only
-  // then.
+  // The operator's choice of leader is stored so that automatic balancing does not undo it. Balancing runs only if there are several
+  // shards, so with a single shard the choice is not stored.
   const bool stores_choice = shard_.settings.is_one_of_several;
   if (*next == shard_.replica->id()) return stores_choice ? membership::choose_leader(*shard_.replica, node, done) : done(std::nullopt);
   begin({*next}, std::move(done));

@@ -19,8 +19,8 @@ void member_registrar::handle_announcement(const announcement& a) {
   }
   if (a.is_leaving) {
     if (!transfers_.keeps_leadership()) return;  // the leaving node will repeat its announcement
-    // A node in cluster.join is a permanent member, and is not removed when it stops. The leader checks its own setting, because the
-    // stopping node's cluster.join may not list the node's own address.
+    // A node that is listed in cluster.join is a permanent member, and is not removed when it stops. The leader looks for the node in the
+    // leader's cluster.join, because the stopping node may have left its own address out of its cluster.join.
     const bool is_permanent = std::ranges::count(shard_.settings.join, a.row.address) > 0;
     if (!is_permanent) membership::remove_leaving_node(*shard_.replica, a, shard_.ports.peer_connections.reachable());
     return metadata_.send_to(a.name);
@@ -37,8 +37,8 @@ void member_registrar::handle_announcement(const announcement& a) {
   const bool begins_watch = a.is_watching && metadata_.watch(a.name);
   if (!a.has_metadata || begins_watch) metadata_.send_to(a.name);
   if (shard_.members.handle_announcement(*shard_.replica, a, shard_.now)) return;
-  // A reset message makes the receiving node move its data aside, so a deposed leader must never send it. The leader therefore first has a
-  // majority confirm its leadership.
+  // The announcing replica was removed earlier, so it must be reset. A reset message makes the receiving node move its data aside, so a
+  // deposed leader must never send it. The leader therefore first has a majority confirm its leadership.
   reads_.ask_majority([this, a](const std::optional<rejection>& why) {
     if (why || !shard_.replica->is_ready_to_lead() || is_member(shard_.replica->configuration(), a.row.replica)) return;
     const bool has_moved = shard_.settings.placement.replicas != 0 && read_nodes(*shard_.replica)[a.name].replica == a.row.replica;

@@ -51,8 +51,8 @@ std::string revoke_choice_of(const replica& leader, const std::string& name) {
   return read_chosen_leader(*leader.state().read()) == name ? change_named(chosen_leader_key, {}, std::nullopt) : std::string();
 }
 
-// Whether the node that is listed as `listed` has lost its replica to another node, and now announces itself as `announced`. Such a node
-// begins again with an empty replica, which has a new id.
+// Whether a node announces a new replica id because its old replica was moved to another node. The node then has an empty replica with a
+// new id. `listed` is the node's entry in the member list, and `announced` is the entry that the node has just sent.
 bool has_moved(const replica& leader, const node_row& listed, const node_row& announced) {
   return !is_member(leader.configuration(), listed.replica) && listed.address == announced.address;
 }
@@ -130,7 +130,8 @@ std::vector<std::string> replica_placement::among(const node_rows& nodes, const 
   }
   if (replicas != 0 && ring.size() > replicas) ring.resize(replicas);
   if (microservice.empty() || ring.empty() || ring.size() % 2 == 1 || ring.size() == replicas) return ring;
-  // An even number of voters tolerates no more failures than one voter fewer, and has one more node that can fail.
+  // Drop one node to get an odd number of voters. Four voters, for example, tolerate only one failure, just as three do, but have one more
+  // node that can fail.
   const auto rank = [&](const std::string& name) {
     const auto& row = nodes.at(name);
     return std::tuple(drained.contains(name), std::ranges::count(permanent, row.address) == 0, !has(configuration.voters, row.replica),
@@ -280,7 +281,8 @@ void membership::remove_silent(replica& here, const std::map<std::string, node_r
   for (const auto& [name, row] : read_nodes(here)) {
     auto& since = silent_since_.try_emplace(row.replica, now).first->second;
     if (const auto heard = last_contact_.find(row.replica); heard != last_contact_.end()) since = std::max(since, heard->second);
-    // On a follower, a report resets the timer; a node that is not a member sends none, so it is never timed.
+    // A follower receives no Raft messages from other followers, so it uses their status reports as signs of life. A node that is not a
+    // member may send no reports for this shard, so a follower never counts it as silent.
     if (!leads && (reports.contains(name) || !is_member(here.configuration(), row.replica))) since = now;
     if (!leads || row.replica == here.id() || std::ranges::count(keep, row.address) > 0) continue;
     if (now - since < std::max<time::duration>(after, silent_after)) continue;
@@ -309,7 +311,8 @@ result<replica_id> membership::transfer_target(const replica& leader, const std:
   if (!is_member(leader.configuration(), id)) return rejection::not_found("The node '" + name + "' has no replica of this shard.");
   if (!has(leader.configuration().voters, id))
     return rejection::conflict("The node '" + name + "' has not caught up with the shard's leader yet; try again later.");
-  if (id != leader.id() && !is_running(id, now)) return rejection::conflict("The node '" + name + "' does not answer.");
+  if (id != leader.id() && !is_running(id, now))
+    return rejection::conflict("The node '" + name + "' does not answer; start that node, or choose another node.");
   return id;
 }
 

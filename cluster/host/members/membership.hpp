@@ -76,8 +76,11 @@ struct replica_placement {
 /// A joining node announces itself until it is a member: first a learner, then a voter once it has caught up. A node that lost its disk or
 /// was removed rejoins with a new id, which replaces the old one. The old id never votes again.
 ///
-/// With fewer replicas than nodes, only the nodes in the placement become members. When a replica moves, the new one becomes a voter before
-/// the old one is removed. A microservice gains voters in pairs, so that it never depends on a node that was just added.
+/// With fewer replicas than nodes, only the nodes that replica_placement chooses become members. When a replica moves to another node, the
+/// new replica becomes a voter before the old replica is removed.
+///
+/// A microservice gains voters two at a time, so that its majority never depends on a node that was just added. For example, going from one
+/// voter to two would make the new node necessary for every commit.
 class membership {
  public:
   using time = std::chrono::steady_clock::time_point;
@@ -96,9 +99,10 @@ class membership {
   /// Takes the next step in removing a node that has asked to leave: first its replica is removed from Raft, and then the node from the
   /// member list. The node stays a voter if the other `reachable` nodes would not form a majority without it.
   static void remove_leaving_node(replica& leader, const announcement& a, const std::vector<std::string>& reachable);
-  /// On the leader, removes a node that has been unreachable for `after`, unless its address is in `keep`. Call it periodically on
-  /// followers too. They only measure how long each node has been missing from `reports`, so that a new leader need not start counting from
-  /// zero.
+  /// On the leader, removes a node that has been unreachable for the duration `after`, unless the node's address is in `keep`.
+  ///
+  /// Call it periodically, also on followers. A follower removes no node. It only measures how long each node has been missing from
+  /// `reports`, so that it need not start counting from zero if it becomes the leader.
   void remove_silent(replica& here, const std::map<std::string, node_report>& reports, const std::vector<std::string>& keep,
                      time::duration after, time now);
   /// On the leader, removes one replica that has lost its disk, or whose node should no longer have a replica. It does nothing on a

@@ -16,7 +16,8 @@ void node_directory::update_nodes() {
   const auto& leader_metadata = shard_.replica.leader_metadata();
   const auto state = shard_.replica->state().read();
   auto nodes = leader_metadata ? leader_metadata->nodes : read_nodes(*state);
-  // Stored addresses may be stale: a node that has moved announces its address before a leader can store it.
+  // Pass on only the entries that have changed. An unchanged entry may be stale, and would overwrite a newer address: a node that has moved
+  // announces its new address before a leader can store it.
   for (const auto& [name, row] : nodes)
     if (const auto before = view.nodes.find(name); before == view.nodes.end() || before->second != row) shard_.peers.learn(name, row);
   if (!bootstrapper_.is_searching()) shard_.peers.drop_aliases();
@@ -83,8 +84,8 @@ void node_directory::check_declaration() {
   if (std::exchange(checked_declaration_, stored) != stored) shard_.settings.check_declaration(*state);
 }
 
-// A second process with the name of a running node must stop, or it would take that node's place during the node's next restart. The
-// original node keeps running, because at least one peer has accepted its handshake.
+// A second process with the name of a running node must stop, or it would take that node's place during the node's next restart. A process
+// stops only if no peer has accepted its handshake, so the original node keeps running.
 void node_directory::reject_duplicate_name() const {
   const auto all = shard_.ports.peer_connections.port().state();
   const auto has_welcomed = [this](const peer_status& l) { return !l.reported_name.empty() && l.reported_name != shard_.settings.node; };
@@ -94,9 +95,11 @@ void node_directory::reject_duplicate_name() const {
                                 "; choose another name");
 }
 
-// Stops this node if more peers reject it, as a member of another cluster, than have ever accepted it. If it kept running, it would assume
-// that the other nodes are down, and would serve data that may be outdated. Comparing the counts keeps a single foreign node from stopping
-// a valid member.
+// Stops this node if its data belong to another cluster than the data of its peers. If the node kept running, it would assume that the
+// other nodes are down, and would serve data that may be outdated.
+//
+// The node stops only if the peers that reject it for this reason outnumber the peers that have ever accepted it. So a single node of
+// another cluster cannot stop a valid member.
 void node_directory::reject_other_cluster() {
   if (shard_.settings.placement.shard != 0 || !std::exchange(has_dialled_, true)) return;
   std::set<std::string> welcoming, rejecting;

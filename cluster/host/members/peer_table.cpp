@@ -86,8 +86,8 @@ std::optional<std::uint64_t> peer_table::declaration_of(const std::string& node)
   return found == reports_.end() ? std::nullopt : std::optional(found->second.report.declaration);
 }
 
-// A node qualifies as a relay only if it reported a connection to the target after this node lost its own connection. So nothing is relayed
-// to a node whose process has exited.
+// A node qualifies as the relay to a target only if it has reported a connection to the target after this node lost its own connection. If
+// the target's process has exited, all nodes lose their connections at about the same time, so no node qualifies.
 std::vector<std::string> peer_table::update_routes(instant now) {
   const auto all = peer_connections_.port().state();
   route_table routes;

@@ -6,8 +6,9 @@
 
 namespace crema::cluster {
 
-// A restarted leader is elected in a later term, so shard metadata with a higher term show that the restart is over. The metadata may
-// arrive before this node has reconnected to the leader, so the restart counts as over only if is_down() is false as well.
+// After a restart, the leader is elected in a later term. So the restart is over once the leader sends shard metadata with a higher term
+// than that of its shutdown notice. The metadata may arrive before this node has reconnected to the leader, so is_down() must be false as
+// well.
 void shard_availability::update() {
   const auto& metadata = shard_.replica.leader_metadata();
   if (leader_shutdown_ && metadata && metadata->term > leader_shutdown_->term && !is_down()) leader_shutdown_.reset();
@@ -54,8 +55,8 @@ bool shard_availability::takes_requests() {
   if (view.replicas == 0) return votes;
   if (has_been_ready_) return true;
   if (shard_.own_row().claims_shard && shard_.awaits_handover()) return false;
-  // A rolling restart waits for readiness before it stops the next node. So a node that has just started is not ready while the shard still
-  // lacks its vote.
+  // A node that has just started is not ready if the shard has too few voters, and this node should be a voter but is not yet. A rolling
+  // restart waits for readiness, so it does not stop the next node while this node's vote is missing.
   const auto placed = view.placed();
   const auto voters = std::ranges::count_if(view.nodes, [&](const auto& n) { return view.is_voter(n.first); });
   const bool is_missed = voters < std::ssize(placed) && std::ranges::count(placed, shard_.settings.node) > 0;

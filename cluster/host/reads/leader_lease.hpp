@@ -19,7 +19,7 @@ class leader_lease {
  public:
   static constexpr std::int64_t length_ms = 250;
 
-  /// Records a request to a majority to confirm the leader of `term`. A retry may use the same number.
+  /// Records that the leader of `term` has asked a majority to confirm its leadership. A retry may use the same `request_id`.
   void asked(std::uint64_t request_id, std::uint64_t term, std::int64_t now_ms) {
     if (request_id != asked_.number) asked_ = {request_id, term, now_ms};
   }

@@ -29,9 +29,12 @@ class read_coordinator {
   /// leader's lease, and shows how far the local state lags.
   void refresh_if(std::atomic<bool>& is_wanted);
 
-  /// Lets a follower find out that the shard's data were not reverted to an older state. Call it at each tick. It requests a read index
-  /// until one arrives, because a leader gives one out only after the other shards have confirmed its data. If the follower later becomes
-  /// the leader, it need not wait for that confirmation again.
+  /// After a start, reads wait for the confirmation that the shard's data were not reverted to an older state (see unconfirmed_reads). This
+  /// function gets that confirmation on a follower. Call it at each tick.
+  ///
+  /// The follower requests a read index until the leader responds. The leader responds only after the other shards have confirmed this
+  /// shard's data, so the response serves as the confirmation. If the follower later becomes the leader, it need not wait for a
+  /// confirmation again.
   void seek_confirmation();
 
   /// The end of the lease in `term`; see leader_lease::until_ms().

@@ -9,7 +9,8 @@
 namespace crema::cluster {
 
 void divergence_check::on_applied(std::string_view changes) {
-  // A replica that is more entries behind than this skips the hashing, because its digest would come too late to be compared.
+  // If a replica lags by more than this number of committed entries, it does not hash the chunk. Its digest would come too late to be
+  // compared.
   constexpr std::uint64_t catches_up_from = 100;
   if (!asks_for_digest(changes) || shard_.raft().committed > shard_.replica->applied() + catches_up_from) return;
   if (!comparison_.hash(*shard_.replica->state().read())) shard_.replica->mark_damaged();

@@ -18,17 +18,18 @@ void replica_repair::update_flags() {
   shard_.replica.track_damage(leaders_defect.value_or(defect::damaged) < defect::damaged);
   const bool has_damaged_leader = leaders_defect == defect::damaged;
   flags.is_unrepairable = flags.is_damaged && has_damaged_leader && unrepaired_in_term_ == shard_.raft().term;
-  // A damaged leader sends no snapshots. A replica that needs a snapshot cannot serve any read, so its node must report a defect. Otherwise
-  // that node would look like the healthiest node.
+  // A damaged leader sends no snapshots, so a replica that needs a snapshot stays behind and cannot serve any read. This replica's node
+  // must then report a defect. Otherwise it would look like the healthiest node, although it cannot serve.
   const auto& view = shard_.view();
   const auto report = view.reports.find(leader);
   flags.awaits_snapshot = has_damaged_leader && has(shard_.replica->configuration().voters, shard_.replica->id()) &&
                           report != view.reports.end() && report->second.applied > shard_.replica->applied();
 }
 
-// A damaged replica keeps its vote and its log throughout the repair, so a repair never costs the shard its majority. The leader's state
-// may be damaged too, in other rows. The receiver then fills in those rows from its own data, becomes the leader, and repairs the other
-// replicas.
+// A damaged replica keeps its vote and its log throughout the repair, so a repair never costs the shard its majority.
+//
+// The leader's state may be damaged too, in other rows. The replica that receives the copy then fills in those rows from its own data. Once
+// that replica is intact, it becomes the leader, and repairs the other replicas.
 void replica_repair::send_copies(bool leads) {
   std::map<replica_id, repair_progress> in_progress;
   for (const auto& [node, r] : shard_.view().reports) {

@@ -97,7 +97,8 @@ state_chunk state_comparison::next_chunk(const storage::snapshot& state, const d
   const bool differs =
       !last.outliers.empty() || last.is == digest_comparison::kind::disputed || last.is == digest_comparison::kind::diverged;
   auto next = hashed_.digest.number == 0 || differs ? present : hashed_.next;
-  // A number is never reused, so that all digests with the same number describe the state at the same log index.
+  // Each request for a digest gets a new number, even if it repeats a chunk. So all digests with the same number describe the state at the
+  // same log index.
   next.number = asked_ = std::max(present.number, asked_) + 1;
   return next;
 }

@@ -25,8 +25,9 @@ class leader_pacing {
     friend bool operator==(const notice&, const notice&) = default;
   };
 
-  /// An entry above a size threshold marks the shard as busy. A node's load is spread over the `shards_led` shards that it leads, so their
-  /// entries are smaller, and the threshold is divided by that number. It always stays above the size of a single command's entry.
+  /// An entry above a size threshold marks the shard as busy. `shards_led` is the number of shards that the node leads. The node's load is
+  /// spread over these shards, which makes their entries smaller, so the threshold is divided by `shards_led`. A lower bound keeps the
+  /// threshold above the size of a single command's entry.
   explicit leader_pacing(std::size_t shards_led = 1) : large_bytes_(std::max(large_entry_bytes / shards_led, large_entry_bytes / 4)) {}
 
   /// Call it when an entry was applied to the state. The messages that Raft sends from now until end_round() result from that entry's

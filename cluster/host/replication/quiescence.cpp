@@ -8,8 +8,9 @@ namespace crema::cluster {
 namespace {
 
 constexpr auto heartbeat_overdue_after = heartbeat_interval + std::chrono::milliseconds(75);
-// This time is subtracted from the age of a leader's last node-level heartbeat, because these heartbeats are less frequent than Raft's. On
-// average, an election then starts as soon after a failure as it would with Raft heartbeats.
+// In an idle shard, the heartbeats between nodes replace Raft's heartbeats. A follower therefore sets Raft's election timer to the time
+// since the last heartbeat from the leader's node. Node heartbeats are less frequent than Raft heartbeats, so the follower subtracts this
+// constant from that time. On average, an election then starts as soon after a failure as it would with Raft heartbeats.
 constexpr std::chrono::milliseconds heartbeat_credit{75};
 
 }  // namespace

@@ -26,7 +26,7 @@ class quiescence {
   /// Advances Raft's time by `ticks` without sending Raft heartbeats, if the shard is idle and the heartbeats between the nodes can replace
   /// them. Call it before handling any input, because an input may reset Raft's election timer.
   void pass_ticks(std::uint32_t ticks) { is_quiescent_ = skip_ticks(ticks); }
-  /// Whether the last pass_ticks() has covered all ticks. If not, the caller must run the last tick as a normal Raft tick.
+  /// Whether the last pass_ticks() has skipped all of its ticks. If not, the caller must run the last tick as a normal Raft tick.
   bool is_quiescent() const noexcept { return is_quiescent_; }
   /// Updates whether this replica is idle, and at which log index, for the node's next heartbeat. Call it in each step.
   void update_flags();

@@ -99,8 +99,8 @@ void replica_slot::begin_without_replica() {
         "cluster.join is not set, and this node has no data: list the peer addresses of all initial nodes, or of some nodes of an "
         "existing cluster. A single-node cluster lists its own address");
   if (!has_data || !(join.empty() || is_restored)) return begin({});
-  // Bootstrap a new cluster from the local data. It accepts no requests until the other nodes have joined, so it never serves at the same
-  // time as their old cluster.
+  // Bootstrap a new cluster from the local data. The new cluster accepts no requests until the other nodes have joined it. So it never
+  // serves at the same time as an old cluster to which those nodes still belong.
   const auto replicas = settings_.placement.replicas;
   begin({{parts_.consensus.id}}, first_changes_for(replicas == 0 ? join.size() : std::min<std::size_t>(replicas, join.size())));
 }
@@ -138,7 +138,9 @@ void replica_slot::prepare_to_keep(const std::filesystem::path& kept) const {
   storage::make_private_directories(kept);
   storage::write_contents(kept, storage::read_contents(parts_.directory).value_or(storage::directory_contents{}));
   if (const auto purged = storage::purged_marker.read(parts_.directory))
-    // Records that earlier erasures are done, so that only a later erasure deletes the kept data.
+    // `kept` will hold the replica's old data, for diagnosis. A purge (the removal of erased personal data from disk) deletes such a
+    // directory, unless the directory's marker shows that its data have already been through that purge. So copy the marker, which has the
+    // number of the last completed purge. Only a later purge then deletes `kept`.
     storage::purged_marker.write(kept, *purged);
 }
 
@@ -250,8 +252,10 @@ bool replica_slot::apply_metadata(shard_metadata leader_metadata, instant now) {
   return true;
 }
 
-// Makes the replica readable only after it has caught up with the leader's last metadata, and with any replica that it has replaced. A
-// waiting read may already have been promised a state that recent.
+// A new replica becomes readable only after it has applied the log up to both of these indexes:
+// - the applied index in the latest shard metadata from the leader
+// - the index that this node's previous replica had applied, if the node had a replica before
+// A read that is waiting may already have been promised a state that includes these indexes.
 void replica_slot::update_readers() {
   if (noted_cluster_ != 0 && replica_->cluster() != 0) {
     storage::no_replica_marker.remove(parts_.directory);

@@ -24,8 +24,8 @@ constexpr unsigned crash_report_limit_s = 5;
 
 std::atomic<int> crash_signal{0};
 
-// Writes a line to standard error and to `entry`, which is the descriptor of the quarantine file, or -1. The line takes one write(), so
-// that the output of other threads cannot split it.
+// Writes a line to standard error and to the quarantine file (quarantine.hpp). `entry` is that file's descriptor, or -1 if there is none.
+// The line is written with a single write(), so that the output of other threads cannot split it.
 void write_crash_line(int entry, std::initializer_list<std::string_view> parts) {
   stack_trace::line line{};
   std::size_t size = 0;

@@ -29,8 +29,8 @@ class loop_pool : public std::enable_shared_from_this<loop_pool> {
     std::size_t threads = 1;
     /// If one loop's step runs for longer than this while another loop is due, the pool replaces the blocked thread with a new thread.
     std::chrono::milliseconds step_time_max{50};
-    /// Whether the wake-ups that steps send to other threads are deferred to the end of the round (wake_batch.hpp). If so, a step must call
-    /// before_blocking() before it waits for another thread.
+    /// If true, the wake-ups that a step sends to other threads are deferred until every due loop has run its step (wake_batch.hpp). In
+    /// that case, a step must call before_blocking() before it waits for another thread.
     bool batches_wake_ups = false;
     bool is_background = false;  ///< whether the pool's threads get batch scheduling; see schedule_as_batch()
   };

@@ -1,9 +1,9 @@
 // The quarantine lists the steps (step.hpp) that this process must not run again, because they crashed a process or did not return. Without
 // it, one bad message would crash every node that retries the message. Each step checks the quarantine when it starts. Thread-safe.
 //
-// A crash is stored in a file, and is sent to the other nodes. The entry applies only to the build that crashed, so a corrected program
-// runs the step again. A timeout is kept in memory only. Crashes, timeouts and exceptions also count against the client that sent the
-// request (sender_quarantine.hpp).
+// The entry for a crash is stored in a file, and is sent to the other nodes. The entry applies only to the build that crashed, so a
+// corrected program runs the step again. The entry for a timeout is kept in memory only. Crashes, timeouts and exceptions also count
+// against the client that sent the request (sender_quarantine.hpp).
 #pragma once
 
 #include <array>

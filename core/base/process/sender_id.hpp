@@ -12,7 +12,8 @@ struct sender_id {
   /// `name` is the name of a user, a device or an API key.
   static constexpr sender_id staff(std::string_view name) noexcept { return {client_bits(hash(name))}; }
   static constexpr sender_id user(std::string_view name) noexcept { return {client_bits(hash(name)) | quota_bit}; }
-  /// `address` is a hash of the guest's network address, and `key` is the guest's random key.
+  /// Returns the id of a guest, which is a client that is not signed in. `address` is a hash of the guest's network address, and `key` is
+  /// the guest's random key.
   static constexpr sender_id guest(std::uint64_t address, std::string_view key) noexcept {
     return {client_bits(address) | (hash(key) % guest_mask + 1) << 1U | quota_bit};
   }

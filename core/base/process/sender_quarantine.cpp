@@ -52,7 +52,8 @@ std::optional<std::int64_t> sender_quarantine::rejected_for_ms(sender_id sender,
   const lock_guard lock(mutex_);
   const auto at = senders_.find(sender.bits);
   const auto left_ms = at == senders_.end() ? 0 : at->second.until_ms() - now_ms;
-  // Capped, because `now_ms` was read before the lock was taken, and may be stale.
+  // Limit the result to `period_ms`. The caller read `now_ms` before the lock was taken, so the sender's last failure may be later than
+  // `now_ms`.
   return left_ms > 0 ? std::optional(std::min(left_ms, period_ms)) : std::nullopt;
 }
 
@@ -94,8 +95,8 @@ std::vector<sender_quarantine::rejection_period> sender_quarantine::local_period
   return all;
 }
 
-// Ignores a reported rejection period that began before an operator lifted the sender's rejection. The other node may have sent its report
-// before it learned of the operator's action.
+// An operator can lift a sender's rejection. If `node` reports a rejection period that began before the operator did so, the period is
+// ignored: `node` may have sent the report before it learned of the operator's action.
 void sender_quarantine::set_periods_of(const std::string& node, const std::vector<rejection_period>& periods, std::int64_t now_ms) {
   const lock_guard lock(mutex_);
   prune(now_ms);

@@ -4,8 +4,8 @@
 // The watchdog detects a step that does not return, and the crash handler detects which step crashed. Both put the step into quarantine.
 // From then on, that step throws instead of running, so each caller needs only its usual exception handling.
 //
-// The watchdog abandons a step that exceeds its timeout. An abandoned step never returns to its caller, and no destructor on its stack
-// runs: if the application code ever finishes, the thread jumps back to watched_thread::run(). This has three consequences:
+// The watchdog abandons a step that exceeds its timeout. An abandoned step never returns to its caller. If the application code ever
+// finishes, the thread jumps back to watched_thread::run(), without running the destructors on its stack. This has three consequences:
 // - Code that holds a lock or a snapshot around a step needs a critical_section.
 // - Everything that the application code can access must be kept alive by the stack, or by an object that is then never destroyed.
 // - Nothing may refer to the stack of an abandoned step.

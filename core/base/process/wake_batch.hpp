@@ -2,8 +2,8 @@
 //
 // Suppose that a thread sends fifty messages to another thread. If it wakes the receiver for each message, the receiver finishes the first
 // message before the second arrives, and sleeps again. A wake-up or a socket write costs more than handling a message. So a thread that
-// works in rounds defers its wake-ups to the end of the round. This needs no timer, and adds no delay under light load, where a round has
-// only one message.
+// handles its pending work in batches (rounds) defers its wake-ups to the end of each round. This needs no timer, and adds no delay under
+// light load, where a round has only one message.
 #pragma once
 
 #include <algorithm>

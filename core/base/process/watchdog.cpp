@@ -82,7 +82,8 @@ class watch {
     }
     const bool was_reported = std::exchange(e.stuck, thread.describe_step()).has_value();
     if (e.stuck && !was_reported && settings.on_stuck) settings.on_stuck(*e.stuck);
-    // A step that is starved of processor time does not time out, because the cause may be that the pool has lowered its thread's priority.
+    // A step that has received almost no processor time does not time out. Such a step may be slow only because the worker pool has lowered
+    // the priority of the step's thread.
     const bool has_timed_out = thread.step_age() >= settings.step_timeout + (e.stuck ? milliseconds(0) : stack_wait_max) &&
                                !thread.is_starved(settings.step_timeout / 20);
     const auto* const label = has_timed_out || is_in_the_way ? thread.abandon_step() : nullptr;

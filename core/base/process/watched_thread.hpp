@@ -38,8 +38,8 @@ class watched_thread {
   /// the rest of `code` is skipped, and the result is false.
   bool run(const std::function<void()>& code);
 
-  // The following functions are called by the watched thread itself. If the watchdog has abandoned the thread's step, those that call
-  // change_state() do not return, but jump back to run().
+  // The following functions are called by the watched thread itself. If the watchdog has abandoned the thread's step, the functions that
+  // call change_state() do not return, but jump back to run().
   void set_owner(const void* of_job) noexcept { owner_.store(of_job, std::memory_order_relaxed); }
   void enter_step(const step_label& label) noexcept {
     label_.store(&label, std::memory_order_relaxed);
@@ -50,8 +50,8 @@ class watched_thread {
   void leave_engine() noexcept { change_state(-in_engine); }
   void enter_critical_section() noexcept { ++critical_sections_; }
   void leave_critical_section() noexcept { --critical_sections_; }
-  // Enters a step that is nested in another step's call into the engine. The nested step counts as a critical section (it cannot be
-  // abandoned), because the engine may hold a lock around it.
+  // Enters a nested step: an outer step has called the engine, and the engine now calls application code again. The engine may hold a lock
+  // around the nested step, so that step counts as a critical section. If it times out, the process ends.
   void enter_inner_step(const step_label& label) noexcept {
     label_ = &label;
     enter_critical_section();
@@ -66,7 +66,8 @@ class watched_thread {
   // The following functions are called by the watchdog's thread.
   /// Takes a sample. `elapsed` is the time since the previous sample. Returns whether any step has run since then.
   bool sample(std::chrono::milliseconds elapsed);
-  /// The number of consecutive samples that found the thread in any step, and the number that found it in the current step.
+  /// The watchdog samples the thread periodically. The first function returns how many consecutive samples found the thread running some
+  /// step. The second returns how many found it running the current step.
   std::uint32_t samples_in_steps() const noexcept { return samples_in_steps_; }
   std::uint32_t samples_in_this_step() const noexcept { return samples_in_this_step_; }
   std::chrono::milliseconds step_age() const noexcept { return step_age_; }

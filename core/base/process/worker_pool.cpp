@@ -13,10 +13,10 @@ namespace crema::process {
 
 namespace {
 
-// When a worker is replaced by a new thread, in samples of the watchdog:
-// - A shared worker: after `slow_samples` consecutive samples in steps of one group, even if each step is short.
-// - A worker of an isolated group: after `long_step_samples` samples in a single step. More threads help such a group only if its steps are
-//   blocked.
+// The watchdog samples each worker periodically. These numbers of samples decide when a slow worker is replaced by a new thread:
+// - A worker of the shared queue: after `slow_samples` consecutive samples in steps of one group, even if each step is short.
+// - A worker of an isolated group (a slow group that has its own threads): after `long_step_samples` samples in a single step. More threads
+//   help such a group only if its steps are blocked.
 constexpr std::uint32_t slow_samples = 4, long_step_samples = 2;
 constexpr std::chrono::seconds isolation_min{1};
 constexpr int nice_of_slow = 10, nice_of_lost = 19;  // nice values that give a thread about 1/10 and 1/70 of a normal thread's CPU share
@@ -89,8 +89,9 @@ bool worker_pool::has_jobs_of(const void* owner) const {
   enqueue(shared_, j, lock);
 }
 
-// Queues a job and releases the lock. A shared worker is notified only after the unlock; otherwise it would wake up and immediately block
-// on the mutex. The worker may exit before the notification, so this function holds a reference to its condition variable.
+// Queues a job and releases the lock. A worker of the shared queue is notified only after the unlock; otherwise the worker would wake up
+// and immediately block on the mutex. The worker may exit before the notification, so this function holds a shared pointer to the worker's
+// condition variable.
 void worker_pool::enqueue(subpool& to, job j, unique_lock& lock) {
   to.queue.push_back(j);
   if (&to != &shared_) {

@@ -67,7 +67,8 @@ class worker_pool {
   }
 
   bool is_on_own_thread() const noexcept { return current != nullptr && current->pool == this; }
-  /// Whether the calling job is the only job that is running on a shared worker or waiting in the shared queue.
+  /// Whether the pool is idle except for the calling job: the shared queue is empty, and no other worker of that queue is busy. The threads
+  /// of isolated (slow) groups are not considered.
   bool runs_only_caller() const;
   struct backlog {
     std::size_t jobs = 0;

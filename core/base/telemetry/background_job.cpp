@@ -37,7 +37,8 @@ background_job job_progress::report(const std::string& name, std::int64_t now_ms
   const auto found = entries_.find(name);
   const auto e = found == entries_.end() ? entry{} : found->second;
   auto d = job_with_age(name, std::min(work_age, milliseconds(now_ms - e.until_ms.value_or(began_ms_))), age_max, e.error);
-  // The job has never succeeded. Its start time counts for the deadline, but must not be reported as the time of a success.
+  // If the job has never succeeded, the line above has used the job's start time in place of its last success. That is right for the
+  // deadline. But an age based on the start time would suggest that the job succeeded then, so correct the age.
   if (!e.until_ms) d.age = work_age == milliseconds::max() ? std::nullopt : std::optional(work_age);
   if (e.has_given_up) d.make_overdue();
   return d;

@@ -223,8 +223,8 @@ void open_files(logging& on, const log_settings& settings) {
   }
 }
 
-// Starts writing the log files' dirty pages to disk. Otherwise the kernel would write half a minute of lines at once, and commits would
-// wait behind them.
+// Starts writing the log files' dirty pages to disk. Otherwise the kernel would collect log lines for half a minute and write them all at
+// once, and database commits would have to wait for that large write.
 void write_back(const logging& on) {
   for (const int file : {STDERR_FILENO, on.file ? on.file->descriptor() : -1, on.access_file ? on.access_file->descriptor() : -1})
     (void)::sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE);

@@ -36,7 +36,7 @@ bool succeeds(Write write) {
   }
 }
 
-// The result of writing one round's lines to one sink.
+// The result of writing one batch of queued lines to one sink.
 struct outcome {
   spdlog::sinks::sink* sink = nullptr;
   log_file* file = nullptr;  // set if a line must be made durable

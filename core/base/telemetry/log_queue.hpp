@@ -1,10 +1,10 @@
 // The queue of log lines: many threads add, and one thread formats and writes. Private to core/base/telemetry.
 //
-// A caller can request that a line is made durable, and then receives the result in a callback. The writer handles lines in rounds, and all
-// durable lines of one round share one sync.
+// A caller can request that a line is made durable, and then receives the result in a callback. The writer handles the queued lines in
+// batches, and all durable lines of one batch share one sync.
 //
-// The writer sleeps while lines accumulate, so adding a line costs a copy but no wake-up. With three lines for each order, a wake-up for
-// each line would take a tenth of the node's time. Thread-safe.
+// The writer sleeps while lines accumulate, so adding a line costs a copy but no wake-up. For example, in a system that logs three lines
+// for each customer order, a wake-up for each line would take a tenth of the node's time. Thread-safe.
 #pragma once
 
 #include <atomic>

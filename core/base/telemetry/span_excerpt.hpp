@@ -16,7 +16,8 @@ namespace crema::telemetry {
 struct span_excerpt {
   std::vector<span> spans;  ///< ordered by end time
   std::vector<leader_period> periods;
-  /// For each queried trace, the time up to which its failure spans may be missing, because they were evicted from the bounded span buffer.
+  /// The span buffer is bounded, so it evicts old spans. This map lists the queried traces whose failure spans (defined below) may have
+  /// been evicted. For each such trace, it has the time up to which failure spans may be missing.
   std::map<trace_id_bytes, std::int64_t> evicted_until_us;
   /// Owns the strings that the spans' string views point to, if the spans were received from another process.
   std::shared_ptr<const std::string> texts;

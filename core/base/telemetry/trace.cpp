@@ -58,7 +58,8 @@ span_excerpt trace_ring::excerpt(const span_query& wanted) const {
   e.spans = find([&](const span& s) {
     return wanted.traces.contains(s.context.trace_id) || (s.id == wanted.id && s.kind == wanted.kind && s.where == wanted.context);
   });
-  // Read the eviction times after the spans, so that no eviction is missed.
+  // A full buffer evicts its oldest spans. Read the eviction times only after collecting the spans, so that the result also reports any
+  // eviction that happened while the spans were collected.
   for (const auto& trace : wanted.traces) {
     const auto& s = shards_[shard_of(trace, true)];
     const lock_guard lock(s.mutex);
@@ -94,7 +95,7 @@ trace_ring::taken trace_ring::take_new(std::size_t limit) {
       t.lost += s.fresh - size;
       s.fresh = size;
     }
-    // Take the shard's oldest spans first, so that the spans left for the next call are the newest.
+    // Take this buffer's oldest spans first, so that the spans left for the next call are the newest.
     for (; s.fresh > 0 && t.spans.size() < limit; --s.fresh) t.spans.push_back(s.spans[(s.next + size - s.fresh) % size]);
   }
   return t;

@@ -1,10 +1,11 @@
 // A bounded ring of recent spans, read by /actuator/traces, causal trees and the exporter.
 //
 // When a span ends, it is kept if its trace is sampled, or if the span failed or was slow. Failure and slowness propagate to callers, so
-// the whole path from the request to the cause is kept. Spans about failures are stored in separate shards of the ring, so healthy traffic
-// cannot evict them.
+// the whole path from the request to the cause is kept. Spans about failures are stored in separate buffers, so healthy traffic cannot
+// evict them.
 //
-// Thread-safe. The ring is sharded by trace id; recording copies the span under one shard's lock. A full shard drops its oldest span.
+// Thread-safe. The ring is split into several buffers by trace id. The code calls these buffers "shards", but they are unrelated to the
+// shards of a system. Recording copies the span under one buffer's lock. A full buffer drops its oldest span.
 #pragma once
 
 #include <array>

@@ -8,7 +8,7 @@ from paying_shop import PayingShop, quick
 SYSTEM = "cafe"
 
 
-def test_receipts_and_open_orders_go_on_in_three_shards(make_node, tmp_path):
+def test_receipts_and_open_orders_continue_in_three_shards(make_node, tmp_path):
     before = make_node()
     coffees = open_cafe(before)
     paid = [sell_to_a_guest(before, coffees), *(sell(before, coffees, phoneNumber=f"0101234567{n}") for n in range(4))]

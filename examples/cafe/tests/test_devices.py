@@ -151,7 +151,7 @@ def test_every_node_knows_a_device_and_its_revocation(tmp_path, copies):
             assert next(lines, None) is None
 
 
-def test_staff_go_on_while_the_microservice_of_the_devices_is_down(tmp_path, request):
+def test_staff_continue_while_the_microservice_of_the_devices_is_down(tmp_path, request):
     rest = [c for c in contexts_of(SYSTEM, binary=CAFE) if c != "device"]
     system = Microservices(tmp_path, SYSTEM, {**DEVICES, "http.sseHeartbeatMs": 100}, groups=[rest], contexts=[*rest, "device"])
     request.addfinalizer(system.end)

@@ -117,7 +117,7 @@ def cluster(tmp_path):
     made.end()
 
 
-def test_nodes_share_a_subscription_and_go_on_without_its_coordinator(cluster):
+def test_nodes_share_a_subscription_and_continue_without_its_coordinator(cluster):
     for node in cluster.nodes.values():
         node.settings["feed.ackTimeoutMs"] = 2000
     coordinator, (first, second) = cluster.start().leader_and_followers()

@@ -32,8 +32,9 @@ class fake_service {
     std::string header = "Idempotency-Key";
     /// The response to a repeated request while the first request is still being executed.
     http_response while_running{409};
-    /// The simulation sometimes stores this error as the response for an idempotency key. As with a real service, the error does not prove
-    /// that nothing happened: the request may still be executed, up to two minutes later.
+    /// The error response with which the simulation sometimes answers a request. The response is stored, so repeated requests with the same
+    /// idempotency key get the same error. As with a real service, the error does not prove that nothing happened: the request may still be
+    /// executed, up to two minutes later.
     http_response internal_error{500};
   };
 

@@ -43,11 +43,11 @@ struct simulation_report {
   std::size_t nodes = 1;
   bool is_split = false;                             ///< see simulation::microservices()
   std::map<shard_id, std::uint64_t> runs_by_shards;  ///< the number of runs, by the number of shards that they had
-  /// The number of asks that went to another shard, by "asking context -> participant". Storing both aggregates in one shard (see
-  /// context_builder::colocated_with) would save two commits for each of these asks.
+  /// The number of asks that went to another shard. The keys have the form "asking context -> participant". Storing both aggregates in one
+  /// shard (see context_builder::colocated_with) would save two commits for each of these asks.
   std::map<std::string, std::uint64_t> cross_shard_asks;
-  /// The number of asks that had to wait for an uncommitted step (intent) of another transaction, by "context: command". They would not
-  /// wait if the command were declared with context_builder::overlaps.
+  /// The number of asks that had to wait for an uncommitted step (intent) of another transaction. The keys have the form "context:
+  /// command". These asks would not wait if the command were declared with context_builder::overlaps.
   std::map<std::string, std::uint64_t> conflicts;
   std::map<std::string, command_count> commands;   ///< by command name, for each command that has an HTTP operation
   std::vector<std::string> events_never_recorded;  ///< the event types that no run recorded, so their rules are untested

@@ -20,7 +20,7 @@ class fake_manager {
   /// `on_cash_paid` is called when the system has recorded a refund in cash.
   fake_manager(testing::service_environment& world, cash_handler on_cash_paid) : world_(world), on_cash_paid_(std::move(on_cash_paid)) {}
 
-  // These requests may be rejected or lost, and are not retried.
+  // The next two methods send HTTP requests as the manager. A request may be rejected or lost, and is not retried.
   void refund(const std::string& checkout_path, std::int64_t amount);
   void resolve_one_item(const std::string& provider_id);
 

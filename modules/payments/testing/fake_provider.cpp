@@ -30,7 +30,8 @@ fake_provider::fake_provider(testing::service_environment& world, merchant_recor
     : world_(world),
       merchant_(std::move(merchant)),
       manager_(world, [this](const std::string& id, std::int64_t amount) { on_cash_paid(id, amount); }) {
-  // On day 1, a reconciliation finds what webhooks missed. The manager resolves that, so the reconciliation of day 2 finds nothing.
+  // The simulation needs two days without faults. On day 1, a reconciliation finds the changes that no webhook reported, and the manager
+  // then resolves the differences. The reconciliation of day 2 should therefore find nothing.
   quiet_days = 2;
 }
 
@@ -99,7 +100,7 @@ void fake_provider::on_paid(ledger_payment& p) {
   if (world_.one_in(16)) sell_elsewhere(p);
 }
 
-// Another business uses the same account.
+// Simulates a sale by another business that uses the same provider account. The system has no order for this payment.
 void fake_provider::sell_elsewhere(const ledger_payment& like) {
   world_.count("sold elsewhere");
   on_charged(account_->add_paid({like.id + "x", like.payment_id + "x", "invoice", like.currency, like.amount}));
@@ -112,7 +113,8 @@ void fake_provider::refund_in_dashboard(ledger_payment& p, std::int64_t amount) 
   alert_manager(p);
 }
 
-// Sometimes refunds in the dashboard first, as a merchant might while the system cannot reach the provider.
+// Called before the system reads a payment's refunds. Sometimes it first makes a refund in the provider's dashboard, as a merchant might
+// while the system cannot reach the provider.
 void fake_provider::before_refunds_are_read(ledger_payment& p) {
   if (p.state != payment_state::paid) return;
   if (p.refunds.empty() && world_.one_in(8)) refund_in_dashboard(p, some_part_of(p.amount));

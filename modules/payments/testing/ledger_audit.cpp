@@ -217,7 +217,9 @@ void audit_ledger(const provider_ledger& ledger, const fake_manager& manager, co
 
 void expect_no_open_items(const testing::system_data& system) {
   const auto items = system.rows<payments::open_item_row>();
-  if (!items.empty()) throw testing::failure("the manager could not resolve " + testing::to_string(items.begin()->second));
+  if (!items.empty())
+    throw testing::failure("every open item of the payments should have been resolved by now, but this item is still open: " +
+                           testing::to_string(items.begin()->second));
 }
 
 }  // namespace crema::sim

@@ -1,4 +1,5 @@
-// Compares a system with its fake provider: the takings equal the provider's net, or open items name the difference exactly.
+// Compares a system with its fake provider. The money that the system counts as received must equal the provider's net amount. Any
+// difference must be reported to the manager as open items, with the exact amount.
 //
 // The expected amounts come from the provider's ledger and the manager's requests. No function of modules/payments computes any of them.
 #pragma once
@@ -15,7 +16,8 @@ struct merchant_records {
   payments::amounts_by_order standing, till;
 };
 
-/// Call it after a night without faults. Throws testing::failure.
+/// Compares the system with the provider's ledger, and throws testing::failure on a mismatch. Call this after a simulated night without
+/// faults.
 void audit_ledger(const provider_ledger& ledger, const fake_manager& manager, const merchant_records& merchant,
                   const testing::system_data& system);
 

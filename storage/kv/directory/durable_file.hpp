@@ -67,11 +67,11 @@ void rename_durably(const std::filesystem::path& from, const std::filesystem::pa
 
 /// Paces the sync of a library that writes and syncs in one call, as LMDB does. While this object exists, this thread's next sync of the
 /// file first writes the dirty pages back in chunks. That works only if the program wraps fdatasync and calls before_sync(), as
-/// app/serve/serve.cpp does.
+/// app/serve/running_node.cpp does.
 class paced_sync {
  public:
-  /// `old_bytes` is the file's used size before the write. The two parts are written back separately, because the old part has few dirty
-  /// pages, while every page of the new part is dirty.
+  /// `old_bytes` is the file's used size before the write. The bytes below that size and the newly appended bytes are written back
+  /// separately, because the old part has few dirty pages, while every page of the new part is dirty.
   paced_sync(int file, std::uint64_t old_bytes) noexcept;
   ~paced_sync();
   paced_sync(const paced_sync&) = delete;

@@ -133,7 +133,8 @@ void copy_through_pipe(MDB_env* env, int to, const fs::path& directory, const co
   check(rc, "copy the store");
 }
 
-// The copy inherits the open marker of its source, although no process has the copy open. This resets the marker.
+// Marks a copy of the data file as closed. The copy has inherited its source's open_marker, which says that the file is in use, although no
+// process has the copy open.
 void mark_as_closed(const fs::path& file, std::uint64_t bytes) {
   const auto env = create_env("open the copy");
   constexpr std::uint64_t room_for_the_mark = 1ULL << 20U;

@@ -64,8 +64,9 @@ void remove_unfinished_files(const fs::path& directory, std::uint64_t bytes) {
 
 // Whether the data file must be created. The caller holds the directory lock.
 //
-// LMDB initializes a missing or empty file, so a lost or truncated store would open as an empty one. Therefore a file is created only in a
-// new directory, which is marked first (storage/kv/directory/data_directory.hpp). Remains of an unfinished creation are removed.
+// LMDB initializes a missing or empty file, so a lost or truncated store would open as an empty store. Therefore the data file is created
+// only in a new directory, which is first marked as being created (storage/kv/directory/data_directory.hpp). If an earlier creation did not
+// finish, this function removes its files.
 bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
   const auto file = directory / data_file_name;
   const auto contents = read_contents(directory);
@@ -121,7 +122,8 @@ std::uint64_t free_pages_from(MDB_txn* reader, std::uint64_t first) {
   return n;
 }
 
-// LMDB extends its lock file without writing it, and maps it. On a full disk, the first access to a page would raise SIGBUS.
+// Allocates the disk blocks of LMDB's lock file. LMDB itself extends that file without writing to it, and then maps it into memory. On a
+// full disk, the first access to a mapped page would raise SIGBUS.
 void allocate_lock_file(const fs::path& path, unsigned readers) {
   constexpr off_t header_bytes_max = 256, reader_bytes = 64;
   const auto bytes = header_bytes_max + reader_bytes * readers;
@@ -230,8 +232,8 @@ std::optional<std::string_view> environment::main_database_entry(MDB_txn* reader
   return to_view(value);
 }
 
-// Opens the tables, and rejects an incomplete file. A valid store has all tables, because its first commit creates them together, and it
-// has some entry, from its second commit.
+// Opens the tables, and rejects an incomplete file. A valid store has all tables, because its first commit creates them together. It also
+// has at least one entry, which its second commit has written.
 void environment::open_tables(MDB_txn* reader) {
   std::size_t entries = 0;
   check(mdb_dbi_open(reader, nullptr, 0, &list_of_tables_), "open the tables");

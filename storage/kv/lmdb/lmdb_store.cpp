@@ -291,8 +291,9 @@ class entry_copier {
  public:
   explicit entry_copier(std::shared_ptr<environment> to) : to_(std::move(to)) {}
 
-  /// Applies the source's `changes` since the last step, then copies further entries from a snapshot that has those changes. Returns true
-  /// once all entries are copied.
+  /// `changes` are the changes that the source store has committed since the last step, and `from` is a snapshot that includes them.
+  /// Applies the changes to the entries that are already copied, and then copies further entries from the snapshot. Returns true once all
+  /// entries are copied.
   bool step(std::string_view changes, const snapshot& from) {
     constexpr std::size_t step_bytes = 4U << 20U;
     lmdb_transaction tx(to_);

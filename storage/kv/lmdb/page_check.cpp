@@ -370,7 +370,8 @@ class table_scrub {
  public:
   table_scrub(const pages_of_snapshot& pages, table t, scrub_result& found) : pages_(pages), table_(t), found_(found) {}
 
-  /// Checks the leaf page with the keys from `from`, and advances `from` to its end. Returns false at the end of the table.
+  /// Checks the leaf page that covers the key `from`, and sets `from` to the key at which the next leaf page begins. Returns false at the
+  /// end of the table.
   bool next_leaf(std::string& from) {
     const auto note = pages_.tree_of(table_);
     if (!note || note->size() != tree_bytes)

@@ -19,8 +19,8 @@ void page_tail::before_put(table t, std::string_view key, std::size_t value_byte
   bytes_ += key.size() + value_bytes;
 }
 
-// The tail (the old entries after the new keys in their page) is removed only once a whole page of new entries was put. If it were removed
-// sooner, the page might become so empty that LMDB would merge it with a neighbour.
+// The "tail" is the old entries that follow the new keys in their page. It is removed only after a whole page's worth of new entries has
+// been put. If the tail were removed sooner, the page might become so empty that LMDB would merge it with a neighbour.
 void page_tail::remove_tail(environment& env, MDB_cursor* writer) {
   if (!tail_entries_.empty() || bytes_ < env.page_bytes()) return;
   bytes_ = 0;

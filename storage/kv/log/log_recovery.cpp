@@ -83,8 +83,8 @@ std::size_t first_segment_after(const std::vector<found_segment>& segments, last
 }
 
 // Returns the position in `segments` of the oldest segment that any stream still needs, or 0 if that is unknown. Each segment begins with
-// one note per stream, which names the oldest segment that the stream needs. A crash may have cut the notes short, so they are trusted only
-// if another entry follows them.
+// one entry of kind `note` for each stream, and that entry names the oldest segment that the stream needs. A crash may have left only some
+// of a segment's notes, so the notes are trusted only if an entry of another kind follows them.
 std::size_t first_needed_segment(const std::vector<found_segment>& segments) {
   for (auto n = segments.size(); n-- > 0;) {
     auto notes = first_entries_of(segments[n]);
@@ -107,7 +107,7 @@ struct log_damaged : storage_error {
   throw log_damaged({"The log is damaged: segment " + path.string() + " at offset " + std::to_string(at.offset) + ", " + why, at});
 }
 
-// Reads a log without a writer, segment by segment, and distinguishes its end from corruption.
+// Reads a log segment by segment, while nothing writes to it. Where the entries stop, it decides whether the log ends there or is corrupt.
 class recovery {
  public:
   recovery(const fs::path& directory, const last_indexes& applied, const log_visitor& visit)
@@ -161,8 +161,11 @@ class recovery {
     damaged(found.path, {found.number, 0}, "whose header is damaged, or it is another file");
   }
 
-  // Visits the next entry of the log, and returns false if no complete entry is at this offset. A segment continues the log only if its
-  // first entry confirms that the previous segment was durable up to the end that was found.
+  // Visits the next entry of the log. Returns false if no complete entry is at this offset.
+  //
+  // Each entry's header records the position up to which the log was durable when the entry was written. In the first entry of a segment,
+  // that position must be exactly the end that recovery has found in the previous segment. Otherwise the segment is not accepted as part of
+  // the log.
   bool replay_next_entry(const found_segment& found, segment_bytes& bytes, const segment_head& in, std::uint64_t& at) {
     if (found.number != log_.end.segment && (log_.stale_after_end || at != segment_head_bytes)) return false;
     const auto next = bytes.whole_entry(in, at);

@@ -9,7 +9,8 @@
 
 namespace crema::storage {
 
-// `run_sync` may delay a sync for a long time, so it is taken out of the log's options and called outside the locks.
+// The callback `run_sync` may delay a sync for a long time. The underlying log would call it with locks held, so this class removes the
+// callback from `options` and calls it itself, outside the locks.
 shared_log::shared_log(std::filesystem::path directory, log_options options, std::uint64_t new_id, const process::loop_factory& make_loop)
     : directory_(std::move(directory)),
       run_sync_(std::exchange(options.run_sync, log_options().run_sync)),
@@ -166,7 +167,8 @@ bool shared_log::write_queued() {
   return has_compacted;
 }
 
-// Advances the first pending purge, and returns whether that purge has begun or ended. A purge that fails is retried after the next write.
+// Advances the first pending purge. Returns true if this call has begun or finished that purge. A purge that fails is retried after the
+// next write.
 bool shared_log::finish_purges() try {
   unique_lock lock(mutex_);
   if (purges_.empty()) return false;

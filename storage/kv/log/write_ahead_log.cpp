@@ -55,10 +55,11 @@ std::unique_ptr<segment_file> make_segment(const fs::path& directory, const segm
   return std::make_unique<segment_file>(path, segment_file::use::write);
 }
 
-// Prepares segments in advance: blocks written, header synced, name durable.
+// Prepares segment files in advance: it writes the file's blocks, syncs its header, and makes its directory entry durable.
 //
-// That takes as long as many commits, so a background thread does it. It recycles a released segment if there is one, and otherwise writes
-// zeros. Names become durable in the order of use, so a crash leaves no gap.
+// That takes as long as many commits, so a background thread does it. The thread recycles a segment that the log no longer needs if there
+// is one, and otherwise fills a new file with zeros. The directory entries become durable in the order of the segment numbers, so a crash
+// leaves no gap in the numbers.
 class segment_supply {
  public:
   /// `next` is the number of the first segment to create. `ready` is an existing empty segment with the number `next - 1`, or null.
@@ -442,8 +443,9 @@ class segmented_log final : public write_ahead_log {
     supply_.emplace(directory_, id_, end_.segment + (ready ? 2 : 1), std::move(ready), options_);
   }
 
-  // If a process was killed between write and sync, the recovered entries may be only in the page cache. They are rewritten, because after
-  // a failed sync the kernel may consider them clean and never write them.
+  // Writes the recovered entries again, and syncs them. If the previous process was killed between a write and its sync, these entries may
+  // be only in the page cache. A sync alone would not be enough: after a failed sync, the kernel may consider the pages clean and never
+  // write them.
   void write_again(std::uint64_t from) {
     const auto bytes = file_->read(from, own_end().offset - from);
     file_->write(from, {bytes});

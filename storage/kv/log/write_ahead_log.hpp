@@ -1,9 +1,11 @@
 // The write-ahead log, stored in segments. An entry holds the encoded changes of one commit.
 //
 // append() writes; sync() makes all appended entries durable. After a failed write or sync, the disk contents are unknown and the log must
-// be reopened; a sync is never retried. Segments are prepared in advance: blocks written, header synced, name durable. Released segments
-// are recycled, which saves writing their blocks again. Up to `kept_bytes` of them are retained, so that read() can serve a lagging
-// follower.
+// be reopened; a sync is never retried.
+//
+// Segment files are prepared in advance: their blocks are written, and their header and directory entry are made durable. A segment that is
+// no longer needed is recycled, which saves writing its blocks again. Up to `kept_bytes` of such segments are retained first, so that
+// read() can serve a lagging follower.
 //
 // Opening reads the log to its end. Unsynced entries may be present, torn or missing, so the first incomplete entry ends the log. If a
 // later entry shows that this position had been synced, the log is corrupt and does not open.
@@ -116,9 +118,10 @@ class write_ahead_log {
   [[nodiscard]] virtual bool read(std::uint16_t stream, std::uint64_t from, const log_visitor& visit,
                                   std::uint64_t segments_max = ~std::uint32_t{0}) const = 0;
 
-  /// Begins to remove the bytes of all existing entries from the disk, for an erasure. The next appends move to a new segment that is not
-  /// recycled. Older segments are deleted once they are released, regardless of `kept_bytes`, but not while retain_after() retains one of
-  /// their entries. Entries that are not released yet may be copied to the new segment. Returns the argument for finish_purge().
+  /// Begins a purge, which removes the bytes of all existing entries from the disk because personal data were erased. The next appends move
+  /// to a new segment that is not recycled. Older segments are deleted once they are released, regardless of `kept_bytes`, but not while
+  /// retain_after() retains one of their entries. Entries that are not released yet may be copied to the new segment. Returns the argument
+  /// for finish_purge().
   virtual std::uint64_t begin_purge() = 0;
   /// Returns true once all segments from before begin_purge() are deleted. Throws storage_error, also if a segment could not be deleted.
   [[nodiscard]] virtual bool finish_purge(std::uint64_t purge) = 0;

@@ -222,10 +222,12 @@ void flusher::close(bool without_log) {
   log_->release(stream_.number, present->active->published());
 }
 
-// Commits would arrive exactly as fast as they are flushed if each commit waited for the time that flushing one commit takes. So the delay
-// is that time multiplied by a factor. The factor grows with memory usage, from 0 to `times_at_limit`, and usage settles where the two
-// rates match. The exact value of `times_at_limit` matters little: 8 and 24 work equally well, but with 6, uneven flushes fill the memory
-// (throttle_test). The time is computed for a commit of average size, so that large commits do not wait longer.
+// The delay is the time that flushing one commit takes, multiplied by a factor. With a factor of 1, commits would arrive exactly as fast as
+// they are flushed. The factor grows with memory usage, from 0 to `times_at_limit`, so memory usage settles at the level where the two
+// rates match. The flush time is computed for a commit of average size, so that large commits do not wait longer.
+//
+// The exact value of `times_at_limit` matters little: 8 and 24 work equally well, but with 6, uneven flushes fill the memory
+// (throttle_test).
 std::optional<std::chrono::nanoseconds> commit_delay(const memory_load& m) noexcept {
   constexpr double times_at_limit = 16;
   const auto bytes = m.active_bytes + m.flushing_bytes;

@@ -62,7 +62,8 @@ class flusher {
     return now_;
   }
   std::uint64_t memory_bytes() const noexcept { return memory_bytes_.load(std::memory_order_relaxed); }
-  /// Whether a commit would be delayed now, and the total delay of all commits so far. Thread-safe.
+  /// slows_commits() returns whether a commit would be delayed now. commits_waited() returns the total delay of all commits so far. Both
+  /// are thread-safe.
   bool slows_commits() const noexcept { return memory_bytes() > free_bytes() && !no_capacity_.load(std::memory_order_relaxed); }
   std::chrono::nanoseconds commits_waited() const noexcept { return std::chrono::nanoseconds(waited_ns_.load(std::memory_order_relaxed)); }
   /// The total size of the memtables that were flushed since the store was opened. Thread-safe.

@@ -113,7 +113,8 @@ class merged_snapshot final : public snapshot {
   std::unique_ptr<snapshot> below_;
 };
 
-// The commit order of a store that no replica owns: a direct append to the shared log. A serving node never uses it.
+// Orders commits without Raft, by appending each commit directly to the shared log. It is used for a store that belongs to no replica, so a
+// serving node never uses it.
 class direct_order final : public commit_order {
  public:
   direct_order(std::uint16_t stream, flusher& memory, const logged_options& options)
@@ -252,12 +253,14 @@ class logged_transaction final : public write_transaction {
   mutable std::unique_ptr<snapshot> below_;
 };
 
-// Returns the log position to store in a copy of the state store. It names the original's log and index, and says that the copy needs no
-// log, so a log in the copy's directory is ignored. Once the copy is written independently, it gets a normal position.
+// Returns the log position to store in a copy of the state store. The position names the original's log and index. It also says that the
+// copy needs no log, so any log in the copy's directory is ignored. Once the copy gets commits of its own, this position is replaced by a
+// normal position.
 state_position place_of_copy(std::uint64_t log_id, std::uint64_t index) { return {0, index, true, log_id}; }
 
-// Adds the memtables `over` to a copy of the state store that was started after they were captured. A flush writes a memtable in one
-// transaction, so the copy already contains either all of a memtable or none of it.
+// Writes the memtables `over` into a copy of the state store. The memtables were captured before the copying began, so a flush may have
+// written some of them to the state store in between; those memtables are skipped. A flush is one transaction, so the copy contains either
+// all of a memtable or none of it.
 void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
   const auto there = read_state_position(*copy.read());
   auto index = there ? there->index : 0;
@@ -369,9 +372,10 @@ class logged_store final : public replica_store {
   }
 
  private:
-  // Whether a flush must wait for the continuous backup. That is so if the memtable holds only Raft's own entries, such as the entry of an
-  // election, which the backup sends only with the next change of data. If they were flushed now and the node crashed, they would not be
-  // replayed. The backup would then have a gap, and would need a new full copy.
+  // Whether a flush must wait for the continuous backup. That is the case if the memtable holds only Raft's own entries, such as the entry
+  // of an election. The backup sends such entries only together with the next change of data. If they were flushed now and the node
+  // crashed, the restart would not replay them, so the backup would never get them. The backup would then have a gap, and would need a new
+  // full copy.
   bool awaits_backup() const {
     const auto held = options_.recent_commits ? options_.recent_commits->held() : commit_buffer::range{};
     return held.last_change == held.start && held.end > held.start;
@@ -400,7 +404,9 @@ class logged_store final : public replica_store {
 void require_nothing(const snapshot& state) {
   for (std::size_t t = 0; t < table_count; ++t)
     if (state.count(static_cast<table>(t)) > 0)
-      throw_format_error("The data file is not empty but names no write-ahead log. Restore a backup, or use another --data directory.");
+      throw_format_error(
+          "The data file contains data, but does not say which write-ahead log belongs to it. Restore a backup, or use another --data "
+          "directory.");
 }
 
 // Returns a memtable with the log entries that the state store lacks. A membership entry changes no data.
@@ -500,8 +506,8 @@ std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const fs:
   if (appends && found && !found->note.empty())
     throw storage_error(storage_errc::unsupported,
                         "The data in " + data.string() + " belongs to a replica, so only the node that serves it may append to its log.");
-  // The state store records the new stream only at the first commit, so that a directory whose creation is unfinished stays marked as
-  // unfinished until then.
+  // Add a new log stream if none was found. The state store does not record the new stream until the first commit. So a directory whose
+  // creation is unfinished stays marked as unfinished until then.
   if (appends && !found) {
     use_log_in(directory);  // closes the old log, which is not needed
     options.node_log->discard(directory);

@@ -108,7 +108,8 @@ purger::progress purger::advance(const std::stop_token& stop) try {
     of_.flush();
     return progress::waiting;
   }
-  // One rewrite at a time: each needs disk space for a second data file, and all shards get their requests at once.
+  // Only one shard of this process rewrites its data file at a time. All shards get their purge requests at once, and each rewrite needs
+  // disk space for a second data file.
   static mutex one_rewrite;
   if (!one_rewrite.try_lock()) return progress::waiting;
   const lock_guard turn(one_rewrite, std::adopt_lock);
@@ -128,7 +129,8 @@ purger::progress purger::advance(const std::stop_token& stop) try {
   return progress::failed;
 }
 
-// A backup may be read-only, which must not keep the purge from completing.
+// Adds the stored list of erased aggregates to the file `erasures`, in the store's directory and in each known backup. An error in a backup
+// is only reported, because a read-only backup must not keep the purge from completing.
 void purger::write_erasure_lists() const {
   const auto lines = read_lines(std::istringstream(stored_erasure_list(*of_.whole.read())));
   add_lines(options_.directory / erasure_list_file_name, lines);

@@ -23,15 +23,17 @@ namespace crema::storage {
 inline constexpr const char* erasure_list_file_name = "erasures";
 
 /// Returns a write set that requests a purge of everything that earlier commits have removed. When the purge is complete,
-/// store_usage::purged reaches `number`. Completion needs further commits, because only a commit starts a new log segment. The lines of
-/// `erasure_list` are added to the file `erasures` in the store's directory and in each known backup.
+/// store_usage::purged reaches `number`. Completion needs further commits, because only a commit starts a new log segment.
+///
+/// `erasure_list` has one line for each aggregate whose personal data were erased. These lines are added to the file `erasures` in the
+/// store's directory and in each known backup.
 std::string purge_request(std::uint64_t number, std::string_view erasure_list);
 /// Returns a write set that repeats the current purge request and so changes nothing. Committing it lets the log start a new segment, which
 /// a purge needs in order to finish.
 std::string repeated_purge_request(const snapshot& now);
 /// The number of the last purge request, or 0 if there was none.
 std::uint64_t requested_purge(const snapshot& now);
-/// The erasure list of the last purge request.
+/// The list of erased aggregates that was stored with the last purge request (see purge_request()).
 std::string stored_erasure_list(const snapshot& now);
 
 /// Records the path of a backup in `directory`, so that later purges update the backup's erasure list. Throws storage_error.

@@ -104,8 +104,8 @@ class memory_cursor final : public cursor {
   std::string key_, value_;
 };
 
-// The committed state, which snapshots share. References to `now` are taken and dropped under the mutex, so that a count of one means that
-// no snapshot is open.
+// The committed state, which snapshots share. References to the tables in `now` are taken and dropped only under the mutex. So a commit
+// that sees a reference count of one knows that no snapshot is open.
 struct committed {
   crema::mutex mutex;
   tables now GUARDED_BY(mutex);

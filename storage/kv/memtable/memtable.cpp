@@ -195,7 +195,8 @@ const skip_list::version* skip_list::make_version(std::optional<std::string_view
   add_to_filter(key);
 }
 
-// Finger search: starts at the last key and climbs only as far as needed, so nearby keys need no search from the top.
+// A finger search: it starts at the position of the previously inserted key, and climbs only as many levels as it needs. So a key that
+// closely follows the previous key needs no search from the top level.
 skip_list::node* skip_list::find(std::string_view key, key_prefix wanted) {
   // Returns the next node on this level if its key is less than the wanted key, and otherwise null.
   const auto next_before = [&](node* at, std::size_t level) -> node* {
@@ -211,7 +212,8 @@ skip_list::node* skip_list::find(std::string_view key, key_prefix wanted) {
   } else {
     while (level + 1 < height_max && next_before(before_[level], level) != nullptr) ++level;
   }
-  // Once the search has advanced on one level, it is past the remembered positions of all lower levels, so those are no longer used.
+  // `before_` holds the position of the previous search on each level. Once this search has moved forward on some level, it has passed
+  // those positions on all lower levels too, so it continues from its own position instead.
   auto* at = before_[level];
   bool passed = false;
   for (;; --level) {

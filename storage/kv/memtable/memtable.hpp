@@ -185,8 +185,9 @@ class skip_list {
   path before_;      // the path to the most recently inserted key, where the next search starts
   key_prefix last_;  // the prefix of the most recently inserted key
   std::uint64_t random_ = 0x9E3779B97F4A7C15ULL;
-  // A Bloom filter that sets two bits in one word for each key. It is created only when the list has reached `filter_from_keys` keys.
-  // How many more keys must be added before the Bloom filter is created; 0 if it exists already, or is disabled.
+  // The list has a Bloom filter (`filter_`), which sets two bits in one word for each key. The filter is created only when the list has
+  // reached `filter_from_keys` keys. This member counts the keys that must still be added until then. It is 0 if the filter exists already,
+  // or is disabled.
   std::size_t keys_until_filter_;
   std::atomic<filter_word*> filter_{nullptr};
 };

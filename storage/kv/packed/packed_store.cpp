@@ -18,8 +18,8 @@ constexpr std::size_t number_bytes = 8;
 constexpr std::size_t shared_max = 255;
 // The flags of an entry's shape (the entry without its numbers and value). They are stored in the low bits of the key suffix's length.
 constexpr unsigned ends_in_number = 1, has_value = 2, value_is_number = 4, flag_bits = 3;
-// The most entries in one run (consecutive entries that are stored only as deltas). The run's length must fit into a one-byte header, whose
-// lowest `shapes_kept` values are taken by references to earlier entries.
+// The maximum number of entries in a run (consecutive entries that are stored only as deltas). The run's length must fit into a one-byte
+// header. The lowest `shapes_kept` values of that header are not available, because they stand for references to earlier entries.
 constexpr std::size_t run_length_max = 64 - entry_writer::shapes_kept;
 
 // The length of the common prefix. It compares eight bytes at a time, because adjacent keys share most of their bytes.
@@ -178,7 +178,8 @@ std::uint64_t count_entries(const snapshot& below) {
   return n;
 }
 
-// Looks keys up and copies the results, since the cursor's next step may invalidate a row's bytes.
+// Looks up keys, and keeps a copy of each value that it returns. The copy is needed because the bytes of a stored row may become invalid
+// when the cursor moves.
 class lookups {
  public:
   std::optional<std::string_view> find(cursor& rows, std::string_view key) {
@@ -268,8 +269,8 @@ class block_writer {
       below_.put(packed_table, first == 0 ? from_ : least_between(block_.key(first - 1), block_.key(first)), part);
     }
   }
-  // Keeps the row's key a prefix of the block's first entry. Otherwise the row's key could retain part of an erased key, which may be
-  // personal data.
+  // A block is stored as one row, whose key is the block's lower bound. This function changes the row's key if it is no longer a prefix of
+  // the block's first key. Otherwise the row's key could retain part of an erased key, which may be personal data.
   void raise_bound() {
     if (from_ == least_key || block_.key(0).starts_with(from_)) return;
     below_.erase(packed_table, from_);
@@ -398,7 +399,8 @@ class packed_snapshot final : public snapshot {
     return t == packed_table ? std::make_unique<packed_cursor>(below_->open(t), nullptr) : below_->open(t);
   }
   std::uint64_t count(table t) const override { return t == packed_table ? count_entries(*below_) : below_->count(t); }
-  // Only the blocks at the two ends of the range are decoded.
+  // A block that lies entirely inside the range is counted without reconstructing its keys. Only the blocks at the two ends of the range
+  // are fully decoded.
   std::uint64_t count_range(table t, std::string_view first, std::string_view end, std::uint64_t most) const override {
     if (t != packed_table) return below_->count_range(t, first, end, most);
     std::uint64_t keys = 0;

@@ -32,10 +32,11 @@ struct guest_digest {
 struct guest_network {
   static constexpr std::string_view field_name = "guestNetwork";
   static constexpr std::int32_t count = 4096;
-  /// The shifts that group addresses by network, widest first. `guest_network >> shift` is the same for all addresses of one internet
-  /// provider, one site, one household, and one address, in this order.
+  /// The bit shifts that group addresses by network, from the widest group to the narrowest. `guest_network >> 8` is the same for all
+  /// addresses of one internet provider. Likewise, the shift 4 groups one site, the shift 2 one household, and the shift 0 one address.
   static constexpr std::array<int, 4> shifts{8, 4, 2, 0};
-  /// This amount is added to the value if staff have recently used the same address.
+  /// This amount is added to `guest_network` if staff have recently used the same address, which suggests that the guest is on the
+  /// premises.
   static constexpr std::int32_t on_site = count;
 
   std::int32_t guest_network = 0;  ///< below `count`, unless `on_site` is added

@@ -9,8 +9,8 @@
 //
 //   if (payments::has_provider(g) && !g.reply<payments::checkout_requested>()) return payments::ask_for_payment(g, sum, "Tea");
 //
-// A checkout has the id of the aggregate that asked for it, so only one context of a system can ask. It records at most one of
-// checkout_paid and checkout_closed.
+// A checkout has the id of the aggregate that asked for it, so only one context of a system may open checkouts. A checkout records at most
+// one of checkout_paid and checkout_closed.
 #pragma once
 
 #include <cstdint>
@@ -77,16 +77,18 @@ struct checkout_paid_late : event<"CheckoutPaidLate", payment_id, price, session
 /// A checkout that was already paid has been canceled by cancel_checkout. The event is recorded once, even if nothing is left to refund.
 struct payment_revoked : event<"PaymentRevoked", price> {};
 
-/// A manager has refunded the whole remaining price, or has accepted such a refund from the provider's dashboard. Your system should
-/// reverse the rest of the order.
+/// The whole remaining price has been refunded, in one of two ways: a manager requested the refund, or a manager accepted a refund that was
+/// made in the provider's dashboard. Your system should reverse the rest of the order.
 struct checkout_refunded : event<"CheckoutRefunded", price> {};
 /// The totals of the returned, pending and failed refunds have changed. Show these totals to the customer.
 struct refund_balance_changed : event<"RefundBalanceChanged", refund_balance> {};
 
-// A checkout without an order records the following events, too. Its id is 2^48 or more, and matches no order.
+// A payment that belongs to no order gets a checkout of its own, which can also record the following events. The id of such a checkout is
+// 2^48 or more, and matches no order.
 
 /// A manager's decision has changed the takings, the amount that the system counts as received. A system that keeps accounts should record
-/// the adjustment. Its amount is 0 if only `loss` has changed.
+/// the adjustment. The event also reports a change of `loss`, which is money that the customer has got back beyond the price. If only the
+/// loss has changed, the adjustment's amount is 0.
 struct takings_adjusted : event<"TakingsAdjusted", adjustment, status<checkout_status>, mode, payment_id> {};
 /// Reports by how much the takings (the money counted as received) and the provider's net amount have changed, for any cause other than
 /// checkout_paid. Invariants use the event to compare the two sums.

@@ -10,7 +10,8 @@ namespace crema::sim {
 
 struct account_options {
   std::string key, webhook_secret;
-  /// Stripe only. If it is empty, `key` serves both modes, and objects state no mode.
+  /// The API key for live mode, for Stripe only. If it is empty, `key` is used for both test mode and live mode, and the objects in
+  /// responses do not say which mode they belong to.
   std::string live_key;
   std::string id_suffix;       ///< follows the serial number in each id
   std::string rejection_code;  ///< if set, new payments are rejected with this error code

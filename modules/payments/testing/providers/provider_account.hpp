@@ -54,8 +54,8 @@ class provider_account : public provider_api {
  protected:
   using json = nlohmann::json;
   using movement_type = ledger_movement::type;
-  /// The positions of a payout in the ledger's list of movements. The movements that the payout consists of come before the payout's own
-  /// movement.
+  /// Locates a payout in the ledger's list of movements. `own` is the position of the payout's own movement. The movements that the payout
+  /// pays out, such as payments, begin at `first_part` and end just before `own`.
   struct payout_range {
     std::size_t first_part, own;
   };

@@ -56,10 +56,11 @@ struct ledger_payment {
   std::vector<ledger_movement*> movements = {};
   bool was_tried = false;   ///< the customer has submitted its page
   bool is_removed = false;  ///< the provider no longer shows it
-  /// Whether the system has read the payment's refunds while none of them came from the dashboard.
-  bool was_read_untouched = false;
-  /// Whether the system requested a refund without the manager's permission, and without first reading that no refund came from the
+  /// Whether the system has read the payment's list of refunds at a time when the list had no refund that was made in the provider's
   /// dashboard.
+  bool was_read_untouched = false;
+  /// Whether the system requested a refund that might duplicate a refund from the provider's dashboard. A request is safe only if the
+  /// manager has allowed it, or if the system has first read the payment's refunds and found none from the dashboard.
   bool was_refunded_blindly = false;
 
   std::int64_t charged() const { return state == payment_state::paid ? amount : 0; }

@@ -56,7 +56,8 @@ class stripe_list {
   const stripe_objects::expansions expand;
 
  private:
-  // In the long lists, the serial number of an id gives its position.
+  // Returns the position of the entry with this id. An id contains a serial number, which gives the position directly in the lists that can
+  // grow long. If the entry at that position has another id, the list is searched.
   static std::size_t position_of(const std::string& id, std::size_t size, const std::function<entry(std::size_t)>& entry_at) {
     const std::size_t serial = std::strtoul(stripe_objects::id_as("", id).c_str(), nullptr, 10);
     if (serial >= 1 && serial <= size && entry_at(serial - 1).id == id) return serial - 1;
@@ -272,7 +273,7 @@ http_response stripe_account::list_balance(const http_request& r) const {
   return list.page(all.size(), entry_at, [&](std::size_t i) { return objects_.transaction(all[i], list.expand); });
 }
 
-// The event has the object as it is now, however late it arrives.
+// Sends a webhook event. The event shows the object's state at the time of this call, even if the event is delivered much later.
 void stripe_account::publish(const std::string& type, const ledger_payment& p, json object) {
   json event{{"id", make_id("evt_", ++events_)}, {"object", "event"}, {"type", type}, {"livemode", objects_.livemode(p)}};
   if (options.sends_thin_events)

@@ -21,7 +21,8 @@ class stripe_account final : public provider_account {
   void set_refund_state(ledger_payment& p, ledger_refund& r, ledger_refund_state to) override;
   http_request webhook_request(std::string body) const override;
 
-  /// These return the dispute's object. `returned` is the part of a lost dispute that the merchant has won.
+  /// Both functions return the dispute as an object of Stripe's API. For a dispute that the merchant has won only in part, the state is
+  /// `lost`, and `returned` is the amount that the merchant gets back.
   json open_dispute(ledger_payment& p, std::int64_t amount, ledger_dispute_state first);
   json advance_dispute(ledger_payment& p, ledger_dispute_state to, std::int64_t returned = 0, bool is_new = false);
 

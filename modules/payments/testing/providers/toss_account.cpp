@@ -255,7 +255,8 @@ http_response toss_account::list_transactions(const http_request& r) const {
 // The date in Korea.
 std::string toss_account::payout_id() const { return to_iso_text(timestamp{environment_.now().ms + toss::korea_offset_ms}).substr(0, 10); }
 
-// Toss reports a payout only as its settlements, so a simulated shortfall is subtracted from the last settlement.
+// Toss reports no total for a payout, only the settlements (one for each movement) that the payout consists of. To simulate a payout that
+// is too small, the missing amount is therefore subtracted from the last settlement.
 http_response toss_account::list_settlements(const http_request& r) const {
   const auto from = r.query("startDate"), to = r.query("endDate");
   toss::require(r.query("dateType") == "paidOutDate" && from && to, "The fake needs dateType=paidOutDate, startDate and endDate.");

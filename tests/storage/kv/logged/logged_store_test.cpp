@@ -190,7 +190,7 @@ TEST_CASE("logged: given a log that was damaged after it was closed, then it is 
 TEST_CASE("logged: a data file that names no log is rejected and left unchanged") {
   bed b;
   put(*b.platter, "a", "1");
-  CHECK(why_not(b, storage_errc::format).find("names no write-ahead log") != std::string::npos);
+  CHECK(why_not(b, storage_errc::format).find("does not say which write-ahead log") != std::string::npos);
   CHECK(b.platter->read()->count(table::applied) == 0);
   CHECK_FALSE(fs::exists(b.log));
 }

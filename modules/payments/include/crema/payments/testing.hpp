@@ -17,8 +17,9 @@ using amounts_by_order = std::function<std::map<std::uint64_t, std::int64_t>(con
 
 /// Returns the fake providers for a system that calls payments::declare(). The seed of a run chooses the provider, and the currency is KRW.
 ///
-/// `standing` must return the price of each order that is still in effect. Each run checks that every such order is paid exactly once, and
-/// that the takings and the open items add up to the provider's net.
+/// `standing` must return the price of each order that is still in effect. Each run checks that every such order is paid exactly once. It
+/// also checks that the money that the system counts as received, plus the unresolved differences (open items), equals the provider's net
+/// amount.
 ///
 /// A system that keeps accounts can also pass `till`, which returns the amounts that the system has recorded as received through the
 /// provider. Payments without an order go under the id 0.
