@@ -202,4 +202,7 @@ def test_a_log_that_lost_all_its_entries_is_not_taken_for_a_new_one(tmp_path):
     (node.data / "log" / "0000000000000001.log").unlink()
     assert "0000000000000002.log at offset 0, which has no entry" in node.startup_error()
     said = run("recover", "--data", node.data)
-    assert said.returncode != 0 and "--from" in said.stderr, said
+    # A flush runs in the background after the start, so the data file may or may not have the shard's first commits. The command offers to
+    # keep such commits, and names the loss. If there is nothing to keep, the command asks for a backup.
+    names_the_loss = "loses: any later commits that cannot be read from the log" in said.stdout and "--yes" in said.stdout
+    assert said.returncode != 0 and (names_the_loss or "give a backup with --from" in said.stderr), said
