@@ -1,6 +1,7 @@
 #include "modules/payments/checkout_money.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <string>
 #include <utility>
 
@@ -44,10 +45,17 @@ std::optional<refund_entry> first_unsent(const checkout& s) {
   return found == s.refunds.end() ? std::nullopt : std::optional(*found);
 }
 
+// Whether a check (the read that precedes a refund) still describes the provider's refunds. A check's result is a durable message, so it
+// can wait for any length of time, for example in a backup. The refund may have been made since then, by the merchant or by a node whose
+// records a restore has lost, and the provider may have forgotten the refund's idempotency key.
+bool is_current(const provider_statement& check, const given& g) {
+  return check.responded_at && std::abs(g.now.ms - check.responded_at->ms) <= g.setting<std::int64_t>(poll_setting);
+}
+
 void send_checked_refund(checkout_step& d, const provider_statement& reported) {
   auto next = first_unsent(d.s);
   if (!next || holds_refunds(d.s) || d.s.is_excluded) return;
-  if (reported.is_unknown) return d.call<fetch_refunds>(by::check);
+  if (reported.is_unknown || !is_current(reported, d.g)) return d.call<fetch_refunds>(by::check);
   next->is_unsent = false;
   next->requested_at = d.g.now;
   d.record<refund_sent>(refund{*next});

@@ -36,7 +36,10 @@ void declare_settings(system_builder& s, std::string return_path) {
   // The maximum is 22 hours, because a Stripe session lasts at most 24 hours, and stripe.cpp adds a margin.
   s.setting({expiry_setting, std::int64_t{900'000}, "How long a customer has to pay.", 1000, 22L * 3'600'000});
   // The maximum is 5 minutes, because Toss requires the confirmation within 10 minutes of the customer's approval.
-  s.setting({poll_setting, std::int64_t{60'000}, "How often an open checkout asks its provider, in case a webhook is lost.", 100, 300'000});
+  s.setting({poll_setting, std::int64_t{60'000},
+             "How often an open checkout asks its provider, in case a webhook is lost. A refund is sent only if the provider's list of "
+             "refunds was read within this time.",
+             100, 300'000});
 }
 
 void declare_contexts(system_builder& s) {

@@ -194,4 +194,13 @@ provider_statement answer_to(const subject& c, provider_statement reported) {
   return reported;
 }
 
+call_result with_response_time(call_result result, timestamp now) {
+  const auto* const command = result.result ? result.result.as<note_statement>() : nullptr;
+  if (command == nullptr) return result;
+  auto timed = *command;
+  timed.statement.responded_at = now;
+  result.result = value::of(std::move(timed));
+  return result;
+}
+
 }  // namespace crema::payments

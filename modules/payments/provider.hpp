@@ -100,11 +100,17 @@ call_result not_payable(const subject& c, payment_failure cause, const std::stri
 /// new session. `is_stored_error` means that the provider would replay the error under the same idempotency key.
 call_result unsettled_creation(const create_session& c, call_result result, bool is_stored_error, const call_context& x);
 
+/// Returns `result`, with `now` as the time of the response in its statement. A result without a statement is returned unchanged.
+call_result with_response_time(call_result result, timestamp now);
+
 /// Declares a call about a payment. The call is repeated under its idempotency key for key_lifetime. If its result stays unknown, the
 /// checkout receives a statement with `is_unknown`.
 template <class Call, class Make, class Read>
 call_builder<Call> declare_call(service_builder& service, Make make, Read read) {
-  return service.call<Call>(make, read).repeatable_for(key_lifetime).template if_unknown<note_statement>([](const Call& c) {
+  const auto read_response = [read](const Call& c, const http_response& r, const call_context& x) {
+    return with_response_time(read(c, r, x), x.now);
+  };
+  return service.call<Call>(make, read_response).repeatable_for(key_lifetime).template if_unknown<note_statement>([](const Call& c) {
     auto reported = blank_statement(c);
     reported.is_unknown = true;
     reported.reason = "The result of " + std::string(Call::type_name) + " is unknown.";

@@ -53,6 +53,8 @@ struct provider_statement {
   std::optional<payment_failure> failure{};
   std::vector<dispute_entry> disputes{};
   std::string refund_id{};  ///< with coverage Unlisted: the id of the refund that the statement is about, if known
+  /// When the provider's response to the call arrived. It is null if the statement is not from such a response.
+  std::optional<timestamp> responded_at{};
 
   bool mentions_refunds() const noexcept { return !refunds.empty() || coverage == refund_coverage::unlisted; }
 
@@ -72,7 +74,8 @@ struct provider_statement {
             field<&s::is_unknown>("isUnknown"),
             field<&s::failure>("failure"),
             field<&s::disputes>("disputes").items(0, disputes_max),
-            field<&s::refund_id>("refundId")};
+            field<&s::refund_id>("refundId"),
+            field<&s::responded_at>("respondedAt")};
   }
 };
 

@@ -130,6 +130,34 @@ def test_a_refund_and_a_paid_order_that_a_restore_has_lost_are_items(shop, resto
 
 
 @with_each_provider
+def test_a_check_that_has_waited_in_a_backup_does_not_send_its_refund_again(shop, sandbox, paying_node, provider, tmp_path):
+    def operate(*command):
+        run_ok(*command, "--url", shop.node.base, "--token", SETTABLE_CLOCK["http.managementToken"], binary=CAFE)
+
+    def waiting_calls():
+        return sum(service["waiting"] for service in shop.node.get("/actuator/calls", headers=shop.node.as_manager).json()["services"])
+
+    order_id = shop.paid_order(9000)
+    sandbox.faults(fail=1)
+    assert shop.refund(order_id, amount=1000).ok
+    operate("context", "stop", "checkout")
+    sandbox.faults()
+    wait_until(lambda: not waiting_calls(), "the check's result")
+    operate("backup", tmp_path / "backup")
+    operate("context", "start", "checkout")
+    shop.expect(f"/checkouts/{order_id}", refunded=1000)
+    shop.node.stop()
+
+    sandbox.faults(keyLifetimeMs=1)
+    run_ok("restore", tmp_path / "backup", "--data", tmp_path / "restored" / "data", binary=CAFE)
+    shop.node = paying_node(provider, {**quick(provider), **SETTABLE_CLOCK}, name="restored")
+    advance_clock(shop, minutes=1)  # beyond payment.pollMs
+    operate("context", "start", "checkout")
+    expect_items(shop)
+    assert shop.money(order_id) == (9000, 1000)
+
+
+@with_each_provider
 def test_the_manager_decides_about_an_order_that_is_restored_to_before_its_page(shop, sandbox, restore):
     order_id = shop.paid_order(9000)
     restore("PaymentRequested")

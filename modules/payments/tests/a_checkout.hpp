@@ -23,7 +23,10 @@ struct a_checkout : running<checkout> {
     entry.provider_id = refund_id;
     return {.source = source, .provider = s.provider, .reference = own_reference, .payment_id = "pi_cs_1", .refunds = {entry}};
   }
-  std::string hear(const provider_statement& told) { return tell(compose<note_statement>(statement{told})); }
+  std::string hear(provider_statement told) {
+    if (told.source == from::check && !told.responded_at) told.responded_at = now;
+    return tell(compose<note_statement>(statement{told}));
+  }
   std::string hear(from source, is state, const std::string& session = "cs_1") { return hear(about(source, state, session)); }
   std::string hear(from source, refund_status status, const std::string& refund_id = "re_1") {
     return hear(about_refund(source, s.refunds.back(), status, refund_id));

@@ -299,6 +299,22 @@ TEST_CASE("checkout: given a restore to before a refund was sent, then the check
   CHECK(c.is_green());
 }
 
+TEST_CASE("checkout: given a check whose result has waited for longer than payment.pollMs, then the refund is checked again") {
+  auto c = paid_one();
+  c.refund(300);
+  auto check = c.about(from::check, is::unstated);
+  check.responded_at = c.now;
+  SECTION("at the limit") {
+    c.now.ms += 60'000;
+    CHECK(c.hear(check) == "RefundSent create_refund");
+  }
+  SECTION("beyond the limit, or after the clock was set back") {
+    c.now.ms += GENERATE(60'001, -60'001);
+    CHECK(c.hear(check) == "fetch_refunds");
+    CHECK(c.answer_check() == "RefundSent create_refund");
+  }
+}
+
 TEST_CASE("checkout: an unknown refund is neither failed nor repeated while the provider may still make it") {
   auto c = paid_one();
   c.refund({});
