@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from cluster import Cluster, answered
-from crema import BINARY, DEADLINE_S, Node, barrier
+from crema import BINARY, DEADLINE_S, Node, await_log, barrier
 from erasure import unpack
 from postgresql import PROGRAMS, Database
 
@@ -79,7 +79,7 @@ def test_a_view_says_that_it_is_being_built_and_then_has_all_history(node, tmp_p
     assert "/sales is incomplete" in run("export", tmp_path / "tables", "--url", node.base, code=1, edition="sales,finder,throws")
     assert node.get("/actuator/health").json()["status"] == "DEGRADED" and node.is_ready()
     assert "The background job 'views/sales' is overdue" in run("health", "--url", node.base, code=1)
-    assert "this price is not expected" in node.tail(200)
+    await_log(node, "this price is not expected")
     assert len(answered(lambda: node.get("/orders/search/findBy?price=2500")).json()["_embedded"]["orders"]) == 10
     order(node, 2500)
     barrier(node, may_be_blocked=True)

@@ -120,10 +120,10 @@ def test_who_signs_out_is_out_with_all_that_is_open(serve, token):
     assert browser.who() == NOBODY and browser.cookie() is None
     for way in ({"Cookie": f"crema-session={kim}"}, {"Authorization": f"Bearer {kim}"}):
         assert requests.get(node.base + "/orders", headers=way, timeout=DEADLINE_S).status_code == 401
+    node.stop()  # flushes the log files
     lines = [json.loads(line) for line in (node.data / "logs" / "audit.log").read_text().splitlines()]
     assert [(line["who"], line["method"], line["target"], line["status"]) for line in lines[:3]] == [
         ("kim", "POST", "/session", 200), ("lee", "POST", "/session", 200), ("kim", "DELETE", "/session", 204)]
-    node.stop()  # flushes the log files
     told = "".join(file.read_text() for file in (node.data / "logs").iterdir()) + node.output.read_text()
     assert kim.rsplit(".", 1)[1] not in told
 

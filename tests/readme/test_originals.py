@@ -89,7 +89,7 @@ def test_the_cafe_charges_once(services):
     (start, _), *steps = typed_in(section(CAFE, "Kill the node during a payment"))
     start = start.partition("#")[0] + "--services --no-restart"
     services.serve(start, "")
-    services.ports[":8090"] = wait_until(lambda: re.search(r"(:\d+)/sandbox/ledger", services.said()))[1]  # it follows the last node's port
+    services.ports[":8090"] = services.await_output(r"(:\d+)/sandbox/ledger")[1]  # it follows the last node's port
     for command, shown in steps:
         if command.startswith("./run.sh"):
             command = f"{start} --only checkout"

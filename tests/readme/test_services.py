@@ -48,7 +48,7 @@ def test_the_printed_microservices_run_and_the_hint_starts_one_again(checkout, c
     os.kill(printed[victim][1], signal.SIGKILL)
     wait_until(lambda: states()[victim][0] == "DOWN", "the microservice is down")
     hint = f"{command} --no-restart --only {victim}"
-    assert shlex.split(re.search(r"was killed by SIGKILL\. Start it with: (.*)", checkout.said())[1]) == shlex.split(hint)
+    assert shlex.split(checkout.await_output(r"was killed by SIGKILL\. Start it with: (.*)\n")[1]) == shlex.split(hint)
     checkout.serve(hint, "")
     wait_until(lambda: states() == all_up, "the microservice is back")
 
@@ -61,7 +61,7 @@ def test_the_self_healing_of_the_originals_prints_what_is_shown(checkout):
         checkout.type(command, shown)
     for sentence in (r"order \(process \d+\) fails its liveness probe, and is stopped", r"sale \(process \d+\) does not answer its liveness probe, and is killed",
                      "Waiting for order to pass its liveness probe"):
-        assert re.search(sentence, checkout.said())
+        checkout.await_output(sentence)
 
 
 def test_an_unknown_microservice_is_rejected(checkout):

@@ -125,8 +125,9 @@ class Terminal:
         except requests.RequestException:
             return False
 
-    def await_output(self, text):
-        wait_until(lambda: text in self.said(), f"'{text}' in the node's terminal")
+    def await_output(self, pattern):
+        """Returns the first match of the regular expression. A process may print a line after its effect is visible over HTTP."""
+        return wait_until(lambda: re.search(pattern, self.said()), f"'{pattern}' in the node's terminal")
 
     def said(self):
         return self.output.read_text(errors="replace") if self.output.exists() else ""

@@ -6,7 +6,7 @@ import jsonschema
 
 from cafe import create, open_cafe
 from cluster import Cluster, shards_led
-from crema import CAFE, barrier, run, wait_until
+from crema import CAFE, await_text, barrier, run, wait_until
 
 SYSTEM = "cafe"
 SLOW_RETRIES = {"stripe.retryMinMs": 60000, "stripe.retryMaxMs": 60000, "stripe.bulkhead.failureRatePercent": 100}
@@ -72,8 +72,7 @@ def test_a_lost_response_is_retried_by_hand_and_traced_to_its_webhook(paying_nod
     for step in (f"stripe  call {call['call']}", "try: no response", "try: 200", f"checkout/{order_id}  result ", f"checkout/{order_id}  webhook "):
         assert step in trace, trace
     check_against_openapi(node, "/orders/{id}/trace", id=order_id)
-    audit = (node.data / "logs" / "audit.log").read_text()
-    assert f"/actuator/calls/retry?id={call['id']}" in audit
+    await_text(node.data / "logs" / "audit.log", f"/actuator/calls/retry?id={call['id']}")
 
 
 def test_any_node_lists_retries_and_resolves_the_calls_of_all_shards(tmp_path, sandbox):

@@ -11,7 +11,7 @@ import pytest
 from confluent_kafka import OFFSET_END, KafkaError, KafkaException, Producer, TopicCollection
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from crema import DEADLINE_S, REPOSITORY, await_log, barrier, order_body, run, wait_until
+from crema import DEADLINE_S, REPOSITORY, await_log, await_text, barrier, order_body, run, wait_until
 from erasure import SMALL_FILES, answers_with, files_with
 from kafka_clients import address_of, listening
 from lost_changes import losing_changes
@@ -296,7 +296,7 @@ def test_roles_decide_on_topics_and_groups_as_on_events(make_node, tmp_path):
     assert b"billing" in wires["manager"].ask(16, 0) and b"billing" not in wires["barista"].ask(16, 0)
     directories = wires["barista"].ask(35, 1, struct.pack(">i", -1))
     assert b"cafeteria.drink" in directories and b"cafeteria.payment" not in directories
-    assert "kafka:cafeteria.payment" in (node.data / "logs/audit.log").read_text()
+    await_text(node.data / "logs/audit.log", "kafka:cafeteria.payment")
     machines.write_text('{"machines": []}')
     node.process.send_signal(signal.SIGHUP)
     wait_until(lambda: wires["manager"].ask(16, 0) is None, "the end of the key on an open connection")
