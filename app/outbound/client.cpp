@@ -210,6 +210,7 @@ class transfer {
     }
     if (request_.method == "HEAD") curl_easy_setopt(easy_, CURLOPT_NOBODY, 1L);
     if (request_.method != "POST") curl_easy_setopt(easy_, CURLOPT_CUSTOMREQUEST, request_.method.c_str());
+    // If a reused connection closes without a response, libcurl sends the request again by itself, and reports only the second attempt.
     for (const auto option : {CURLOPT_FRESH_CONNECT, CURLOPT_FORBID_REUSE})
       curl_easy_setopt(easy_, option, is_safe_to_repeat(request_) ? 0L : 1L);
     curl_easy_setopt(easy_, CURLOPT_PREREQFUNCTION, &transfer::on_sending);

@@ -98,8 +98,9 @@ def repository_pages(searched):
         if not link["path"]:
             return link[0]  # code
         target = posixpath.normpath(posixpath.join(posixpath.dirname(name), link["path"]))
+        # A strict build of Zensical reports a missing page or picture, but no other missing file.
         if not any(f"{file}/".startswith(f"{target}/") for file in TRACKED):
-            sys.exit(f"{name} links to {link['path']}, which is not in the repository.")  # findings/zensical-strict-accepts-missing-files.sh
+            sys.exit(f"{name} links to {link['path']}, which is not in the repository.")
         if page_of(target).startswith("source/") and target not in names:
             names.append(target)
         return f"]({relative(page_of(target), page_of(name))}{link['anchor'] or ''})"

@@ -3,8 +3,8 @@
 //
 // LMDB leaves a page full if the key that splits the page is its last key. Otherwise it splits the page in half, and with ascending keys
 // the left half never gets another key. So a single old entry that follows the new keys in their page doubles the space that all of them
-// need (findings/lmdb-half-fills-pages-behind-a-prefix.sh). This class temporarily removes such old entries, the "tail" of the page, and
-// restores them before anything can read the table. Each write transaction has its own page_tail.
+// need. This class temporarily removes such old entries, the "tail" of the page, and restores them before anything can read the table.
+// Each write transaction has its own page_tail.
 #pragma once
 
 #include <lmdb.h>

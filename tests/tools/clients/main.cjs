@@ -12,7 +12,8 @@ async function invoke({ operation, path, query, header, credentials, body, bytes
     query: unlessEmpty(query),
     headers: { ...header, ...credentials },
     body: bytes ?? body,
-    ...("Crema-Page" in header && { requestValidator: undefined }), // findings/hey-api-refuses-a-required-header.sh
+    // Hey API 0.99 gives its validator a Headers object, in which the schema finds no property. So a required header counts as missing.
+    ...("Crema-Page" in header && { requestValidator: undefined }),
     redirect: "manual",
     fetch: async request => {
       const received = await fetch(request);
