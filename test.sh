@@ -2,8 +2,8 @@
 # Installs missing packages, builds, and runs the tests. The exit code is 0 only if every test passed.
 #   ./test.sh                             rules, actors and their supervision, simulations, and the real program: HTTP API, kill -9, failover
 #   ./test.sh -R storage                  in any mode, ctest's arguments select among that mode's tests
-#   ./test.sh --all                       what CI runs: also storage, Raft, the other unit tests and suites, the browser, third-party
-#                                         tools and sanitizers
+#   ./test.sh --all                       what CI runs: first tools/lint.sh, then also storage, Raft, the other unit tests and suites,
+#                                         the browser, third-party tools and sanitizers
 #   ./test.sh --soak                      every test, as each night: also more seeds and crashes, fuzzers, mutants, a model checker, the linters,
 #                                         instruction counts, every page, containers, the installed package and Kubernetes. It resumes after an
 #                                         interruption, and ends with a table of its pieces
@@ -63,6 +63,7 @@ fi
 
 say "Step 1 of 3: building. On two cores, the first run of --all builds for 15 to 35 minutes, and --soak for about twice as long."
 if [[ -n $soak ]]; then "$source_dir/tools/install-deps.sh" soak; else "$source_dir/tools/install-deps.sh" all; fi
+[[ ${#selection[@]} -gt 0 ]] || "$source_dir/tools/with-progress.sh" "Linting the new files" "$source_dir/tools/lint.sh"
 "$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh" &
 installing=$!
 "$source_dir/tools/build.sh" release all bench || failed=yes  # the benchmarks only have to compile

@@ -2,6 +2,7 @@
 # Installs the Debian or Ubuntu packages that are missing. Prints nothing if no package is missing.
 #   tools/install-deps.sh         the packages for building and running Crema
 #   tools/install-deps.sh test    also those for ./test.sh
+#   tools/install-deps.sh lint    also those for tools/lint.sh
 #   tools/install-deps.sh all     also those for ./test.sh --all and `ninja check`
 #   tools/install-deps.sh soak    also those for ./test.sh --soak
 #   tools/install-deps.sh bench   also those for the benchmarks
@@ -35,11 +36,13 @@ build_packages=(
 # Node.js builds the browser pages. A nodejs package from another source includes npm, and conflicts with Debian's npm package.
 command -v npm >/dev/null || build_packages+=(nodejs npm)
 test_packages=(git python3 python3-pytest python3-pytest-timeout python3-requests)
+lint_packages=(git python3 python3-venv clang-tidy clang-format)
+rust_dir=$("$here/find-rust.sh" 2>/dev/null) && [[ -x $rust_dir/rustfmt && -x $rust_dir/cargo-clippy ]] ||
+  lint_packages+=('rustfmt-web|rustfmt-1.85|rustfmt' 'rust-web-clippy|rust-1.85-clippy|rust-clippy')
 all_packages=(
   python3-jsonschema python3-yaml python3-aiosmtpd python3-networkx
   siege httpie wrk haproxy nginx sslscan nmap procps openssl iproute2 iptables
-  clang 'libclang-rt-dev|libclang-rt-14-dev' clang-tidy clang-format
-  python3-venv
+  clang 'libclang-rt-dev|libclang-rt-14-dev'
   chromium-headless-shell fonts-noto-cjk
   podman podman-compose runc mmdebstrap containernetworking-plugins golang-github-containernetworking-plugin-dnsname
   postgresql
@@ -60,6 +63,7 @@ site_packages=(doxygen doxygen-awesome-css git python3 python3-venv)
 
 wanted=("${build_packages[@]}")
 [[ "${1:-}" =~ ^(test|all|soak)$ ]] && wanted+=("${test_packages[@]}")
+[[ "${1:-}" =~ ^(lint|all|soak)$ ]] && wanted+=("${lint_packages[@]}")
 [[ "${1:-}" =~ ^(all|soak)$ ]] && wanted+=("${all_packages[@]}" "${package_packages[@]}")
 [[ "${1:-}" == soak ]] && wanted+=("${soak_packages[@]}")
 [[ "${1:-}" =~ ^(site|soak)$ ]] && wanted+=("${site_packages[@]}")

@@ -19,6 +19,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
+        with: { fetch-depth: 0 } # tools/lint.sh and the compatibility tests read the commit of version 0.1
       - uses: actions/cache@v4
         with:
           path: .ccache
