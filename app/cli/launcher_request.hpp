@@ -7,13 +7,12 @@ namespace crema::cli {
 
 /// A request from a command to a launcher. The launcher starts the requested step, and responds at once with the state of its nodes.
 struct launcher_request {
-  /// FROZEN: do not change these values, because the launcher may run an older version than the command.
   enum class kind : std::uint8_t {
-    list = 0,
-    restart = 1,  ///< checks the program and the settings, and then replaces the node's process
-    add = 2,      ///< starts the node `number` of the microservice `name`, unless that node is running
-    stop = 3,     ///< stops a node that `scale` has added; the node is not restarted
-    forget = 4,   ///< removes a stopped node that `scale` has added, and deletes its directory
+    list,
+    restart,  ///< checks the program and the settings, and then replaces the node's process
+    add,      ///< starts the node `number` of the microservice `name`, unless that node is running
+    stop,     ///< stops a node that `scale` has added; the node is not restarted
+    forget,   ///< removes a stopped node that `scale` has added, and deletes its directory
   };
 
   kind is = kind::list;

@@ -174,13 +174,7 @@ class launcher {
     if (node->plan().number == 1)
       throw std::runtime_error(request.name + " cannot be removed, because only nodes that 'scale' has added can be removed.");
     if (request.is == kind::stop) return node->stop(now);
-    if (request.is != kind::forget)
-      throw std::runtime_error("The launcher runs an older version that does not support this command. Restart the launcher.");
-    if (!node->is_down() || address_in_use(node->plan()))
-      throw std::runtime_error(
-          request.name +
-          " was not removed, because it is running, or another process uses its address. Stop that process, and repeat the command.");
-    forget(node);
+    if (request.is == kind::forget) forget(node);
   }
 
   void store_plan(launch_plan next) {
@@ -206,6 +200,10 @@ class launcher {
   // the plan still lists the node, so the node joins again with an empty directory.
   void forget(std::list<supervised_node>::iterator node) {
     const auto name = node->plan().name;
+    if (!node->is_down() || address_in_use(node->plan()))
+      throw std::runtime_error(
+          name +
+          " was not removed, because it is running, or another process uses its address. Stop that process, and repeat the command.");
     std::filesystem::remove_all(node->plan().directory);
     auto next = plan_;
     std::erase_if(next.nodes, [&](const planned_node& n) { return n.name == name; });
