@@ -313,7 +313,8 @@ crema_pytest(tools:clients 600 ONLY tests/tools/test_every_operation.py)
 crema_pytest(readme 300)
 crema_pytest(library:everyday 60 -m "not builds and not long")
 crema_pytest(library 1100 -m builds EXCEPT tests/library/test_own_pages.py tests/library/test_cafe.py)
-crema_pytest(library:subproject 1800 NIGHTLY -m long)  # it compiles Crema without a cache, on shared processors
+crema_pytest(library:subproject 1800 NIGHTLY -m long EXCEPT tests/library/test_released_examples.py)  # it compiles Crema without a cache, on shared processors
+crema_pytest(library:released 1200 NIGHTLY -m long ONLY tests/library/test_released_examples.py)
 
 # The tests with the marker `timed` are about a deadline or a share of capacity. The suites above leave them out (conftest.py), and those of
 # each folder run while no other test does.

@@ -11,7 +11,7 @@ import installation  # noqa: E402
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "builds: compiles a user's code; ./test.sh --all")
-    config.addinivalue_line("markers", "long: compiles all of Crema; ./test.sh --soak")
+    config.addinivalue_line("markers", "long: compiles all of Crema, or all examples; ./test.sh --soak")
 
 
 @pytest.fixture(scope="session")
