@@ -410,8 +410,8 @@ simulation& simulation::values(std::string field_name, std::initializer_list<std
   return *this;
 }
 
-simulation& simulation::runs_timers_for(std::chrono::milliseconds limit) {
-  plan_->timers_run_for = limit;
+simulation& simulation::runs_timers_for(crema::detail::bounded_duration limit) {
+  plan_->timers_run_for = limit.ms();
   return *this;
 }
 

@@ -295,7 +295,8 @@ std::vector<http_request> test_node::calls_to(std::string_view service) const {
 timestamp test_node::now() const { return running_->clock().wall(); }
 
 // The time step doubles while no timer is due. Short steps let retries with a backoff run on time, and long steps let a year pass quickly.
-void test_node::advance(milliseconds duration) {
+void test_node::advance(crema::detail::bounded_duration time) {
+  auto duration = time.ms();
   for (milliseconds pause(1); duration.count() > 0;) {
     const auto timer = std::max(milliseconds(1), sim::until_next_timer(running_->all()).value_or(milliseconds::max()));
     const auto step = std::min({duration, pause, timer, running_->services->until_next_time_out()});

@@ -14,6 +14,8 @@
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
 
+#include <crema/bounded_duration.hpp>
+
 namespace crema::cli {
 
 namespace {
@@ -294,7 +296,7 @@ std::int64_t duration_ms(const char* option, std::string_view text) {
   for (const auto& [unit, ms] : units) {
     if (!text.ends_with(unit)) continue;
     const auto n = number_from<std::int64_t>(text.substr(0, text.size() - unit.size()));
-    if (n && *n >= -number_max && *n <= number_max) return *n * ms;
+    if (n && *n >= -number_max && *n <= number_max) return detail::bounded_duration(std::chrono::milliseconds(*n * ms)).ms().count();
   }
   throw usage_error(std::string(option) + " " + std::string(text) + ": must be a number with its unit, such as 500ms, 30s, 2m or 1h");
 }

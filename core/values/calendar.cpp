@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <stdexcept>
 
+#include "core/encoding/json.hpp"
 #include "core/values/time_zone_rules.hpp"
 
 namespace crema {
@@ -51,13 +52,14 @@ calendar_date add_months(calendar_date date, std::int64_t months) {
   return to_calendar_date(std::min(cctz::civil_day(month) + (from.day() - 1), cctz::civil_day(month + 1) - 1));
 }
 
-timestamp to_instant(calendar_date date, std::chrono::milliseconds time_of_day, const std::string& zone) {
-  const auto whole = std::chrono::floor<std::chrono::seconds>(time_of_day);
+timestamp to_instant(calendar_date date, detail::bounded_duration time_of_day, const std::string& zone) {
+  const auto whole = std::chrono::floor<std::chrono::seconds>(time_of_day.ms());
   const auto instant = load_zone(zone).lookup(cctz::civil_second(to_civil_day(date)) + whole.count()).pre;
-  return {(instant.time_since_epoch() + (time_of_day - whole)).count()};
+  return {(instant.time_since_epoch() + (time_of_day.ms() - whole)).count()};
 }
 
 timestamp to_local(timestamp instant, const std::string& zone) {
+  instant.ms = std::clamp(instant.ms, first_timestamp_ms, last_timestamp_ms);
   const std::chrono::sys_seconds whole(std::chrono::floor<std::chrono::seconds>(std::chrono::milliseconds(instant.ms)));
   return {instant.ms + load_zone(zone).lookup(whole).offset * 1000LL};
 }

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include <crema/bounded_duration.hpp>
 #include <crema/time.hpp>
 
 namespace crema {
@@ -25,7 +26,7 @@ calendar_date add_months(calendar_date date, std::int64_t months);
 /// Returns the instant at which clocks in the zone show this date and time of day. Changes to and from daylight saving time follow RFC
 /// 5545, section 3.3.5: a time that occurs twice means its first occurrence, and a time that is skipped moves forward by the length of the
 /// gap, so 02:30 becomes 03:30.
-timestamp to_instant(calendar_date date, std::chrono::milliseconds time_of_day, const std::string& zone);
+timestamp to_instant(calendar_date date, detail::bounded_duration time_of_day, const std::string& zone);
 /// Returns the local time in the zone at this instant, as a timestamp that is shifted by the zone's UTC offset, like `given::local`. Pass
 /// the result to day_of() to get the local date.
 timestamp to_local(timestamp instant, const std::string& zone);

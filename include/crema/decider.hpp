@@ -40,6 +40,7 @@
 #include <variant>
 #include <vector>
 
+#include <crema/bounded_duration.hpp>
 #include <crema/principal.hpp>
 #include <crema/record.hpp>
 #include <crema/reference_rows.hpp>
@@ -114,8 +115,9 @@ struct given {
   bool any() const {
     return look_up->has_any(type_of<State>());
   }
-  /// Returns 32 unpredictable hexadecimal digits. Tokens do not repeat, not even after a restore. Each call returns a new token, so store
-  /// the token in an event if it is needed later.
+  /// Returns 32 unpredictable hexadecimal digits. Each call returns a new token, so store the token in an event if it is needed later. No
+  /// other step gets the same token, not even after a restore. If a restore delivers a message or a timer again in a system that calls
+  /// external services, the repeated step gets its earlier tokens, so that it makes the same calls.
   std::string random_token() const { return look_up->random_token(); }
   /// Returns the first reply of this type, or null if no participant has sent such a reply yet.
   template <record Event>
@@ -210,17 +212,18 @@ struct outcome {
     events.push_back(detail::value_of<detail::type_use::event, Event>(std::forward<From>(from)...));
     return std::move(*this);
   }
-  /// Sets a durable timer that sends the command to this aggregate after `delay`. The decision need not record an event.
+  /// Sets a durable timer that sends the command to this aggregate after `delay`, which is any std::chrono duration. The decision need
+  /// not record an event.
   template <record Command>
-  outcome then_after(std::chrono::milliseconds delay, Command c) && {
-    timers.push_back({delay, value::of(std::move(c))});
+  outcome then_after(detail::bounded_duration delay, Command c) && {
+    timers.push_back({delay.ms(), value::of(std::move(c))});
     return std::move(*this);
   }
   /// Sets a named timer. If this aggregate already has a timer with that name, the new timer replaces it, and the command of the old timer
   /// is never handled.
   template <record Command>
-  outcome then_after(std::string name, std::chrono::milliseconds delay, Command c) && {
-    timers.push_back({delay, value::of(std::move(c)), std::move(name)});
+  outcome then_after(std::string name, detail::bounded_duration delay, Command c) && {
+    timers.push_back({delay.ms(), value::of(std::move(c)), std::move(name)});
     return std::move(*this);
   }
   /// Sets a durable timer that sends the command to this aggregate at `instant` (see calendar.hpp). If the instant is in the past, the

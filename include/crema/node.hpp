@@ -16,6 +16,7 @@
 #include <optional>
 #include <string>
 
+#include <crema/bounded_duration.hpp>
 #include <crema/serve.hpp>
 #include <crema/system_client.hpp>
 
@@ -55,7 +56,7 @@ class node {
 
   /// Waits until the node is ready, and returns false if the timeout passes first. Ready has the same meaning as in
   /// /actuator/health/readiness: the node has recovered its data and, in a cluster, can reach a majority.
-  bool wait_until_ready(std::chrono::milliseconds timeout) const;
+  bool wait_until_ready(detail::bounded_duration timeout) const;
   /// Returns a client that sends commands to this node, reads rows and subscribes to events.
   system_client client() const;
   /// Returns the port of the HTTP API, or 0 if the node does not listen for HTTP.

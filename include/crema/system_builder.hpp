@@ -434,7 +434,8 @@ class context_builder : public resource_builder<State, context_builder<State>> {
                      "that is defined in another source file; declare that overload in the event's header");
     if constexpr (requires(const Event& e) { evolve(std::declval<State>(), e); })
       this->report("has an evolve of", type_of<Event>(), "that cannot change the state; take the state as a non-const reference");
-    return {&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); }};
+    return {&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); },
+            std::is_same_v<decltype(evolve(std::declval<State&>(), std::declval<const Event&>())), detail::fields_copied>};
   }
   // Stores the function `home`, which computes the number that selects an aggregate's shard from the `Member` of a command. If the state
   // also has that member, `home` is used for the states of existing aggregates, too.

@@ -83,13 +83,13 @@ const decision& decision::then(std::initializer_list<any_record> events, call_si
   fail_decision(expected.empty() ? "records no event" : expected, *this, where, why);
 }
 
-const decision& decision::and_after(std::chrono::milliseconds delay, const any_record& command, call_site where) const {
+const decision& decision::and_after(crema::detail::bounded_duration delay, const any_record& command, call_site where) const {
   return and_after({}, delay, command, where);
 }
 
-const decision& decision::and_after(std::string_view name, std::chrono::milliseconds delay, const any_record& command,
+const decision& decision::and_after(std::string_view name, crema::detail::bounded_duration delay, const any_record& command,
                                     call_site where) const {
-  expect_timer(*this, {delay, command, std::string(name)}, where);
+  expect_timer(*this, {delay.ms(), command, std::string(name)}, where);
   return *this;
 }
 

@@ -131,7 +131,7 @@ void external_world::arrive_with_key(const attempt_ptr& a, const std::string& ke
     }
     found_.add(what, " came after '", s.declared->name, "' had forgotten the key");
   }
-  s.keys[key] = {a->request, action_queue_.now_ms() + rules.lifetime.count()};
+  s.keys[key] = {a->request, action_queue_.now_ms() + crema::detail::bounded_duration(rules.lifetime).ms().count()};
   const auto finish = [this, a, key](http_response response) { respond(a, *(a->to->keys[key].response = std::move(response))); };
   if (fires(fault_kind::store_errors)) {
     const bool completes = !one_in(3);
@@ -224,7 +224,7 @@ void external_world::take_step(const std::function<std::vector<transport*>()>& f
 milliseconds external_world::key_lifetime() const {
   milliseconds longest{0};
   for (const auto& [context, s] : services_)
-    if (s.fake->keys) longest = std::max(longest, s.fake->keys->lifetime);
+    if (s.fake->keys) longest = std::max(longest, crema::detail::bounded_duration(s.fake->keys->lifetime).ms());
   return longest.count() > 0 ? longest : std::chrono::days(1);
 }
 

@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include <crema/bounded_duration.hpp>
 #include <crema/declaration.hpp>
 #include <crema/testing/expect.hpp>
 
@@ -45,9 +46,9 @@ class [[nodiscard]] decision : public result<outcome> {
   const decision& then(const any_record& event, call_site where = call_site()) const;
   const decision& then(std::initializer_list<any_record> events, call_site where = call_site()) const;
   /// Expects a timer that sends this command after this delay.
-  const decision& and_after(std::chrono::milliseconds delay, const any_record& command, call_site where = call_site()) const;
+  const decision& and_after(crema::detail::bounded_duration delay, const any_record& command, call_site where = call_site()) const;
   /// Expects a timer with this name that sends this command after this delay.
-  const decision& and_after(std::string_view name, std::chrono::milliseconds delay, const any_record& command,
+  const decision& and_after(std::string_view name, crema::detail::bounded_duration delay, const any_record& command,
                             call_site where = call_site()) const;
   /// Expects a timer that sends this command at this instant, as set by outcome::then_at().
   const decision& and_at(timestamp instant, const any_record& command, call_site where = call_site()) const;

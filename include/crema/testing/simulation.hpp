@@ -24,6 +24,7 @@
 #include <string_view>
 #include <vector>
 
+#include <crema/bounded_duration.hpp>
 #include <crema/declaration.hpp>
 #include <crema/testing/expect.hpp>
 #include <crema/testing/fake_services.hpp>
@@ -98,7 +99,7 @@ class simulation {
   simulation& values(std::string field_name, std::initializer_list<std::string_view> json_values);
   /// Limits the virtual time that passes after the faults, while the remaining timers fire. The default is 400 days. Shorten it for a
   /// system whose timers keep setting new timers.
-  simulation& runs_timers_for(std::chrono::milliseconds limit);
+  simulation& runs_timers_for(crema::detail::bounded_duration limit);
 
   /// Simulates an external service that the system declares. `make` creates a new fake for each run whose settings use the service.
   simulation& service(std::string name, std::function<std::unique_ptr<fake_service>(service_environment&)> make);

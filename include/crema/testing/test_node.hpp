@@ -21,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include <crema/bounded_duration.hpp>
 #include <crema/declaration.hpp>
 #include <crema/testing/expect.hpp>
 #include <crema/testing/system_data.hpp>
@@ -87,7 +88,7 @@ class test_node final : public system_data {
 
   timestamp now() const;
   /// Advances virtual time. Each timer fires at its due time. A virtual hour takes a few milliseconds.
-  void advance(std::chrono::milliseconds duration);
+  void advance(crema::detail::bounded_duration duration);
 
   /// Stops a context as an operator would. Commands for the context are then rejected, and durable messages to it wait.
   void stop_context(std::string_view name, call_site where = call_site());
