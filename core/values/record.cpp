@@ -22,6 +22,28 @@ bool are_visibly_equal(const scalar& a, const scalar& b) {
   return true;
 }
 
+// Throws if the struct has bytes that could hold a member which `fields` does not list. This finds what counting the members cannot: an
+// unlisted base class, and any member of a struct with a constructor. In the latter, even padding could be a small member.
+void require_covered(const field_list& fields, const detail::struct_info& of) {
+  if (of.bytes == 0) return;
+  std::map<std::size_t, std::size_t> extents{{of.bytes, 0}};
+  for (const auto& f : fields)
+    if (f.member_of != nullptr) extents[f.offset] = f.member_bytes;
+  // Two empty bases of one type need different addresses, so the placeholders of removed fields can leave a gap.
+  const bool may_be_displaced = std::ranges::any_of(fields, &field_spec::is_removed);
+  std::size_t covered = 0;
+  for (const auto& [offset, bytes] : extents) {
+    if (offset > covered && !of.is_aggregate)
+      throw std::logic_error("fields() of '" + cpp_name(*of.type) +
+                             "' may omit a member, which would never be stored. List every member. If all are listed, remove the struct's "
+                             "constructors and make its members public, so that they can be counted");
+    if (offset >= covered + (covered == 0 ? 1 : of.alignment) && !may_be_displaced)
+      throw std::logic_error("fields() of '" + cpp_name(*of.type) +
+                             "' lists no member of its base class; add a field<…> for each, or it is never stored");
+    covered = offset + bytes;
+  }
+}
+
 // Returns the field list. Throws if the list omits a member of the struct, or lists only some of the members of a base class.
 field_list checked_fields(field_list (*list)(), const detail::struct_info& of) {
   auto fields = list();
@@ -34,10 +56,7 @@ field_list checked_fields(field_list (*list)(), const detail::struct_info& of) {
                              std::to_string(s.members) + " members; add a field<…> for each of the others, or it is never stored");
   };
   require(of);
-  // Base classes come first in memory, so a gap before the first listed member is an unlisted base.
-  if (const auto& own = offsets[of.type]; of.members > 0 && offsets.size() == 1 && *own.begin() > 0)
-    throw std::logic_error("fields() of '" + cpp_name(*of.type) +
-                           "' lists no member of its base class; add a field<…> for each, or it is never stored");
+  require_covered(fields, of);
   for (const auto& f : fields)
     if (f.member_of != nullptr) require(*f.member_of);
   return fields;

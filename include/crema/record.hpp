@@ -167,6 +167,7 @@ struct field_spec {
   bool is_removed = false;
   std::shared_ptr<const void> default_owner;  ///< owns the data that stored_default refers to
   const detail::struct_info* member_of = nullptr;
+  std::size_t member_bytes = 0;  ///< the size of the member
   detail::builder_log log;
 
   /// Returns the key under which the field is stored: its stored name, such as "price", with a suffix if its type has changed. The second
@@ -466,6 +467,7 @@ template <class Object, class T>
   auto spec = describe_with_default(name, probe.*member);
   spec.offset = offset_in(&probe, &(probe.*member));
   spec.member_of = &info_of<Object>;
+  spec.member_bytes = sizeof(T);
   return spec;
 }
 

@@ -38,6 +38,34 @@ struct with_forgotten_base : balance {
 };
 struct with_such_a_part : state<"account", with_forgotten_base> {};
 
+// The members of these structs cannot be counted.
+template <class Omitted>
+struct constructed {
+  constructed() {}
+  std::int64_t price = 0;
+  Omitted discount{};
+  static field_list fields() { return {field<&constructed::price>("price")}; }
+};
+struct whole_and_constructed {
+  whole_and_constructed() {}
+  std::string name;
+  std::int64_t price = 0;
+  static field_list fields() { return {field<&whole_and_constructed::name>("name"), field<&whole_and_constructed::price>("price")}; }
+};
+struct second_base {
+  std::int64_t fee = 0;
+};
+struct with_second_base : balance, second_base {
+  static field_list fields() { return balance::fields(); }
+};
+
+TEST_CASE("mistakes: a member that fields() leaves out is rejected also if the members cannot be counted") {
+  CHECK_THROWS_WITH((type_of<state<"quote", constructed<std::int64_t>>>()), Contains("constructed<long>' may omit a member"));
+  CHECK_THROWS_WITH((type_of<state<"quote", constructed<bool>>>()), Contains("constructed<bool>' may omit a member"));
+  CHECK_THROWS_WITH((type_of<state<"quote", with_second_base>>()), Contains("with_second_base' lists no member of its base class"));
+  CHECK(type_of<state<"quote", whole_and_constructed>>().fields.size() == 2);
+}
+
 TEST_CASE("mistakes: a member that fields() leaves out is rejected at any depth") {
   CHECK_THROWS_WITH(type_of<with_such_a_part>(), Contains("with_forgotten_base' lists no member of its base class"));
   const auto names_limits = Contains("fields() of 'crema::author_mistakes::limits' lists 2 of its 3 members; add a field<…>");
