@@ -130,8 +130,8 @@ struct runtime_settings {
   std::map<std::string, context_settings> contexts;  ///< by context name; a context without an entry uses the defaults
   std::string time_zone = "UTC";                     ///< the setting node.timeZone, for schedules
   system_settings system;                            ///< the system's own settings
-  /// Generates the values of given::random_token() and the idempotency keys of calls. It must be thread-safe. If it is empty, the tokens
-  /// are derived from `seed`, which is acceptable only in tests.
+  /// Generates the values of given::random_token(), and the seeds of steps. It must be thread-safe. If it is empty, the tokens are
+  /// derived from `seed`, which is acceptable only in tests.
   std::function<std::string()> random_token;
   /// Set only by the simulation, which checks every decision. This function is called in place of each rule, and calls the rule itself.
   std::function<result<outcome>(const rule_call&)> run_rule;

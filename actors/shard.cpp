@@ -502,6 +502,7 @@ void shard::store_fact(command_request request, response_handler on_answer) {
   m.trace = r->trace = request.trace;
   m.principal = r->principal = request.principal;
   m.is_external_fact = true;
+  m.seed = shared_->dispatcher.new_seed(r->at);
   m.payload = std::move(request.command);
   if (shared_->dispatcher.without_capacity(m) != nullptr)
     return pending->answer(rejection::overloaded(

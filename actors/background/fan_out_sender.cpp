@@ -190,6 +190,7 @@ class fan_out_sender : public base_actor {
       m.to = context_.key_of ? storage::read_address(now, context_, id, shared_.types) : storage::address{context_.index, id, {}};
       m.ref.where = shared_.locations.queue_of(m.to);
       m.causation = 0;
+      m.seed = fan_out.seed.derive(m.to.key.empty() ? std::to_string(id) : m.to.key);
     }
     return true;
   }

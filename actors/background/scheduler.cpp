@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -87,8 +88,28 @@ class schedule_service : public base_actor {
       timetable times(declared, shared_.system, shared_.settings);
       if (stored->get(storage::table::meta, storage::due_after_restore_key(declared))) after_restore_.push_back(times);
       const auto mark = storage::read_schedule_mark(*stored, declared.name).value_or(storage::schedule_mark{now}).at;
-      if (times.calendar) all_.push_back({std::move(times), mark, mark});
+      if (!times.calendar) continue;
+      all_.push_back({std::move(times), mark, mark});
+      if (shared_.dispatcher.uses_seeds()) secrets_[declared.name] = secret_of(declared, *stored);
     }
+  }
+
+  // A new secret is stored at once, and not with the first command, so that a backup from before that command has it.
+  std::string secret_of(const schedule_declaration& declared, const storage::snapshot& stored) const {
+    const auto key = storage::schedule_secret_key(declared.name);
+    if (const auto secret = stored.get(storage::table::meta, key)) return std::string(*secret);
+    auto secret = shared_.settings.random_token();
+    append_request request;
+    request.derived.meta.emplace_back(key, secret);
+    shared_.journal.append(std::move(request));
+    return secret;
+  }
+
+  // A due time fires again if a restore has lost it, and must then have the same seed. The command after a restore is always new.
+  storage::step_seed seed_of(const schedule_declaration& declared, const due_time& due) const {
+    const auto secret = secrets_.find(declared.name);
+    if (due.is_after_restore || secret == secrets_.end()) return shared_.dispatcher.new_seed(due.at);
+    return storage::step_seed::of(secret->second + std::to_string(due.at.ms), due.at);
   }
 
   void fire_due() {
@@ -156,7 +177,7 @@ class schedule_service : public base_actor {
   void send(const timetable& times, const due_time& due) {
     const auto& declared = *times.declared;
     append_request request;
-    if (auto command = command_for(times, due)) request.record = record_of(declared, std::move(command));
+    if (auto command = command_for(times, due)) request.record = record_of(declared, std::move(command), seed_of(declared, due));
     if (due.is_after_restore)
       request.derived.meta.emplace_back(storage::due_after_restore_key(declared), "");
     else if (request.record)
@@ -170,7 +191,8 @@ class schedule_service : public base_actor {
     shared_.dispatcher.dispatch(written->messages.front());
   }
 
-  std::shared_ptr<storage::journal_record> record_of(const schedule_declaration& declared, value command) const {
+  std::shared_ptr<storage::journal_record> record_of(const schedule_declaration& declared, value command,
+                                                     const storage::step_seed& seed) const {
     const auto& receiver = *shared_.system.receiver_of(command.type());
     auto r = shared_.records.new_record({receiver.index, 0, {}});
     auto& m = r->messages.emplace_back();
@@ -186,11 +208,13 @@ class schedule_service : public base_actor {
     m.trace = r->trace;
     m.principal = r->principal = principal(principal_kind::timer, declared.name);
     m.payload = std::move(command);
+    m.seed = seed;
     return r;
   }
 
   const scheduler_dependencies shared_;
   std::vector<running> all_;
+  std::map<std::string, std::string> secrets_;  // by schedule; empty if messages get no seeds
   storage::restore_mark restored_;
   std::vector<timetable> after_restore_;  // schedules that are due after a restore, and have not fired yet
 };

@@ -192,6 +192,13 @@ class timer_service : public base_actor {
     send_to(shared_.directory.arrivals.get(), timer_clearance{q.context, now_ms, jumped_ms_});
   }
 
+  // A timer has no seed if it was set in format 11, or while no external service was in use. The random ids of the step that set it are
+  // stored with it, so they serve as its seed.
+  static storage::step_seed seed_from_identity(const storage::stored_message& timer) {
+    const auto step = std::string(storage::as_bytes(timer.trace.trace_id)).append(storage::as_bytes(timer.trace.span_id));
+    return storage::step_seed::of(step + storage::timer_key(timer.due_ms, {0, timer.ref.id.index}), {timer.due_ms});
+  }
+
   void fire(const storage::stored_message& m) {
     const auto r = shared_.records.new_record(m.to);
     r->partition = m.ref.where.partition;
@@ -199,6 +206,7 @@ class timer_service : public base_actor {
     r->fired.emplace_back(m.due_ms, m.ref.id);
     r->messages.push_back(m);
     r->messages.back().due_ms = 0;
+    if (!m.seed && shared_.dispatcher.uses_seeds()) r->messages.back().seed = seed_from_identity(m);
     // The timer's message starts a new trace. The record stays in the trace that set the timer, so the record links the two traces.
     r->messages.back().trace = shared_.spans.begin_trace(m);
     r->messages.back().principal = r->principal = principal(principal_kind::timer, m.timer_name);

@@ -381,8 +381,12 @@ class call_dispatcher : public base_actor {
   }
 
   // Whether the call was certainly never attempted before this dispatcher got it. That is not certain if an earlier process, leader or
-  // dispatcher may have had the call, or if the call is a replay of an earlier record.
-  bool is_untried(const call_attempt& c) const { return c.state->ref.id.sequence >= untried_from_ && c.message->first_id.sequence == 0; }
+  // dispatcher may have had the call, if the call is a replay of an earlier record, or if it may repeat a call that a restore has lost.
+  bool is_untried(const call_attempt& c) const {
+    const auto& m = *c.message;
+    const bool may_be_repeated = m.call && m.call->recorded_at < status_.service.restored_at;
+    return c.state->ref.id.sequence >= untried_from_ && m.first_id.sequence == 0 && !may_be_repeated;
+  }
 
   milliseconds repeatable_for(const call_attempt& c) const {
     const auto limit = settings_.repeatable_for_max;
@@ -631,6 +635,7 @@ class call_dispatcher : public base_actor {
       result.trace = m.trace;
       result.principal = r->principal;
       result.is_external_fact = true;
+      result.seed = storage::seed_sequence(m.seed).next("result", v.result.type().stored_name);
       result.payload = std::move(v.result);
     } else if (v.is != result_kind::succeeded) {
       r->dead_lettered = storage::dead_letter{m, v.reason, std::max(1U, c.state->tries), r->at};

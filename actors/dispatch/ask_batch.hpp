@@ -29,6 +29,7 @@ struct ask_batch {
     value command;
     std::optional<ask_reply> reply = {};  ///< the result of the ask; empty while the ask is undecided
     std::array<std::uint8_t, 8> span_id{};
+    storage::step_seed seed{};
   };
 
   std::vector<entry> entries;

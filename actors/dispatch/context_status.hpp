@@ -48,7 +48,8 @@ struct bulkhead_status {
 struct service_status {
   /// True while the service is paused after a restore. Only calls that change nothing at the service are then sent.
   std::atomic<bool> paused{false};
-  timestamp restored_at;  ///< the time of the last restore; set before any actor runs
+  /// If the calls were paused at the start: the time of the restore, and of the last record that it kept. Set before any actor runs.
+  timestamp restored_at, restored_until;
   /// Until this time on the steady clock, the service's circuit is open. A request is then rejected if it would make a call that is
   /// declared with fails_fast().
   std::atomic<std::int64_t> rejects_until_ms{0};

@@ -51,6 +51,7 @@ struct delivery {
     /// Whether the request has taken effect. It becomes `unknown` when the request's step is appended to the journal, because the append
     /// may or may not become durable.
     completion progress = completion::not_done;
+    bool is_failure = false;  ///< true if this stands for a rejected request whose failure is being recorded
   };
   /// A command from another aggregate, as part of a transaction.
   struct ask {
@@ -151,6 +152,7 @@ struct delivery {
   storage::address correlation;
   trace_context trace;
   crema::principal principal;
+  storage::step_seed seed;  ///< absent if no stored message has caused the command, so that a restore cannot repeat its step
   /// The client that caused the command. For a durable message, this is set only if the client is a signed-in customer.
   process::sender_id sender;
   /// True if handling the command involves stored data, in the command itself, in the aggregate's state or in a reply. If the handler then
@@ -183,14 +185,15 @@ using delivery_ptr = std::shared_ptr<delivery>;
 std::uint64_t identity_of_request(const std::optional<idempotency_key>& key, const trace_context& trace) noexcept;
 /// The command's name, for spans and logs.
 inline std::string_view command_name(const value& command) noexcept { return command ? command.type().name : std::string_view(); }
-/// Copies the members that say where a command came from: causation, correlation, trace and principal. Deliveries, stored messages and
-/// records all have these members.
+/// Copies the members that say where a command came from: causation, correlation, trace, principal and seed. Deliveries, stored messages
+/// and records all have these members.
 template <class To, class From>
 void copy_origin(To& to, const From& from) {
   to.causation = from.causation;
   to.correlation = from.correlation;
   to.trace = from.trace;
   to.principal = from.principal;
+  to.seed = from.seed;
 }
 /// Copies the members that every delivery shares with a stored message.
 template <class To, class From>

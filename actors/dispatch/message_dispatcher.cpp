@@ -48,9 +48,16 @@ rejection not_running(const context_declaration& context, const context_status& 
                             (status.stopped ? "' is stopped; try again when it runs." : "' is starting; try again soon."));
 }
 
-message_dispatcher::message_dispatcher(const message_dispatcher_dependencies& shared) : shared_(shared) {
+message_dispatcher::message_dispatcher(const message_dispatcher_dependencies& shared)
+    : shared_(shared),
+      uses_seeds_(
+          std::ranges::any_of(shared.system.contexts, [&](const auto& c) { return c.service && c.is_used(shared.settings.system); })) {
   for (const auto& c : shared.system.contexts)
     downstream_contexts_.push_back(downstream_contexts(shared.system, c.index, shared.settings.notification_service));
+}
+
+storage::step_seed message_dispatcher::new_seed(timestamp at) const {
+  return uses_seeds_ ? storage::step_seed::of(shared_.settings.random_token(), at) : storage::step_seed{};
 }
 
 // While the shard stops, durable messages can be dropped from memory: they are on disk, so the next start delivers them.

@@ -113,6 +113,10 @@ class message_dispatcher {
   /// Called by the journal after a commit. Subtracts the messages that the commit has consumed from the counts of waiting messages.
   void count_consumed(const committed_batch& done) noexcept;
   bool is_closing() const noexcept { return shared_.closing; }
+  /// Whether messages get seeds. Seeds only matter to external services, so a system that uses none saves their bytes.
+  bool uses_seeds() const noexcept { return uses_seeds_; }
+  /// Returns a random seed for a conversation that begins at this time, or none unless uses_seeds().
+  storage::step_seed new_seed(timestamp at) const;
 
  private:
   void note_sent(delivery& d);
@@ -124,6 +128,7 @@ class message_dispatcher {
   bool stopping() const noexcept;
 
   const message_dispatcher_dependencies shared_;
+  const bool uses_seeds_;
   // For each context, the contexts to which its events may send messages, directly or through other contexts.
   std::vector<std::vector<std::uint16_t>> downstream_contexts_;
   named_timers timer_names_{shared_.journal, shared_.contexts, shared_.directory};

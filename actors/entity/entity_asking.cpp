@@ -32,6 +32,7 @@ void entity::send_asks(delivery_ptr& d, decision_ptr& decision, lookup_results&&
   if (!decision) decision = begin_decision(*d, std::move(first_lookups));
   auto& c = *decision;
   const bool continues_work = !d->is<delivery::request>() || !c.replies.empty();
+  storage::seed_sequence seeds(d->seed ? d->seed.derive("asks " + std::to_string(c.replies.size())) : d->seed);
   c.replies.resize(c.replies.size() + o.asks.size());
   c.if_rejected = std::move(o.if_rejected);
   begin_round(c, open_decision::round::rule, o.asks.size());
@@ -43,6 +44,7 @@ void entity::send_asks(delivery_ptr& d, decision_ptr& decision, lookup_results&&
     auto& request = o.asks[i];
     const auto shard = shared_.locations.shard_of(receivers[i], request.command, !request.to);
     auto ask = add_pending_ask(c, std::move(receivers[i]), std::move(request.command), now_us);
+    if (d->seed) ask.seed = seeds.next("ask", ask.command.type().stored_name, request.to ? std::to_string(*request.to) : ask.to.key);
     auto batch = std::ranges::find(batches, ask.to.context, [](const auto& b) { return b.first; });
     if (shard == here && batch == batches.end())
       batch = batches.emplace(batch, ask.to.context, may_batch(ask.to) ? std::make_shared<ask_batch>() : nullptr);
@@ -148,6 +150,7 @@ delivery_ptr entity::make_ask(const delivery& d, const open_decision& c, ask_bat
   a->causation = d.causation;
   a->correlation = d.correlation;
   a->principal = d.principal;
+  a->seed = what.seed;
   a->sender = d.sender;
   a->uses_stored_data = d.uses_stored_data;
   a->locks_lookups = d.locks_lookups;

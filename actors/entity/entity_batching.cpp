@@ -45,6 +45,7 @@ void entity::decide_entry(delivery_ptr& d, ask_batch::entry& e, std::uint64_t ev
       entry_ = &e;
       d->to = lock_->subject;
       d->payload = e.command;
+      d->seed = e.seed;
       d->trace.span_id = e.span_id;
       d->span_id = new_span_id(random_);
       d->depends_on = 0;

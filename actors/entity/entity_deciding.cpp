@@ -125,6 +125,7 @@ entity::progress entity::try_to_decide(delivery_ptr& d, decision_ptr& decision, 
                      decision ? decision->replies : std::span<const value>(),
                      &references,
                      d->principal};
+  if (d->seed) references.derive_tokens_from(d->seed.derive("tokens " + std::to_string(inputs.replies.size())));
   if (state_.version > 0) note_stored_data(*d);
   auto decided = run_rule(*d, decision.get(), inputs);
   if (references.was_used()) d->has_looked_up = d->uses_stored_data = true;

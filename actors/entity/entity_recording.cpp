@@ -3,8 +3,18 @@
 
 #include "actors/entity/entity.hpp"
 #include "core/encoding/reply_codec.hpp"
+#include "core/messages/idempotency.hpp"
+#include "storage/layout/imported_lines.hpp"
 
 namespace crema::actors {
+
+namespace {
+
+bool is_stored(const idempotency_key& key, const storage::snapshot& now) {
+  return key.is_of_import ? storage::imported_lines::contains(now, key) : now.get(storage::table::idempotency, stored_key(key)).has_value();
+}
+
+}  // namespace
 
 std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, timestamp at) const {
   auto record = std::make_shared<storage::journal_record>();
@@ -53,6 +63,9 @@ entity::progress entity::record(const delivery_ptr& d, const transaction_ptr& of
 
   auto answer = o.answer || o.events.empty() ? o.answer : o.events.front();
   auto head = make_record(*d, at);
+  head->seed = d->seed ? d->seed : shared_.dispatcher.new_seed(at);
+  head->is_by_owner = d->is<delivery::request>() && !d->as<delivery::request>().owners.empty();
+  head->is_failure = d->is<delivery::request>() && d->as<delivery::request>().is_failure;
   head->idempotency = key;
   if (key && !key->is_of_import) head->answer = encode_answer(o.answer);
   auto effects = steps().effects_of(*head, o);
@@ -151,15 +164,21 @@ storage::record_ptr entity::consume_without_step(delivery& d, std::shared_ptr<st
 }
 
 // Records the events that the rule has named for the case that its transaction fails (`if_rejected`). The caller still gets the rejection.
+//
+// A rejected request may be retried with its idempotency key, and may then succeed, so that key is not stored. A key that is derived from
+// it is stored instead, and keeps the retries from recording the failure again.
 entity::progress entity::record_rejected_transaction(const delivery_ptr& d, outcome& o, value next, rejection why) {
   const auto seen = lock_ ? shared_.transactions.snapshot(*lock_, nullptr, state_) : lock_view{};
-  if (state_.exists() && checks().check_next_owner(*d, next)) {
+  const auto key = d->idempotency() ? std::optional(key_of_failure(*d->idempotency())) : std::nullopt;
+  if ((state_.exists() && checks().check_next_owner(*d, next)) || (key && is_stored(*key, *shared_.store.read()))) {
     reject(d, std::move(why));
     return progress::done;
   }
   auto history = d;
   if (!d->is_durable()) {
-    history = std::make_shared<delivery>(shared_.dispatcher, delivery::request{});  // a placeholder; the real caller gets the rejection
+    // A placeholder, because the real caller gets the rejection.
+    history = std::make_shared<delivery>(
+        shared_.dispatcher, delivery::request{.idempotency = key, .owners = d->as<delivery::request>().owners, .is_failure = true});
     history->acknowledged = true;
     history->to = d->to;
     history->payload = d->payload;

@@ -53,6 +53,7 @@ void entity::send_rejection_to_sender(delivery& d, const rejection_handler& hand
   m.correlation = d.correlation;
   m.principal = d.principal;
   m.trace = own_span_;
+  m.seed = d.seed.derive("rejection");
   m.ref.where = shared_.locations.queue_to(m.to, shared_.locations.shard_of(m.to));
   const auto r = make_record(d, shared_.records.now());
   r->messages.push_back(std::move(m));

@@ -268,7 +268,9 @@ const reference_row* reference_data::reading::row_with_key(const record_type& st
 std::string reference_data::reading::random_token() {
   const process::engine_call from_step;
   note_use();
-  return all_.settings_.random_token();
+  if (!token_seed_) return all_.settings_.random_token();
+  token_seed_ = token_seed_.derive("next");
+  return token_seed_.token();
 }
 
 // Whether any aggregate with this type of state exists. If this shard has such an aggregate, the answer needs no lock, because the

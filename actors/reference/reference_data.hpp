@@ -26,6 +26,7 @@
 #include "actors/settings.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/messages/transaction_commands.hpp"
+#include "storage/layout/step_seed.hpp"
 #include "storage/tables/reference_part.hpp"
 
 namespace crema::actors {
@@ -124,6 +125,8 @@ class reference_data {
     bool has_any(const record_type& state) override;
     std::string random_token() override;
 
+    /// Makes random_token() derive its tokens from `seed`, if there is one. Each round of a decision needs a seed of its own.
+    void derive_tokens_from(const storage::step_seed& seed) noexcept { token_seed_ = seed; }
     bool was_used() const noexcept { return was_used_; }
     /// What a lookup still needs, such as a lock. If this is set, discard the rule's result, and run the rule again once the need has been
     /// satisfied.
@@ -143,6 +146,7 @@ class reference_data {
     lookup_results& results_;
     const bool locks_rows_;
     bool was_used_ = false;
+    storage::step_seed token_seed_;
     std::shared_ptr<const reference_snapshot> provisional_;  // the snapshot for a run whose decision will be discarded
     std::optional<need> needs_;
     std::optional<rejection> failure_;

@@ -53,7 +53,9 @@ services::services(const system_declaration& declared, const runtime_settings& s
     status.stopped = now->get(storage::table::meta, storage::stopped_key(c)).has_value();
     status.service.paused = c.service && now->get(storage::table::meta, storage::paused_key(c));
     if (status.service.paused) {
-      status.service.restored_at = storage::read_restore_mark(*now).value_or(storage::restore_mark{}).at;
+      const auto restored = storage::read_restore_mark(*now).value_or(storage::restore_mark{});
+      status.service.restored_at = restored.at;
+      status.service.restored_until = restored.reaches;
       telemetry::log(telemetry::level::warn,
                      with_program_name("calls to an external service are paused after a restore; see: crema calls list"),
                      {{"service", c.name}});

@@ -17,7 +17,7 @@
 
 namespace crema::cluster {
 
-inline constexpr std::uint32_t peer_protocol_version = 6;
+inline constexpr std::uint32_t peer_protocol_version = 7;
 inline constexpr std::size_t frame_head_bytes = 20, frame_payload_max = 64U << 10U;
 
 /// Determines the meaning of a frame's number and payload. FROZEN

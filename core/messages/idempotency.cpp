@@ -1,6 +1,7 @@
 #include "core/messages/idempotency.hpp"
 
 #include <xxhash.h>
+#include <span>
 
 #include <algorithm>
 
@@ -92,6 +93,14 @@ bool is_usable_idempotency_key(std::string_view text) {
 idempotency_key idempotency_key_of(std::string_view text, const command_request& request, const json_node& body) {
   const auto canonical_bytes = canonical_request(request, body);
   return {.key = digest_of(text, 0), .fingerprint = XXH3_64bits(canonical_bytes.data(), canonical_bytes.size())};
+}
+
+// The first half of a key selects the shard, and is the number of an import line. Only the second half changes.
+idempotency_key key_of_failure(idempotency_key key) {
+  const auto second_half = std::span(key.key).last<8>();
+  const auto digest = digest_of({reinterpret_cast<const char*>(second_half.data()), second_half.size()}, 1);
+  std::ranges::copy(std::span(digest).first<8>(), second_half.begin());
+  return key;
 }
 
 void bind_to_principal(idempotency_key& key, std::string_view principal) {

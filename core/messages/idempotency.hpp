@@ -16,5 +16,8 @@ bool is_usable_idempotency_key(std::string_view text);
 idempotency_key idempotency_key_of(std::string_view text, const command_request& request, const json_node& body = {});
 /// Binds the key to a principal (the sender's identity), because another principal may choose the same key text for a different request.
 void bind_to_principal(idempotency_key& key, std::string_view principal);
+/// Returns the key that marks the failure of this request or import line as recorded. It belongs to the same shard as `key`, and is stored,
+/// so the derivation is FROZEN.
+idempotency_key key_of_failure(idempotency_key key);
 
 }  // namespace crema

@@ -358,8 +358,7 @@ class conversion {
     if (shard == 0) groups_->write(*tx);
     keep_schedule_marks(*tx, shard);
     keep_losses(*tx, shard);
-    if (!report_.paused.empty() || !system_.schedules.empty())
-      record_restore(*tx, {{std::max(now.ms, report_.last_time.ms + 1)}, report_.last_time});
+    record_restore(*tx, {{std::max(now.ms, report_.last_time.ms + 1)}, report_.last_time});
     tx->commit();
   }
 
@@ -371,6 +370,9 @@ class conversion {
   void keep_schedule_marks(write_transaction& tx, shard_id shard) const {
     for (const auto& schedule : system_.schedules) {
       if (!fires_in(system_, schedule, {shard, change_.after})) continue;
+      const auto secret_key = schedule_secret_key(schedule.name);
+      for (const auto* const s : from_)
+        if (const auto now = s->read(); const auto secret = now->get(table::meta, secret_key)) tx.put(table::meta, secret_key, *secret);
       std::optional<schedule_mark> before;
       for (std::size_t s = 0; !before && s < from_.size(); ++s) before = read_schedule_mark(*from_[s]->read(), schedule.name);
       const auto sent = read_schedule_mark(tx, schedule.name);

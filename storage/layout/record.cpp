@@ -35,6 +35,9 @@ enum part : std::uint8_t {
   part_answer = 17,
   part_participants = 18,
   part_import_line = 19,
+  part_seed = 20,
+  part_by_owner = 21,
+  part_failure = 22,
 };
 
 void put_context(wire::writer& out, std::uint16_t context, const type_catalog& types) { out.varint(to_number(types.contexts.at(context))); }
@@ -172,6 +175,7 @@ enum difference_flag : std::uint32_t {
   other_principal = 65536,
   is_due_at_instant = 131072,
   is_from_request = 262144,
+  has_seed = 524288,
 };
 constexpr unsigned conversation_flags =
     other_correlation | is_sampled | other_trace_id | other_span_id | other_trace_state | other_principal;
@@ -235,6 +239,18 @@ unsigned read_flags(wire::reader& in, std::uint64_t known) {
   return static_cast<unsigned>(flags);
 }
 
+void put_seed(wire::writer& out, const step_seed& seed) {
+  out.raw(as_bytes(seed.secret));
+  out.varint(static_cast<std::uint64_t>(seed.earliest.ms));
+}
+
+step_seed read_seed(wire::reader& in) {
+  step_seed seed;
+  read_id(in, seed.secret);
+  seed.earliest.ms = static_cast<std::int64_t>(in.varint());
+  return seed;
+}
+
 void put_call(wire::writer& out, const stored_call& c) {
   out.bytes(c.key);
   out.varint(static_cast<std::uint64_t>(c.recorded_at.ms));
@@ -272,6 +288,7 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by, c
   if (m.is_from_request) flags |= is_from_request;
   if (!m.timer_name.empty()) flags |= m.payload ? has_timer_name : has_timer_name | cancels_timer;
   if (m.fan_out_cursor) flags |= is_fan_out;
+  if (m.seed) flags |= has_seed;
   out.varint(flags);
   put_differences(out, flags, own, types);
   if ((flags & is_timer) != 0) out.varint(static_cast<std::uint64_t>(m.due_ms));
@@ -285,12 +302,13 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by, c
   if (m.call) put_call(out, *m.call);
   if ((flags & has_timer_name) != 0) out.bytes(m.timer_name);
   if (m.fan_out_cursor) out.bytes(*m.fan_out_cursor);
+  if ((flags & has_seed) != 0) put_seed(out, m.seed);
 }
 
 stored_message read_message(wire::reader& in, const bearer& by, const type_catalog& types) {
   const auto flags =
       read_flags(in, conversation_flags | other_subject | is_timer | other_queue_context | has_first_id | has_first_timeline | has_call |
-                         is_external_fact | has_timer_name | cancels_timer | is_fan_out | is_due_at_instant | is_from_request);
+                         is_external_fact | has_timer_name | cancels_timer | is_fan_out | is_due_at_instant | is_from_request | has_seed);
   stored_message m;
   read_differences(in, flags, m, by, types);
   if ((flags & is_timer) != 0) m.due_ms = static_cast<std::int64_t>(in.varint());
@@ -308,6 +326,7 @@ stored_message read_message(wire::reader& in, const bearer& by, const type_catal
   if ((flags & has_call) != 0) m.call = std::make_shared<const stored_call>(read_call(in));
   if ((flags & has_timer_name) != 0) m.timer_name = in.bytes();
   if ((flags & is_fan_out) != 0) m.fan_out_cursor = std::make_shared<const std::string>(in.bytes());
+  if ((flags & has_seed) != 0) m.seed = read_seed(in);
   return m;
 }
 
@@ -383,6 +402,9 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
     case part_caller_span: r.caller_span = in.fixed64(); break;
     case part_answer: r.answer = in.bytes(); break;
     case part_participants: r.participants = read_participants(in); break;
+    case part_seed: r.seed = read_seed(in); break;
+    case part_by_owner: r.is_by_owner = true; break;
+    case part_failure: r.is_failure = true; break;
     default: throw decode_error("a record has an unknown part " + std::to_string(which));
   }
 }
@@ -497,6 +519,9 @@ void encode_body(const journal_record& r, wire::writer& out, const type_catalog&
   if (r.is_asked()) tagged(part_caller_span).fixed64(r.caller_span);
   if (!r.answer.empty()) tagged(part_answer).bytes(r.answer);
   if (!r.participants.empty()) put_participants(tagged(part_participants), r.participants);
+  if (r.intent && r.seed) put_seed(tagged(part_seed), r.seed);
+  if (r.is_by_owner) tagged(part_by_owner);
+  if (r.is_failure) tagged(part_failure);
   tagged(part_end);
 }
 

@@ -21,6 +21,7 @@
 #include "core/messages/owner_claim.hpp"
 #include "core/ports/feed_source.hpp"
 #include "core/queries/stored.hpp"
+#include "storage/layout/step_seed.hpp"
 
 namespace crema::storage {
 
@@ -119,6 +120,7 @@ struct stored_message {
   std::shared_ptr<const std::string> fan_out_cursor{};
   std::shared_ptr<const stored_call> call{};  ///< set if `payload` is a call to an external service
   crema::principal principal{};
+  step_seed seed{};  ///< the seed of the step that handles the message
 
   /// The id under which a notification to a person is known outside the system. It stays the same if the message is enqueued again.
   const message_id& external_id() const noexcept { return first_id.sequence != 0 ? first_id : ref.id; }
@@ -242,6 +244,11 @@ struct journal_record {
   address correlation;
   trace_context trace;
   crema::principal principal{};
+  /// Whether the principal has sent the request as the aggregate's owner, and not under a grant for every row.
+  bool is_by_owner = false;
+  /// Whether the events are those of `recording_if_rejected` for a request. `idempotency` is then a failure key (key_of_failure).
+  bool is_failure = false;
+  step_seed seed{};  ///< the seed of this step; stored only with an intent, whose messages are derived when it commits
 
   // The remaining members describe transactions. The records that a transaction has in one shard are adjacent and in one commit, and the
   // coordinator's record comes first.

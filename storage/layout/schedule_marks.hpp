@@ -23,6 +23,9 @@ struct schedule_mark {
 
 inline std::string schedule_key(std::string_view name) { return std::string("schedule/").append(name); }
 
+/// The key of the random text from which the seeds of a schedule's commands are derived (step_seed.hpp).
+inline std::string schedule_secret_key(std::string_view name) { return std::string("schedule.secret/").append(name); }
+
 inline std::optional<schedule_mark> read_schedule_mark(const snapshot& s, std::string_view name) {
   const auto bytes = s.get(table::meta, schedule_key(name));
   if (!bytes) return std::nullopt;

@@ -24,8 +24,9 @@ namespace {
 void check_version(const snapshot& s) {
   if (!s.get(table::meta, "format")) throw_format_error("there is no crema data here; give the right directory with --data");
   const auto version = read_number(s, table::meta, "format").value_or(0);
-  if (version == format_version) return;
-  throw_format_error("this data has format " + std::to_string(version) + ", but this crema reads format " + std::to_string(format_version) +
+  if (version >= format_version_min && version <= format_version) return;
+  throw_format_error("this data has format " + std::to_string(version) + ", but this crema reads the formats " +
+                     std::to_string(format_version_min) + " to " + std::to_string(format_version) +
                      "; use the version of crema that wrote the data, or start with another --data directory");
 }
 
@@ -262,6 +263,7 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
       throw_format_error("these data are shard " + std::to_string(place.shard) + " of " + std::to_string(place.shards) +
                          ", and the number of shards cannot change; set cluster.shards back to that number from " +
                          std::to_string(in.shards));
+    if (read_number(*tx, table::meta, "format") != format_version) tx->put(table::meta, "format", number_key(format_version));
     if (is_backup(*tx)) begin_timeline(*tx, new_timeline);
   } else {
     put_initial_metadata(*tx, system, partitions, new_timeline, in);

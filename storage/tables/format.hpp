@@ -13,7 +13,9 @@
 
 namespace crema::storage {
 
-inline constexpr std::uint64_t format_version = 11;
+inline constexpr std::uint64_t format_version = 12;
+/// The oldest format that this release reads. Format 12 only adds to format 11, so prepare() converts such data by storing the new number.
+inline constexpr std::uint64_t format_version_min = 11;
 
 /// The operations that fill a store in several commits: a restore, and a rebuild of the views. The first commit stores a marker and the
 /// last commit removes it, so an interrupted operation can be detected.

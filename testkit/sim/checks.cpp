@@ -72,6 +72,7 @@ std::string subject_of(const request_record& a) { return a.granted->location.emp
 /// Whether the record may have been written by `recording_if_rejected` for a failed transaction. Such a record does not prove that the
 /// request succeeded.
 bool may_be_rejection(const final_state& end, const journal_record& r) {
+  if (r.is_failure) return true;
   if (r.idempotency || !r.participant_steps.empty()) return false;
   if (r.events.empty()) return true;
   return r.events.size() != 1 || (end.rejection_may_be_one_event && !end.system.contexts[r.subject.context].asks.empty());
@@ -205,12 +206,12 @@ void check_shown_feed(const final_state& end, const std::vector<exchange_ptr>& a
 }
 
 void check_effects_once(const final_state& end, violations& found) {
-  std::map<std::size_t, std::vector<const journal_record*>> keyed;
+  std::map<std::size_t, std::vector<const journal_record*>> keyed, failures;
   std::set<std::size_t> committed_without_key;
   std::map<std::pair<std::size_t, std::uint16_t>, std::size_t> made, maybe_made;  // by request and context
   for (const auto& r : end.journal) {
     const auto number = request_record::number_of(r.trace.trace_id);
-    if (r.idempotency) keyed[number].push_back(&r);
+    if (r.idempotency) (r.is_failure ? failures : keyed)[number].push_back(&r);
     if (!r.idempotency && !r.participant_steps.empty() && r.consumed.empty()) committed_without_key.insert(number);
     if (r.causation != 0 || r.is_asked() || r.events.empty() || r.version != r.events.size()) continue;
     // Nodes retry forwarded requests, and each attempt may record its rejection.
@@ -219,6 +220,7 @@ void check_effects_once(const final_state& end, violations& found) {
   for (const auto& a : end.requests) {
     const auto uses = keyed[a.number].size();
     found.expect(uses <= 1, "the idempotency key of request ", a.number, " was used for ", uses, " records");
+    found.expect(!a.keyed || failures[a.number].size() <= 1, "the failure of request ", a.number, " was recorded several times");
     found.expect(!a.keyed || !committed_without_key.contains(a.number), "request ", a.number,
                  " has committed the steps of its participants without storing its idempotency key");
     if (a.keyed && a.granted && !a.may_have_only_read()) {

@@ -101,15 +101,43 @@ actors::runtime_settings driven_layout::make_settings(const workload& s, const s
   return n;
 }
 
+namespace {
+
+std::string token_named(const std::string& name) {
+  return to_hex(storage::number_key(storage::checksum(name, 1))) + to_hex(storage::number_key(storage::checksum(name, 2)));
+}
+
+// Replaces a rule's tokens, so that it gets the same tokens in both compared runs. The node's seeds depend on how often a step has run.
+class lookups_with_tokens final : public lookups {
+ public:
+  lookups_with_tokens(lookups& real, std::function<std::string()> make_token) : real_(real), make_token_(std::move(make_token)) {}
+  reference_rows rows_of(const record_type& state) override { return real_.rows_of(state); }
+  const reference_row* row_with_id(const record_type& state, std::uint64_t id) override { return real_.row_with_id(state, id); }
+  const reference_row* row_with_key(const record_type& state, std::string_view key) override { return real_.row_with_key(state, key); }
+  bool has_any(const record_type& state) override { return real_.has_any(state); }
+  std::string random_token() override {
+    real_.random_token();  // so that the node knows that the rule has used a token
+    return make_token_();
+  }
+
+ private:
+  lookups& real_;
+  const std::function<std::string()> make_token_;
+};
+
+}  // namespace
+
 // Runs a rule, and delays each of its timers by up to a second, equally in both compared runs. Otherwise timers of different aggregates
 // would often be due at the same virtual time, and would fire in an order that depends on how the system is split.
 result<outcome> driven_layout::run_rule(const actors::rule_call& call) {
   decision_ = call.context.name + "/" + std::to_string(call.inputs.id) + "/" + std::to_string(call.version);
   if (exchange_ && exchange_->plan && !exchange_->answer && &call.command.type() == &exchange_->plan->command.command.type())
     decided_at_ = now();
-  rule_tokens_ = 0;
-  auto decided = call.context.handler_of(call.command.type())->decide(call.state.data(), call.command.data(), call.inputs);
-  rule_tokens_.reset();
+  lookups_with_tokens look_up(*call.inputs.look_up,
+                              [this, made = 0]() mutable { return token_named(decision_ + " " + std::to_string(++made)); });
+  auto inputs = call.inputs;
+  inputs.look_up = &look_up;
+  auto decided = call.context.handler_of(call.command.type())->decide(call.state.data(), call.command.data(), inputs);
   if (!decided) return decided;
   const milliseconds later(placement_hash(decision_) % 1000);
   for (auto& timer : decided->timers) {
@@ -119,11 +147,8 @@ result<outcome> driven_layout::run_rule(const actors::rule_call& call) {
   return decided;
 }
 
-// Derives a token from the current decision, so that a rule gets the same tokens when it runs again. The key of a call never repeats.
-std::string driven_layout::make_token() {
-  const auto name = decision_ + (rule_tokens_ ? " " + std::to_string(++*rule_tokens_) : " call " + std::to_string(++call_keys_[decision_]));
-  return to_hex(storage::number_key(storage::checksum(name, 1))) + to_hex(storage::number_key(storage::checksum(name, 2)));
-}
+// The node's own tokens never repeat.
+std::string driven_layout::make_token() { return token_named(decision_ + " call " + std::to_string(++call_keys_[decision_])); }
 
 // An id may be allocated again after a transaction has aborted. The last allocation is the one that is recorded.
 std::uint64_t driven_layout::choose_id(const actors::id_allocation& a) {

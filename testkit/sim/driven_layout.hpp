@@ -76,7 +76,6 @@ class driven_layout {
   timestamp decided_at_;
   std::uint64_t last_id_ = 0;
   std::string decision_;                          // identifies the latest decision as "context/id/version"
-  std::optional<std::size_t> rule_tokens_;        // how many tokens the running rule has drawn; nullopt outside a rule
   std::map<std::string, std::size_t> call_keys_;  // by decision: how many keys of calls were generated
   std::vector<std::uint16_t> down_;
   const actors::runtime_settings settings_;

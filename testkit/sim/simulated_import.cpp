@@ -58,7 +58,7 @@ void simulated_import::read_response(const http::response& r) {
 void simulated_import::check(const final_state& end) const {
   std::vector<std::size_t> records(lines_.size() + 1);
   for (const auto& r : end.journal)
-    if (r.idempotency && r.idempotency->is_of_import) ++records.at(line_id::of(*r.idempotency).number);
+    if (r.idempotency && r.idempotency->is_of_import && !r.is_failure) ++records.at(line_id::of(*r.idempotency).number);
   for (std::size_t number = 1; number <= lines_.size(); ++number)
     found_.expect(records[number] == (lines_[number - 1].empty() ? 0 : 1), "line ", number, " of the import has ", records[number],
                   " records");

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "core/encoding/json.hpp"
 #include "core/messages/addressing.hpp"
 #include "storage/layout/fan_out_cursor.hpp"
 #include "storage/layout/layout.hpp"
@@ -26,6 +27,10 @@ void fill_message(storage::stored_message& m, const storage::journal_record& r, 
 storage::stored_message& add_message(storage::journal_record& r, storage::address to, storage::outbox_queue where, value payload) {
   fill_message(r.messages.emplace_back(), r, std::move(to), where, std::move(payload));
   return r.messages.back();
+}
+
+timestamp due_time_of(const timer_request& t, timestamp set_at) {
+  return {std::clamp<std::int64_t>(t.at ? t.at->ms : set_at.ms + detail::bounded_duration(t.after).ms().count(), 1, last_timestamp_ms)};
 }
 
 }  // namespace
@@ -86,14 +91,18 @@ std::string step_builder::key_of(const context_declaration& receiver, const valu
 
 std::vector<storage::stored_message> step_builder::effects_of(const storage::journal_record& r, const outcome& o) const {
   std::vector<storage::stored_message> all;
-  for (const auto& c : o.calls) all.push_back(call_of(r, c));
+  storage::seed_sequence seeds(r.seed);
+  for (const auto& c : o.calls) all.push_back(call_of(r, c, seeds.next("call", c.call.type().stored_name, c.service)));
   for (const auto& t : o.timers) {
     if (!t.command && t.name.empty()) throw std::logic_error("cancelling_timer() needs a name: pass the name of the timer to cancel");
     auto& m = all.emplace_back();
     fill_message(m, r, r.subject, {r.subject.context, r.partition}, t.command);
-    if (t.command) m.due_ms = std::max<std::int64_t>(1, t.at ? t.at->ms : shared_.time.wall().ms + t.after.count());
     m.is_due_at_instant = t.at.has_value();
     m.timer_name = t.name;
+    if (!t.command) continue;
+    m.due_ms = due_time_of(t, shared_.time.wall()).ms;
+    m.seed = seeds.next("timer", t.command.type().stored_name, t.name);
+    m.seed.earliest = m.seed ? std::max(r.seed.earliest, due_time_of(t, r.seed.earliest)) : timestamp{};
   }
   return all;
 }
@@ -104,7 +113,8 @@ prepared_step step_builder::prepare(std::shared_ptr<storage::journal_record> rec
   auto& r = *step.request.record;
   r.events = std::move(events);
   r.version = step.after.version += r.events.size();
-  for (const auto& event : r.events) add_consequences(r, event);
+  storage::seed_sequence seeds(r.seed);
+  for (const auto& event : r.events) add_consequences(r, event, seeds);
   std::ranges::move(effects, std::back_inserter(r.messages));
 
   const storage::aggregate_before row{context_,       r.subject.id,    r.subject.key, before.fields,
@@ -121,26 +131,30 @@ prepared_step step_builder::prepare(std::shared_ptr<storage::journal_record> rec
 
 // Adds the messages that the event causes: commands from policies, commands for all aggregates that match a query (fan-outs), and
 // notifications to people.
-void step_builder::add_consequences(storage::journal_record& r, const value& event) const {
+void step_builder::add_consequences(storage::journal_record& r, const value& event, storage::seed_sequence& seeds) const {
   const auto here = shared_.settings.place;
   const event_meta meta{static_cast<std::int64_t>(r.subject.id), 0, r.at, r.principal};
   for (const auto& p : shared_.system.policies)
-    if (p.event == &event.type()) add_commands(r, p, event, meta);
+    if (p.event == &event.type()) add_commands(r, p, event, meta, seeds);
   for (const auto& s : shared_.system.fan_outs) {
     const auto command = s.event == &event.type() ? run([&] { return s.make(event.data(), meta); }) : value();
     const auto receivers = shared_.locations.shards_of(shared_.system.contexts[s.receiver]);
+    // All shards get one seed, so that a receiver's seed does not depend on the number of shards.
+    const auto seed = command ? seeds.next("fan-out", command.type().stored_name) : storage::step_seed{};
     for (auto shard = receivers.first; command && shard < receivers.end(); ++shard) {
       const auto where =
           shard == here.shard ? storage::outbox_queue{s.receiver, storage::fan_out_partition} : storage::queue_to_shard(s.receiver, shard);
       auto cursor = std::make_shared<const std::string>(run([&] { return storage::first_cursor(s, command); }));
-      add_message(r, {s.receiver, 0, {}}, where, command).fan_out_cursor = std::move(cursor);
+      auto& m = add_message(r, {s.receiver, 0, {}}, where, command);
+      m.fan_out_cursor = std::move(cursor);
+      m.seed = seed;
     }
   }
   for (const auto& n : shared_.system.notifications) {
     auto text = n.event == &event.type() ? run([&] { return n.make(event.data(), meta); }) : std::nullopt;
     if (!text) continue;
     if (const auto& service = shared_.settings.notification_service; !service.empty() && !text->to.empty()) {
-      r.messages.push_back(call_of(r, {value::of(std::move(*text)), service}));
+      r.messages.push_back(call_of(r, {value::of(std::move(*text)), service}, seeds.next("notification", n.event->stored_name)));
       continue;
     }
     auto& m = add_message(r, {n.context, r.subject.id, {}}, {n.context, storage::call_partition}, value::of(std::move(*text)));
@@ -153,7 +167,8 @@ void step_builder::add_consequences(storage::journal_record& r, const value& eve
   }
 }
 
-void step_builder::add_commands(storage::journal_record& r, const policy_declaration& p, const value& event, const event_meta& meta) const {
+void step_builder::add_commands(storage::journal_record& r, const policy_declaration& p, const value& event, const event_meta& meta,
+                                storage::seed_sequence& seeds) const {
   const auto& receiver = shared_.system.contexts[p.receiver];
   for (auto& [command, receiver_id] : run([&] { return p.commands_for(event.data(), meta); })) {
     storage::address to{p.receiver, r.subject.id, {}};
@@ -161,21 +176,30 @@ void step_builder::add_commands(storage::journal_record& r, const policy_declara
     if (receiver_id) to.id = *receiver_id;
     if (receiver.creates_child(command.type())) to.id = allocate_child(r, receiver, command);
     const auto where = shared_.locations.queue_to(to, shared_.locations.shard_of(to, command, !receiver_id));
-    add_message(r, std::move(to), where, std::move(command)).is_from_request =
-        label_.sender.has_quota() && r.principal.kind() == principal_kind::user;
+    auto& m = add_message(r, std::move(to), where, std::move(command));
+    m.is_from_request = label_.sender.has_quota() && r.principal.kind() == principal_kind::user;
+    if (r.seed) m.seed = seeds.next("message", p.command->stored_name, receiver_id ? std::to_string(*receiver_id) : m.to.key);
   }
 }
 
-storage::stored_message step_builder::call_of(const storage::journal_record& r, const call_request& c) const {
+storage::stored_message step_builder::call_of(const storage::journal_record& r, const call_request& c,
+                                              const storage::step_seed& seed) const {
   const auto& service = shared_.system.service_for(c);
-  auto stored = std::make_shared<storage::stored_call>(storage::stored_call{shared_.settings.random_token(), r.at, {}});
-  const call_context context{stored->key, r.at, r.at, &shared_.settings.system};
+  // If this step may repeat a step that a restore has lost, the service may have known the key since the end of the restored data. The call
+  // then gets that age, so that it is not sent after the service has forgotten the key.
+  const auto& status = shared_.contexts[service.index].service;
+  const bool may_be_repeated = seed && status.paused && seed.earliest < status.restored_at;
+  const auto recorded_at = may_be_repeated ? std::min(r.at, std::max(seed.earliest, status.restored_until)) : r.at;
+  auto stored =
+      std::make_shared<storage::stored_call>(storage::stored_call{seed ? seed.token() : shared_.settings.random_token(), recorded_at, {}});
+  const call_context context{stored->key, recorded_at, r.at, &shared_.settings.system};
   stored->request = run([&] { return service.service->call_of(c.call.type())->make_request(c.call.data(), context); });
   if (!stored->request.target.starts_with('/'))
     throw std::logic_error("the target of the call '" + std::string(c.call.type().name) + "' must begin with /");
   storage::stored_message m;
   fill_message(m, r, {service.index, r.subject.id, {}}, {service.index, storage::call_partition}, c.call);
   m.call = std::move(stored);
+  m.seed = seed;
   return m;
 }
 

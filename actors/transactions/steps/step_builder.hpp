@@ -70,9 +70,10 @@ class step_builder {
                         std::vector<storage::stored_message> effects) const;
 
  private:
-  void add_consequences(storage::journal_record& r, const value& event) const;
-  void add_commands(storage::journal_record& r, const policy_declaration& p, const value& event, const event_meta& meta) const;
-  storage::stored_message call_of(const storage::journal_record& r, const call_request& c) const;
+  void add_consequences(storage::journal_record& r, const value& event, storage::seed_sequence& seeds) const;
+  void add_commands(storage::journal_record& r, const policy_declaration& p, const value& event, const event_meta& meta,
+                    storage::seed_sequence& seeds) const;
+  storage::stored_message call_of(const storage::journal_record& r, const call_request& c, const storage::step_seed& seed) const;
   std::uint64_t allocate_child(const storage::journal_record& of_parent, const context_declaration& child, const value& command) const;
 
   const step_dependencies& shared_;

@@ -177,6 +177,19 @@ def test_a_canceled_reservation_keeps_its_history(node):
     assert told[1]["status"] == "reservation_cancelled" and instant(told[1]["modifiedAt"]) >= instant(told[0]["createdAt"])
 
 
+@pytest.mark.every_layout
+def test_the_retries_of_one_key_leave_one_canceled_reservation_and_can_still_succeed(make_node):
+    fresh, body, key = make_node(), {"userId": 5, **WHOLE}, {"Idempotency-Key": "one click"}
+    fresh.context("payment").stop()
+    for _ in range(5):
+        rejected(fresh.post("/preReservations", json=body, headers=key), 503)
+    fresh.context("payment").start()
+    barrier(fresh)
+    assert total(fresh, "myReservations") == 1
+    assert [fresh.post("/preReservations", json=body, headers=key).status_code for _ in range(2)] == [201, 201]
+    assert total(fresh, "preReservations") == 1
+
+
 @pytest.mark.parametrize("settings,stopped,status", [
     ({}, True, 503),
     ({"payment.slow.minMs": 400, "payment.slow.maxMs": 400, "payment.bulkhead.callTimeoutMs": 50}, False, 504),
