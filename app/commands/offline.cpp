@@ -567,7 +567,10 @@ bool restore_own_backup(const system_catalog& systems, const config::values& set
   const auto node = config::settings_of(settings);
   const auto place = offsite::open_object_store(node.backup, 0, stop);
   storage::retrying_store objects(*place, backup_retry_policy(stop));
-  const auto timeline = storage::find_backup(objects, folder);
+  if (!storage::find_backup(objects, folder)) return false;
+  if (offsite::has_live_writer(objects, folder, stop))
+    storage::throw_format_error("another node still writes to this backup; stop it, or choose another backup.url");
+  const auto timeline = storage::find_backup(objects, folder);  // again, because the last writer may have ended only now
   if (!timeline) return false;
   std::cout << "There is no data yet, so '" << system << "' is restored from " << node.backup.url << std::endl;
   auto groups = settings.get_list("cluster.microservices");
@@ -582,8 +585,6 @@ bool restore_own_backup(const system_catalog& systems, const config::values& set
   restore_run run{real_environment(), to, {progress, process::available_cores()}, {}, {}, true};
   run.download = storage::download_backup(objects, *timeline, assembled.path, download_options_of(options, work, run));
   restore_directory(systems, options, run);
-  if (const auto later = storage::find_backup(objects, folder); later && later->last_written_ms() != timeline->last_written_ms())
-    storage::throw_format_error("another node still writes to this backup; stop it, or choose another backup.url");
   return true;
 }
 

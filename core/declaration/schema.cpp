@@ -10,6 +10,7 @@
 #include <span>
 
 #include "core/encoding/codec.hpp"
+#include "core/values/nested.hpp"
 
 namespace crema {
 
@@ -133,6 +134,39 @@ found_field find_stored(const field_list& fields, std::string_view key) {
   return {};
 }
 
+bool is_stored_in(const schema_json& record, const field_spec& f) { return record.at("fields").contains(f.stored_key(0)); }
+
+// Returns the context's events that were stored under this schema with the field. If `with_field` is false, returns those that were stored
+// without the field, and have it now.
+std::vector<const event_handler*> stored_events(const schema_json& stored, const context_declaration& c, const field_spec& f,
+                                                bool with_field) {
+  std::vector<const event_handler*> all;
+  for (const auto& h : c.events) {
+    const auto old = stored.at("types").value(std::string(h.type->stored_name), schema_json());
+    if (!old.is_null() && std::ranges::count(h.type->fields, f.stored_name, &field_spec::stored_name) > 0 &&
+        is_stored_in(old, f) == with_field)
+      all.push_back(&h);
+  }
+  return all;
+}
+
+// The stored description of the context's state, or null if the context is new or has no state.
+schema_json stored_state(const schema_json& stored, const context_declaration& c) {
+  const auto old = stored.at("contexts").value(c.stored_name, schema_json());
+  return c.state == nullptr || old.is_null() ? schema_json() : old.value("state", schema_json());
+}
+
+void add_new_mandatory(const std::string& path, const field_spec& f, const schema_json& record, std::vector<std::string>& all) {
+  if (!is_stored_in(record, f)) {
+    if (f.required) all.push_back(path);
+    return;
+  }
+  const auto* old = record.at("fields").contains(f.stored_key()) ? &record.at("fields").at(f.stored_key()) : nullptr;
+  while (old != nullptr && old->contains("item")) old = &old->at("item");
+  if (old == nullptr || !old->contains("fields")) return;
+  for (const auto& part : item_of(f).parts) add_new_mandatory(path + "." + std::string(part.name), part, *old, all);
+}
+
 void set_described(const field_spec& f, void* object, const schema_json& v);
 
 // Sets a field to a value from the stored schema, and upcasts the value as decoding would.
@@ -173,6 +207,7 @@ class schema_comparison {
     collect_keys(stored);
     for (const auto& [name, context] : stored.at("contexts").items()) compare_context(name, context, stored.at("contexts"));
     compare_types(stored.at("types"));
+    for (const auto& c : system_.contexts) check_copied_fields(stored, c);
     return std::move(reasons_);
   }
 
@@ -195,6 +230,22 @@ class schema_comparison {
     reject("Field " + quoted_name(record + "." + std::string(f.name)) + " is new, and was_default() would give it to old records as " +
            quoted_name(f.literals[static_cast<std::size_t>(std::get<std::int64_t>(f.stored_default))]) +
            ". Declare the value for old records: .formerly_defaulted_to(" + in_source(f.literals.front()) + ")");
+  }
+
+  // A stored event does not show which fields its type had. So if an event gains a field that the default evolve() copies, a replay of the
+  // old events would overwrite the state's value with the default.
+  void check_copied_fields(const schema_json& stored, const context_declaration& c) {
+    const auto state = stored_state(stored, c);
+    if (state.is_null()) return;
+    for (const auto& f : c.state->fields) {
+      if (!is_stored_in(state, f) && stored_events(stored, c, f, true).empty()) continue;  // no stored event can have set the field
+      for (const auto* const h : stored_events(stored, c, f, false))
+        if (h->copies_fields && std::ranges::find(h->type->fields, f.stored_name, &field_spec::stored_name)->member_of == f.member_of)
+          reject("Field " + quoted_name(std::string(h->type->name) + "." + std::string(f.name)) +
+                 " is new, so a replay of the old events would reset the state's " + quoted_name(f.name) +
+                 ". Record the field in a new type of event, or write an evolve() for " + quoted_name(h->type->name) +
+                 " that ignores the field while it has its default.");
+    }
   }
 
   void reject_reuse(const std::string& what, const std::string& line) {
@@ -444,6 +495,19 @@ std::vector<std::string> contexts_with_changed_placement(std::string_view stored
     if (const auto old = stored.find(c.stored_name); c.state != nullptr && old != stored.end() && old->contains("placed"))
       if (old->at("placed") != static_cast<bool>(c.placement_hash)) names.push_back(c.name);
   return names;
+}
+
+new_state_fields new_fields_of(std::string_view stored_schema, const context_declaration& context) {
+  const auto stored = schema_json::parse(stored_schema);
+  const auto state = stored_state(stored, context);
+  new_state_fields found;
+  if (state.is_null()) return found;
+  for (const auto& f : context.state->fields)
+    if (!is_stored_in(state, f) && !stored_events(stored, context, f, true).empty())
+      found.in_stored_events.emplace_back(f.name);
+    else
+      add_new_mandatory(std::string(f.name), f, state, found.mandatory);
+  return found;
 }
 
 std::string conversions_of(const record_type& type) {

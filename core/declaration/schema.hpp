@@ -24,6 +24,13 @@ std::vector<std::string> incompatibilities(std::string_view stored_schema, const
 /// was stored. In a system with several shards, their existing aggregates would be looked up in the wrong shard.
 std::vector<std::string> contexts_with_changed_placement(std::string_view stored_schema, const system_declaration& system);
 
+/// The fields that a context's state has gained since a schema was stored.
+struct new_state_fields {
+  std::vector<std::string> in_stored_events;  ///< stored events have their values, so the stored states must be rebuilt
+  std::vector<std::string> mandatory;         ///< the paths of the other new fields that are mandatory, and that old rows lack
+};
+new_state_fields new_fields_of(std::string_view stored_schema, const context_declaration& context);
+
 /// Describes the declared conversions that change how stored records of this type are read: the version, upcasters, removed fields and
 /// replaced literals. If the description changes, data that was derived from such records must be rebuilt. New and renamed fields are not
 /// included.

@@ -70,6 +70,7 @@ struct command_handler {
 struct event_handler {
   const record_type* type = nullptr;
   void (*evolve)(void* state, const void* event) = nullptr;
+  bool copies_fields = false;  ///< true for the default evolve()
 };
 
 /// Declares what happens when the receiver rejects a command of the type `type`. The function `make` then builds a new command of the type

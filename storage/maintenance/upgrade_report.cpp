@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "core/declaration/schema.hpp"
 #include "core/queries/invariant_sums.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/maintenance/progress_meter.hpp"
@@ -13,6 +14,7 @@
 #include "storage/tables/format.hpp"
 #include "storage/tables/global_view.hpp"
 #include "storage/tables/stored_invariants.hpp"
+#include "storage/tables/stored_schema.hpp"
 
 namespace crema::storage {
 
@@ -66,6 +68,9 @@ class shard_upgrade_check {
   void compare_states(const context_declaration& c) {
     constexpr std::uint64_t records_per_step = 100000;
     auto& found = differences_of(*c.resource, "the context '" + c.name + "'", c.version);
+    if (stored_digest(*now_) != 0)
+      for (auto& field : new_fields_of(stored_schema(*now_), c).mandatory)
+        report_.collections[c.resource->collection].lacking.insert(std::move(field));
     progress_meter progress(job_, "checking the states of " + c.resource->collection,
                             read_number(*now_, table::meta, row_count_key(c.resource->id)).value_or(0));
     for (state_check check(*now_, c, types_); !check.finished(); progress.reach(check.examined()))
@@ -151,6 +156,8 @@ std::string describe_collection(const std::string& name, const upgrade_report::c
   auto out = "/" + name + ": " + std::to_string(c.differing) + " of " + std::to_string(c.compared) + " rows differ\n";
   for (const auto& [field, rows] : c.by_field) out += "  " + std::to_string(rows) + " in '" + field + "'\n";
   for (const auto& e : c.examples) out += "  /" + name + "/" + std::to_string(e.id) + "  " + e.change + "\n";
+  if (c.compared > 0)
+    for (const auto& field : c.lacking) out += "  the old rows lack the new mandatory field '" + field + "', and get its default\n";
   if (c.errors > 0)
     out += "  PROBLEM: " + c.first_error + (c.errors > 1 ? " (the first of " + std::to_string(c.errors) + " errors)\n" : "\n");
   if (c.keeps_old_rows()) out += "  PROBLEM: a node would keep the old rows. " + c.advice + "\n";

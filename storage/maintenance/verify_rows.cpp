@@ -261,7 +261,7 @@ void report_unexpected_rows(const verify_context& in) {
 }
 
 // Counts the rows, keys and stored responses of contexts that were removed from the system. Nothing reads them, so they are not compared.
-// They stay on disk until a restore replays the journal.
+// They stay on disk until the next erasure, or until a restore replays the journal.
 void count_leftovers(const verify_context& in) {
   const auto count = [&](table t, std::uint64_t& total, const auto& context_of) {
     const auto at = in.now.open(t);

@@ -6,6 +6,7 @@
 #include "core/encoding/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/states/state_rebuild.hpp"
+#include "storage/tables/projection_samples.hpp"
 
 namespace crema::storage {
 
@@ -160,8 +161,9 @@ std::map<derived_ref, std::optional<build_state>> changed_builds(const snapshot&
   for (const auto& [what, declared] : catalog.entries()) {
     const auto old = stored.find(what);
     bool resumes = old != stored.end() && old->second.fingerprint == declared.complete.fingerprint;
-    if (resumes && what.collection.view && !what.finder && old->second.phase == build_phase::filling)
-      resumes = !finders_differ(what.collection);
+    if (resumes && what.collection.view && !what.finder)
+      resumes =
+          !(old->second.phase == build_phase::filling && finders_differ(what.collection)) && !contradicts_samples(now, *declared.view);
     auto state = follows_its_view(what) ? declared.complete : resumes ? old->second : first_state(now, declared, old != stored.end());
     state.name = declared.complete.name;
     planned.emplace(what, std::move(state));
@@ -184,8 +186,11 @@ std::map<derived_ref, std::optional<build_state>> changed_builds(const snapshot&
 }
 
 void plan_builds(write_transaction& tx, const system_declaration& system) {
-  for (const auto& [what, state] : changed_builds(tx, system))
+  for (const auto& [what, state] : changed_builds(tx, system)) {
     state ? tx.put(table::meta, what.key(), state->encode()) : tx.erase(table::meta, what.key());
+    if (what.collection.view && !what.finder)
+      for (const auto& key : sample_keys(tx, what.collection.id)) tx.erase(table::meta, key);
+  }
 }
 
 }  // namespace crema::storage

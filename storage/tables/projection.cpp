@@ -346,7 +346,8 @@ std::uint64_t projection::position() const noexcept {
 void projection::apply_events(const view_group& group, const journal_record& r) {
   const view_declaration* current = group.views().front();
   try {
-    group.apply_events(r, [&](const view_declaration& v) { return overlay::rows_of(*changes_, *(current = &v)); });
+    const auto rows_of = [&](const view_declaration& v) { return overlay::rows_of(*changes_, *(current = &v)); };
+    group.apply_events(r, rows_of, &sampler_);
   } catch (const finder_unfinished&) { throw; } catch (const std::exception& e) {
     if (is_store_failure(e)) throw;
     throw view_failure(*current, r.sequence, e);
@@ -377,6 +378,7 @@ std::optional<commit_item> projection::take() {
 commit_item projection::take_with_checkpoint() {
   changes_->end();
   auto item = changes_->take();
+  sampler_.move_into(item);
   for (const auto& g : groups_) {
     const auto checkpoint = g.checkpoint();
     for (const auto* const v : g.views()) item.meta.emplace_back(checkpoint_key(v->resource.id.id), checkpoint);

@@ -18,6 +18,7 @@
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/store.hpp"
+#include "storage/tables/projection_samples.hpp"
 
 namespace crema::storage {
 
@@ -59,14 +60,15 @@ class view_group {
   /// position().
   bool advance(const journal_record& r);
 
-  /// Applies the events of a record to the views. `rows_of(view)` returns the view's row_store.
+  /// Applies the events of a record to the views. `rows_of(view)` returns the view's row_store. If there is a `sampler`, it runs the
+  /// projections.
   template <class RowsOf>
-  void apply_events(const journal_record& r, RowsOf rows_of) const {
+  void apply_events(const journal_record& r, RowsOf rows_of, projection_sampler* sampler = nullptr) const {
     for (std::size_t i = 0; i < r.events.size(); ++i)
       for (const auto* const v : views_)
         if (const auto* p = v->projection_of(r.events[i].type())) {
           auto&& rows = rows_of(*v);
-          project(*v, *p, rows, r, i);
+          sampler != nullptr ? sampler->apply(*v, *p, rows, r, i) : project(*v, *p, rows, r, i);
         }
   }
 
@@ -135,6 +137,7 @@ class projection {
   const store& store_;
   std::vector<view_group> groups_;  // views with equal checkpoints share a group
   std::unique_ptr<overlay> changes_;
+  projection_sampler sampler_;
   std::function<void(const journal_record&)> on_applied_;
 };
 

@@ -16,6 +16,10 @@ namespace {
 
 constexpr std::string_view schema_key = "schema", digest_key = "digest";  // FROZEN
 
+[[noreturn]] void reject_declaration(const std::string& reasons) {
+  throw_format_error("this version would misread the stored data. Run the version that wrote it, or fix the declaration:" + reasons);
+}
+
 // Whether the system has an actor that would consume this message from its outbox queue.
 bool is_deliverable(const system_declaration& system, outbox_queue where, const value& payload, bool is_fan_out) {
   const auto& receiver = system.contexts[where.context];
@@ -60,6 +64,23 @@ void check_waiting_messages(const snapshot& s, const system_declaration& system)
           ". Keep their context, command, call, policy or notification in the declaration until 'crema outbox' shows none of them"));
 }
 
+// A state that gains a field of its stored events would have the field's default, until some later replay gave it the events' value.
+void check_new_state_fields(const snapshot& s, const system_declaration& system) {
+  if (const auto digest = stored_digest(s); digest == 0 || digest == declaration_digest(system)) return;
+  const auto schema = stored_schema(s);
+  std::string all;
+  for (const auto& c : system.contexts) {
+    if (!c.resource) continue;
+    const auto built = read_build_state(s, {c.resource->id});
+    if (c.version != (built ? built->fingerprint : 1)) continue;
+    for (const auto& field : new_fields_of(schema, c).in_stored_events)
+      all += "\n  Field '" + std::string(c.state->name) + "." + field +
+             "' is new, but stored events already have it. To rebuild the states " + "from their events, add to the context '" + c.name +
+             "': .version(" + std::to_string(c.version + 1) + ")";
+  }
+  if (!all.empty()) reject_declaration(all);
+}
+
 }  // namespace
 
 std::uint64_t declaration_digest(const system_declaration& system) {
@@ -94,6 +115,7 @@ bool has_placement_changed(const snapshot& s, const system_declaration& system) 
 
 void check_schema(const snapshot& s, const system_declaration& system) {
   check_schema_to_restore(s, system);
+  check_new_state_fields(s, system);
   if (has_placement_changed(s, system))
     throw_format_error("context '" + contexts_with_changed_placement(stored_schema(s), system).front() +
                        with_program_name("' has gained or lost placed_by or colocated_with, so this version would look for its aggregates "
@@ -104,8 +126,7 @@ void check_schema_to_restore(const snapshot& s, const system_declaration& system
   if (const auto digest = stored_digest(s); digest == 0 || digest == declaration_digest(system)) return;
   std::string all;
   for (const auto& reason : incompatibilities(stored_schema(s), system)) all.append("\n  ").append(reason);
-  if (!all.empty())
-    throw_format_error("this version would misread the stored data. Run the version that wrote it, or fix the declaration:" + all);
+  if (!all.empty()) reject_declaration(all);
   check_waiting_messages(s, system);
 }
 

@@ -21,8 +21,8 @@ std::string stored_schema(const snapshot& s);
 /// Throws storage_error (format) if the system would misread the data, or could not deliver a stored message or timer. The error lists
 /// every line that must be added to the declaration. The outbox and the timers are read only if the declaration has changed.
 void check_schema(const snapshot& s, const system_declaration& system);
-/// Like check_schema(), but allows a change in the placement rules, which choose an aggregate's shard. A restore can move aggregates
-/// between shards.
+/// Like check_schema(), but allows a change in the placement rules, which choose an aggregate's shard, and states that must be
+/// rebuilt. A restore can move aggregates between shards, and derive their states again.
 void check_schema_to_restore(const snapshot& s, const system_declaration& system);
 /// Whether the data are in several shards, and a context has gained or lost its placement rule, which chooses the shard of its aggregates.
 bool has_placement_changed(const snapshot& s, const system_declaration& system);

@@ -77,12 +77,12 @@ struct bed {
   }
 };
 
-// A directory that checks that no key is written twice. A failure comes after the object is stored, as when an answer is lost.
+// A directory that checks that no key but a lease is written twice. A failure comes after the object is stored, as when an answer is lost.
 struct watched_store final : object_store {
   explicit watched_store(const fs::path& root) : below(root, 0) {}
   void put(const std::string& key, std::string bytes) override {
     ++requests;
-    if (key.ends_with(end_marker)) return below.put(key, std::move(bytes));
+    if (key.ends_with(end_marker) || key.starts_with("writer-")) return below.put(key, std::move(bytes));
     CHECK(written.insert(key).second);
     below.put(key, std::move(bytes));
     if (failures-- > 0) throw std::runtime_error("no answer");
@@ -127,9 +127,9 @@ struct backed_up : bed {
     tx->put(t, key, value);
     tx->commit();
   }
-  void begin_next_timeline() {
+  void begin_next_timeline(timestamp at = {}) {
     const auto tx = live->write();
-    begin_timeline(*tx, 2);
+    begin_timeline(*tx, 2, at);
     tx->commit();
     lead(data);
     CHECK_FALSE(send(1));
@@ -139,7 +139,9 @@ struct backed_up : bed {
     live = open(directory);
     lead(directory);
   }
+  // The previous writer ends cleanly, unless the test has already destroyed it.
   void lead(const fs::path& directory) {
+    if (writer) writer->release();
     writer.emplace(backup_writer::parts{objects,
                                         "",
                                         timeline_of(*live),
@@ -190,18 +192,50 @@ struct backed_up : bed {
 
 // A copy of the data directory that runs beside its original. Both start at the backup's end.
 struct cloned_node : bed {
-  explicit cloned_node(backed_up& original) {
+  explicit cloned_node(backed_up& original, std::chrono::milliseconds patience = {}) {
     original.live.reset();
     fs::copy(original.data, data, fs::copy_options::recursive);
     original.start(original.data);
+    CHECK(original.send(0));
     options.log.recent_commits = std::make_shared<commit_buffer>(25'000);
     live = open(data);
-    writer.emplace(backup_writer::parts{original.objects, "", timeline_of(*live), 0, *live, *options.log.recent_commits, data, options,
-                                        [&original] { return ++original.ids; }, 0xb0000});
+    writer.emplace(backup_writer::parts{original.objects,
+                                        "",
+                                        timeline_of(*live),
+                                        0,
+                                        *live,
+                                        *options.log.recent_commits,
+                                        data,
+                                        options,
+                                        [&original] { return ++original.ids; },
+                                        0xb0000,
+                                        {},
+                                        1,
+                                        patience});
   }
+  // Takes the lease from an original that does not answer.
+  void take_over(std::uint64_t& now) {
+    for (int i = 0; i < 2; ++i) CHECK_FALSE(writer->send_commits(now));
+    CHECK(writer->send_commits(now += writer_lease::answer_time.count()));
+  }
+
   std::unique_ptr<store> live;
   std::optional<backup_writer> writer;
 };
+
+// Lets both writers work once a second, and returns the last error of the second.
+std::string run_side_by_side(backed_up& first, backup_writer& second, int seconds) {
+  std::string error;
+  for (; seconds > 0; --seconds, first.now += 1000) {
+    try {
+      first.send(0);
+    } catch (const storage_error&) {}  // it may have found the conflict
+    try {
+      CHECK_FALSE(second.send_commits(first.now));
+    } catch (const storage_error& e) { error = e.what(); }
+  }
+  return error;
+}
 
 }  // namespace
 
@@ -276,7 +310,7 @@ TEST_CASE("continuous backup: a copy of the data directory that writes to the sa
   b.start(b.above.path / "clone");
   CHECK_THROWS_WITH(b.send(1), Contains("copied or reverted"));
   CHECK_THROWS_WITH(b.writer->expire(b.now, 0s), Contains("copied or reverted"));
-  CHECK_THROWS_WITH(b.restored(), Contains("00000a0003  was rejected"));
+  CHECK_THROWS_WITH(b.restored(), Contains("conflicts/00000000000a0003-00000000000a0002"));
   for (const auto* const clone : {"00000a0003", "00000a0004"}) b.remove_writer(clone);
   CHECK(b.restored() == original);
   fs::remove_all(b.place / timeline_of(*b.live));  // like another backup.url
@@ -286,34 +320,88 @@ TEST_CASE("continuous backup: a copy of the data directory that writes to the sa
   CHECK(b.is_complete());
 }
 
-TEST_CASE("continuous backup: two copies that both write say so, and only the operator chooses between them") {
+TEST_CASE("continuous backup: after a crash, the next writer waits for an answer, and then continues the chain") {
+  backed_up b;
+  b.writer.reset();
+  b.start(b.data);
+  CHECK_FALSE(b.send(5));
+  CHECK_FALSE(b.send(0));
+  b.now += writer_lease::answer_time.count() - 2;
+  CHECK_FALSE(b.send(0));
+  CHECK(b.writer->awaits_lease());
+  CHECK(b.send(0));
+  CHECK(b.is_complete());
+  CHECK(b.bases() == 1);
+}
+
+TEST_CASE("continuous backup: a copy writes nothing beside its idle original, and does not take over when the original stops") {
   backed_up b;
   cloned_node clone(b);
-  CHECK(clone.writer->send_commits(b.now));
-  for (int checks = 0; checks < 3; ++checks, b.now += backup_writer::check_interval.count()) CHECK(b.send(5));
-  clone.commit(*clone.live, GENERATE(1, 15, 20));
-  CHECK_THROWS(clone.writer->send_commits(b.now));
-  CHECK_THROWS_WITH(b.restored(), Contains("00000a0002  sent 15 commits") && Contains("00000b0000  sent"));
+  const auto batches = b.batches();
+  clone.commit(*clone.live, 20);
+  CHECK_THAT(run_side_by_side(b, *clone.writer, 15), Contains("00000000000b0000, and is not backed up"));
   b.now += backup_writer::check_interval.count();
-  CHECK_THROWS_WITH(clone.writer->send_commits(b.now), Contains("is the writer 00000000000b0000"));
-  CHECK_THROWS_WITH(b.send(1), Contains("is the writer 00000000000a0002"));
-  CHECK_THROWS_WITH(b.writer->expire(b.now, 0s), Contains("Two writers"));
+  CHECK_THROWS_WITH(b.send(0), Contains("This node is the writer 00000000000a0002."));
+  b.writer->release();
+  CHECK_THROWS_WITH(clone.writer->send_commits(b.now), Contains("is not backed up"));
+  CHECK(b.batches() == batches);
+  CHECK_THROWS_WITH(b.restored(), Contains("conflicts/00000000000b0000-00000000000a0002"));
+  b.remove_writer("00000b0000");
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: a trial restore or an empty node writes nothing beside the original, and disturbs no restore") {
+  backed_up b;
+  bed other;
+  const auto commits = other.options.log.recent_commits = std::make_shared<commit_buffer>(25'000);
+  const auto live = other.open(other.data);
+  other.commit(*live, 3);
+  backup_writer trial({b.objects, "", "0000000000000002", 0, *live, *commits, other.data, other.options, [&] { return ++b.ids; }, 0xb0000});
+  CHECK_THAT(run_side_by_side(b, trial, 15), Contains("is not backed up"));
+  CHECK_FALSE(trial.needs_base(b.now, 1s));
+  b.now += backup_writer::check_interval.count();
+  CHECK(b.send(1));
+  CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: a restore does not replace changes that its original has made since") {
+  backed_up b;
+  const timestamp restored_at{static_cast<std::int64_t>(++b.now)};
+  const bool has_continued = GENERATE(false, true);
+  if (has_continued) b.send(1);
+  b.begin_next_timeline(restored_at);
+  b.take_base();
+  if (has_continued)
+    CHECK_THROWS_WITH(b.restored(), Contains("several timelines"));
+  else
+    CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: two copies that have both written say so, and only the operator chooses between them") {
+  backed_up b;
+  cloned_node clone(b);
+  clone.take_over(b.now);
+  clone.commit(*clone.live, GENERATE(1, 15, 20));
+  CHECK(clone.writer->send_commits(b.now));
+  clone.writer->release();
+  CHECK_THROWS_WITH(b.send(15), Contains("is the writer 00000000000a0002"));
+  CHECK_THROWS_WITH(b.writer->expire(b.now, 0s), Contains("Two nodes with different data"));
+  CHECK_THROWS_WITH(b.restored(), Contains("conflicts/00000000000a0002-00000000000b0000"));
   const bool keeps_clone = GENERATE(false, true);
+  b.writer->release();
   b.remove_writer(keeps_clone ? "00000a0002" : "00000b0000");
   CHECK(b.restored() == bed::all_of(keeps_clone ? *clone.live : *b.live));
   CHECK((keeps_clone ? clone.writer : b.writer)->send_commits(b.now + 2 * backup_writer::check_interval.count()));
 }
 
-TEST_CASE("continuous backup: two leaders that send the same commits have no conflict") {
+TEST_CASE("continuous backup: a former leader that answers for a while causes no conflict") {
   backed_up b;
-  cloned_node deposed(b);
-  CHECK(deposed.writer->send_commits(b.now));
-  deposed.made = b.made;
-  CHECK(b.send(5));
-  deposed.commit(*deposed.live, 3);
-  CHECK(deposed.writer->send_commits(b.now));
-  CHECK(b.writer->expire(b.now, 1h));
-  CHECK(b.is_complete());
+  cloned_node next(b, 15s);
+  CHECK_THAT(run_side_by_side(b, *next.writer, 14), Contains("harmless if the shard has just got a new leader"));
+  b.writer->release();
+  next.commit(*next.live, 3);
+  CHECK(next.writer->send_commits(b.now));
+  CHECK(b.restored() == bed::all_of(*next.live));
 }
 
 TEST_CASE("continuous backup: an equal last commit does not let a copy continue the chain") {
@@ -326,7 +414,7 @@ TEST_CASE("continuous backup: an equal last commit does not let a copy continue 
   b.send(1);
   clone.commit(*clone.live, 2);
   CHECK_THROWS_WITH(clone.writer->send_commits(b.now), Contains("copied or reverted"));
-  CHECK_THROWS_WITH(b.restored(), Contains("00000b0000  was rejected"));
+  CHECK_THROWS_WITH(b.restored(), Contains("conflicts/00000000000b0000"));
 }
 
 TEST_CASE("continuous backup: the buffer counts the overhead of each commit") {
@@ -383,10 +471,10 @@ TEST_CASE("continuous backup: housekeeping is sent once an hour, or by the last 
   b.put(table::applied, "comparison", "1");
   b.objects.requests = 0;
   CHECK(b.writer->send_commits(sent_at + backup_writer::idle_interval.count() - 1));
-  CHECK(b.objects.requests == 0);
+  CHECK(std::exchange(b.objects.requests, 0) == 1);  // the read of the lease
   const bool is_last = GENERATE(false, true);
   CHECK(b.writer->send_commits(sent_at + backup_writer::idle_interval.count() - (is_last ? 1 : 0), is_last));
-  CHECK(b.objects.requests == 1);
+  CHECK(b.objects.requests == 2);
   b.start(b.data);
   CHECK(b.send(1));
   CHECK(b.is_complete());
@@ -481,11 +569,15 @@ TEST_CASE("continuous backup: a conflict does not hide the time before it") {
   const auto agreed = bed::all_of(*b.live);
   const timestamp then{static_cast<std::int64_t>(b.now)};
   cloned_node clone(b);
-  CHECK(clone.writer->send_commits(b.now));
-  b.send(2);
+  clone.take_over(b.now);
   clone.commit(*clone.live, 3);
-  clone.writer->send_commits(++b.now);
-  CHECK_THROWS_WITH(b.restored(timestamp{then.ms + 1}), Contains("restore what they agree on with --to 1970-01-01T00:00:01"));
+  CHECK(clone.writer->send_commits(b.now + 1));
+  clone.writer->release();
+  ++b.now;
+  CHECK_THROWS(b.send(2));
+  b.remove_writer("conflicts/0");  // the restore compares the commits itself
+  CHECK_THROWS_WITH(b.restored(timestamp{then.ms + 1 + writer_lease::answer_time.count() + 1}),
+                    Contains("restore what they agree on with --to 1970-01-01T00:00:0"));
   CHECK(b.restored(then) == agreed);
 }
 
