@@ -12,6 +12,7 @@
 #include "storage/kv/logged/purger.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/global_view.hpp"
+#include "storage/tables/projection_samples.hpp"
 
 namespace crema::actors {
 
@@ -127,7 +128,9 @@ void eraser::advance_job(job& j) try {
   const auto phase = j.state.shards[shard_].phase;
   if (phase > j.state.phase() || phase == erasure_phase::complete) return retry_later(j, {});
   if (!shared_.store.has_capacity()) return retry_later(j, "The disk or the data file is full.");
-  if (!j.state.has_work()) return finish_phase(j);
+  // Removed data may belong to the person, even if the search has found nothing.
+  const bool sweeps = phase == erasure_phase::purging && has_removals_ && !j.state.is_dry_run;
+  if (!j.state.has_work() && !sweeps) return finish_phase(j);
   if (phase <= erasure_phase::searching) return search(j);
   if (phase <= erasure_phase::following) return follow(j);
   phase == erasure_phase::purging ? purge(j) : prepare_redaction(j);
@@ -297,6 +300,22 @@ bool eraser::has_rebuilt_global_views(job& j, const storage::snapshot& now) {
   return false;
 }
 
+// Deletes the next piece of the data of removed fields, types and contexts. Returns true once all are deleted.
+bool eraser::has_swept(job& j, const storage::snapshot& now) {
+  if (!has_removals_) return true;
+  if (!j.sweep) j.sweep.emplace(shared_.system);
+  if (j.sweep->is_finished()) {
+    shared_.references.note_erasure();
+    return true;
+  }
+  auto piece = j.sweep->next(now);
+  if (!piece)
+    append({.record = shared_.records.new_record({})});
+  else if (!piece->changes.empty() || piece->before_commit)
+    append({.derived = std::move(*piece)});
+  return false;
+}
+
 void eraser::purge(job& j) {
   if (j.purge != 0) shared_.store.reclaim_space();
   const auto now = shared_.store.read();
@@ -304,6 +323,9 @@ void eraser::purge(job& j) {
   if (j.purge == 0) {
     if (!has_rebuilt_global_views(j, *now)) return;
     if (const auto build = waits_for_build(*now); !build.empty()) return retry_later(j, build);
+    if (!has_swept(j, *now)) return;
+    // A sample of a projection is a copy of an event and of rows from before the redaction.
+    for (auto& key : storage::sample_keys(*now)) request.derived.meta.emplace_back(std::move(key), "");
     // A purge removes the remains of erased data from the files on disk, and each purge has a number. The number is at least the current
     // time, so that a store that was rolled back does not use the same number twice.
     j.purge = std::max(storage::requested_purge(*now) + 1, static_cast<std::uint64_t>(shared_.time.wall().ms));

@@ -23,6 +23,7 @@
 #include "actors/reference/reference_data.hpp"
 #include "storage/erasure/person_search.hpp"
 #include "storage/erasure/redaction.hpp"
+#include "storage/erasure/removed_data.hpp"
 
 namespace crema::actors {
 
@@ -67,6 +68,7 @@ class eraser {
     bool has_changed = true;  // the state has changed since it was last sent to the other shards
     std::optional<storage::person_search> search{};
     std::optional<storage::personal_data> data{};
+    std::optional<storage::removed_data_sweep> sweep{};
     std::uint64_t purge = 0;  // the number of the purge that was requested; 0 if none has been requested yet
     bool has_requested_rebuilds = false;
     std::int64_t due_ms = 0;
@@ -94,6 +96,7 @@ class eraser {
   void admit_new_requests(job& j);
   void publish_rejected_names();
   bool has_rebuilt_global_views(job& j, const storage::snapshot& now);
+  bool has_swept(job& j, const storage::snapshot& now);
   void purge(job& j);
 
   void suspend(job& j);
@@ -106,6 +109,7 @@ class eraser {
 
   const eraser_dependencies shared_;
   const shard_id shard_ = shared_.settings.place.shard;
+  const bool has_removals_ = storage::has_removals(shared_.system);
   const caf::actor_addr owner_;
   const std::function<void()> wake_;
   // How many of the eraser's appends are not durable yet.

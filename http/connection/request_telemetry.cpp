@@ -126,11 +126,10 @@ http_exchange request_telemetry::exchange_of(const completed_request& a) const {
   h.method = name_of(a.r.verb);
   h.status = a.status;
   h.version = a.r.version;
-  const auto path = a.r.path();
-  h.path = path.substr(0, span_text_max);
   std::string room;
-  if (const auto target = redact_target(a.r.target, room); path.size() < target.size())
-    h.query = target.substr(path.size() + 1, span_text_max);
+  h.path = redact_path(a.r.path(), room).substr(0, span_text_max);
+  if (const auto target = redact_target(a.r.target, room); target.find('?') != std::string_view::npos)
+    h.query = target.substr(target.find('?') + 1, span_text_max);
   const auto at = address_of(a.r);
   h.scheme = at.scheme;
   h.host = at.host.substr(0, span_text_max);

@@ -103,14 +103,28 @@ bool prefers_partial(std::string_view prefer) noexcept {
   return false;
 }
 
+// The router decodes a path before it looks for "key", so any segment with an escape may stand for that word, or be a key itself.
+std::string_view redact_path(std::string_view path, std::string& room) {
+  if (path.find("/key/") == std::string_view::npos && path.find('%') == std::string_view::npos) return path;
+  room.clear();
+  for (bool may_be_key = false; !path.empty();) {
+    const auto segment = path.substr(0, path.find('/', 1));  // with the slash before it
+    path.remove_prefix(segment.size());
+    const bool has_escape = segment.find('%') != std::string_view::npos;
+    room += may_be_key || has_escape ? "/***" : segment;
+    may_be_key = segment == "/key" || (has_escape && !may_be_key);
+  }
+  return room;
+}
+
 std::string_view redact_target(std::string_view target, std::string& room) {
   const auto query = target.find('?');
-  if (query == std::string_view::npos) return target;
+  if (query == std::string_view::npos) return redact_path(target, room);
   const auto path = target.substr(0, query);
+  room = std::string(redact_path(path, room));
   const auto has = [&](std::string_view part) { return path.find(part) != std::string_view::npos; };
   const bool tells = has("/search/") || has("/session/") || names_webhook(path) || !(has("/actuator/") || path.ends_with("/events"));
-  if (!tells) return target;
-  room = path;
+  if (!tells) return room.append(target.substr(query));
   for (auto rest = target.substr(query); !rest.empty();) {
     const auto parameter = rest.substr(0, rest.find('&', 1));  // with the ? or & before it
     rest.remove_prefix(parameter.size());

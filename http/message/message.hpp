@@ -211,8 +211,11 @@ std::optional<std::uint64_t> parse_id(std::string_view text) noexcept;
 /// Parses a non-negative integer of at most 63 bits. Returns nullopt for any other text.
 std::optional<std::uint64_t> parse_number(std::string_view text) noexcept;
 
-/// Redacts a target for logs and spans. It masks the values of search parameters, which may be personal data, and the parameters of
-/// sign-ins and of browsers that return from an external service. If anything is masked, the result points into `room`.
+/// Redacts a path for logs and spans. It masks the key of a row, which may be personal data. If anything is masked, the result points into
+/// `room`.
+std::string_view redact_path(std::string_view path, std::string& room);
+/// Like redact_path(), for a path with a query. It also masks the values of search parameters, which may be personal data, and the
+/// parameters of sign-ins and of browsers that return from an external service. If anything is masked, the result points into `room`.
 std::string_view redact_target(std::string_view target, std::string& room);
 
 }  // namespace crema::http

@@ -4,10 +4,12 @@
 
 #include "storage/erasure/person_search.hpp"
 #include "storage/erasure/redaction.hpp"
+#include "storage/erasure/removed_data.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/global_view.hpp"
+#include "storage/tables/projection_samples.hpp"
 #include "storage/tables/reference_part.hpp"
 #include "storage/write_set.hpp"
 
@@ -44,6 +46,7 @@ bool redact_offline(store& s, const system_declaration& system, erasure& e) {
   if (e.phase() == erasure_phase::rechecking && !timers_to_cancel(*s.read(), system, data).empty()) return false;
   auto plan = plan_redaction(*s.read(), system, data);
   if (std::ranges::any_of(plan.pending, &redaction::pending_entry::is_renamed)) return false;
+  for (auto& key : sample_keys(*s.read())) plan.changes.meta.emplace_back(std::move(key), "");
   if (!plan.changes.changes.empty()) journal_writer(s, system).write({&plan.changes, 1});
   data.add_to(e);
   return true;
@@ -66,12 +69,12 @@ bool erase_offline(std::span<store* const> shards, const system_declaration& sys
       if (e.has_work() && !work_offline(*shards[s], system, e)) return false;
       e.finish_phase(s);
     }
-  // A global view with personal data must be rebuilt, which only a running node can do.
+  // A global view with personal data must be rebuilt, and removed data must be deleted. Only a running node does either.
   const auto has_rows = [&](const view_declaration& v) {
     return v.is_global() && may_have_personal_data(v) &&
            applied_order::read(*shards[v.first_shard(static_cast<shard_id>(shards.size()))]->read(), v).build != 0;
   };
-  if (e.phase() == erasure_phase::purging && std::ranges::any_of(system.views, has_rows)) return false;
+  if (e.phase() == erasure_phase::purging && (has_removals(system) || std::ranges::any_of(system.views, has_rows))) return false;
   e.shards.assign(shards.size(), {erasure_phase::complete});
   return true;
 }

@@ -61,15 +61,17 @@ void person_search::visit_record(const journal_record& r) {
   if (found_.contains(aggregate_of(origin)) && (is_creation || (is_companion && r.is_asked()))) record_creator(r, origin, is_creation);
 }
 
-// Notes the user account that created one of the person's aggregates, so that the account is removed from the records. An erasure that is
-// repeated after a restore has only the list of aggregates to go by. So that erasure assumes that the person created each listed aggregate.
+// Notes the user account that created one of the person's aggregates, so that the account is removed from the records. The account is the
+// person only if it created the aggregate as its owner; a clerk creates aggregates for many people. An erasure that is repeated after a
+// restore has only the list of aggregates to go by, so it treats each listed aggregate as one that the request has named.
 void person_search::record_creator(const journal_record& r, const address& origin, bool is_creation) {
   const auto& creator = r.dead_lettered ? r.dead_lettered->message.principal : r.principal;
   const bool leads = is_creation && leading_.contains(aggregate_of(origin));
-  const bool is_person = leads || (is_creation && is_wanted(origin, r.at));
+  const bool is_owner = r.dead_lettered ? !r.dead_lettered->owners.empty() : r.is_by_owner;
+  const bool is_person = is_owner && (leads || (is_creation && is_wanted(origin, r.at)));
   add_digest(accounts_, digest_of_account(creator, is_person ? account_scope::everywhere : account_scope::own_aggregates));
   if (!leads) return;
-  add_digest(related_, digest_of_account(creator));
+  if (is_owner) add_digest(related_, digest_of_account(creator));
   for (const auto& e : r.events)
     for_each_value(e, [&](const field_place& at, const scalar& s) {
       const auto* const text = std::get_if<std::string_view>(&s);
@@ -79,12 +81,13 @@ void person_search::record_creator(const journal_record& r, const address& origi
 }
 
 // Checks whether the record contains one of the person's values or accounts. A personal text matches in any record. An identifying number
-// matches only in a record that creates an aggregate. A user account matches only if it created an aggregate without a key, because other
-// people may use a keyed aggregate too.
+// matches only in a record that creates an aggregate. A user account matches only if it created an aggregate as its owner, and that
+// aggregate has no key, because other people may use a keyed aggregate too.
 person_search::match person_search::match_of(const journal_record& r, bool is_creation) const {
   if (sought_.empty()) return match::none;
   const auto is_sought = [&](std::optional<std::uint64_t> digest) { return digest && sought_.contains(*digest); };
-  auto best = is_creation && r.subject.key.empty() && is_sought(digest_of_account(r.principal)) ? match::identity : match::none;
+  const bool is_own_creation = is_creation && r.is_by_owner && r.subject.key.empty();
+  auto best = is_own_creation && is_sought(digest_of_account(r.principal)) ? match::identity : match::none;
   const auto compare = [&](const field_place& at, const scalar& s) {
     if ((at.field.personal || (at.field.identifying && is_creation)) && is_sought(digest_of_value(system_.formats, at.field, s)))
       best = std::max(best, at.field.identifying ? match::identity : match::value);

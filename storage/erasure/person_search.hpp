@@ -11,10 +11,10 @@ namespace crema::storage {
 /// Finds, in one shard, the aggregates of a person whose data are to be erased. These are:
 /// - the aggregates that the request names,
 /// - the aggregates at which one of the person's texts entered the system, such as an order that passed an address on to a delivery, and
-/// - the aggregates that were created with a number that identifies the person, or by one of the person's user accounts.
+/// - the aggregates that were created with a number that identifies the person, or by one of the person's user accounts as their owner.
 ///
 /// The search also widens once. The request may name an aggregate directly, or by a value in one of the aggregate's identifying fields. The
-/// search then collects the account that created the aggregate, and the aggregate's other identifying values. The next phase of the erasure
+/// search then collects the account that created the aggregate as its owner, and the aggregate's other identifying values. The next phase
 /// searches for those too, but does not widen again. So a number that several people share cannot lead from one person to the next.
 class person_search final : public journal_scan {
  public:

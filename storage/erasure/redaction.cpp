@@ -10,6 +10,7 @@
 #include "core/base/process/step.hpp"
 #include "core/base/text/text.hpp"
 #include "recovery/tables/timeline.hpp"
+#include "storage/erasure/conditional_changes.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/layout/imported_lines.hpp"
 #include "storage/layout/open_records.hpp"
@@ -77,21 +78,11 @@ class redaction_planner {
     for (const auto& [aggregate, state] : states_) replace_state(system_.contexts[aggregate.first], aggregate.second, state);
     for (const auto& view : system_.views)
       if (!view.source && !spans_shards(view, read_shard_position(now_))) redact_view(view);
-    plan_.changes.before_commit = [entries = std::move(entries_)](write_transaction& tx) {
-      for (const auto& e : entries)
-        if (tx.get(e.where, e.key) == e.before) tx.put(e.where, e.key, e.after);
-    };
+    std::move(entries_).move_into(plan_.changes);
     return std::move(plan_);
   }
 
  private:
-  // A table entry to be redacted, such as an outbox message, that another commit may remove first. The redaction overwrites the entry only
-  // if it still equals `before`, so that a removed entry does not come back.
-  struct replaced_entry {
-    table where;
-    std::string key, before, after;
-  };
-
   wire::writer& changes() { return plan_.changes.changes; }
 
   // Returns the record's new body. Encoding a record again also drops the fields that were removed from its types.
@@ -102,7 +93,7 @@ class redaction_planner {
     keep_keys_unique(before, after);
     for (std::size_t i = 0; i < after.messages.size(); ++i) replace_message(before.messages[i], after.messages[i]);
     if (after.dead_lettered)
-      replace_entry(table::deadletters, number_key(after.sequence), encode_dead_letter(*after.dead_lettered, types_));
+      entries_.replace(now_, table::deadletters, number_key(after.sequence), encode_dead_letter(*after.dead_lettered, types_));
     if (data_.reached().contains(aggregate_of(after.subject))) rebuild_state(before.subject.key, after);
     for (const auto& view : system_.views) probes_[view.index].apply(view, before, after);
     if (after.idempotency) after.idempotency->is_of_import ? erase_line_checksum(*after.idempotency) : replace_response(after);
@@ -130,21 +121,10 @@ class redaction_planner {
     });
   }
 
-  bool replace_entry(table where, std::string_view key, const std::string& after) {
-    const auto before = now_.get(where, key);
-    if (!before || *before == after) return false;
-    entries_.push_back({where, std::string(key), std::string(*before), after});
-    return true;
-  }
-
   void replace_message(const stored_message& before, const stored_message& after) {
-    std::string entry(1, '\0');
-    encode_message(after, entry, types_);
-    const bool is_timer = after.due_ms > 0;
-    if (is_timer ? replace_entry(table::timers, timer_key(after.due_ms, after.ref.id), entry)
-                 : replace_entry(table::outbox, outbox_key(after.ref, types_), entry))
+    if (entries_.replace_message(now_, after, types_))
       plan_.pending.push_back(
-          {after.ref, is_timer, has_forgotten_recipient(after), after.to != before.to || after.timer_name != before.timer_name});
+          {after.ref, after.due_ms > 0, has_forgotten_recipient(after), after.to != before.to || after.timer_name != before.timer_name});
   }
 
   // Rebuilds the aggregate's state from the redacted events. This also clears the fields that `evolve` derives from personal fields.
@@ -177,7 +157,7 @@ class redaction_planner {
     const auto state = states_.find(aggregate_of(r.subject));
     const auto row = state == states_.end() ? std::string(entry.row_bytes)
                                             : encode_row(header, value(*system_.contexts[r.subject.context].state, state->second));
-    replace_entry(table::idempotency, key, idempotency_value(r.idempotency->fingerprint, entry.at, entry.context, entry.id, row));
+    entries_.replace(now_, table::idempotency, key, idempotency_value(r.idempotency->fingerprint, entry.at, entry.context, entry.id, row));
   }
 
   void replace_state(const context_declaration& context, std::uint64_t id, const object_ptr& state) {
@@ -245,7 +225,7 @@ class redaction_planner {
   const type_catalog types_ = system_.catalog();
   std::map<aggregate_ref, object_ptr> states_;
   std::map<std::uint16_t, projection_probe> probes_;  // by view
-  std::vector<replaced_entry> entries_;
+  conditional_changes entries_;
   redaction plan_;
 };
 

@@ -101,6 +101,7 @@ struct salon : stepped_shards {
     r.command = value::of(compose<arrive>(visitor{email}, wish{note}, age{42}));
     r.idempotency = idempotency_key{{++requests}, fingerprint};
     r.principal = customer_principal("user-" + (account.empty() ? email : account));
+    if (account != "clerk") r.owners = {{stored_id_of("email"), email}};
     return r;
   }
   std::uint64_t enter(const std::string& email, const std::string& note, const std::string& account = {}) {
@@ -308,6 +309,22 @@ TEST_CASE("erasure: it follows a person by her account and her identifying value
   n.check_forgotten();
   CHECK((n.has("the host") && n.has("user-waldemar@x")));
   CHECK(n.rows<visit>("visit").at(other).note == "hot");
+}
+
+TEST_CASE("erasure: an account that has entered visits for others is not the person, also after a restore") {
+  salon n(GENERATE(layouts()));
+  const auto hers = n.enter("ingeborg@x", "nut allergy", "clerk");
+  const auto other = n.enter("waldemar@x", "hot", "clerk");
+  const std::string subject = GENERATE(true, false) ? "email=ingeborg@x" : "visit/" + std::to_string(hers);
+  if (GENERATE(true, false)) {
+    n.restore(n.size(), {}, {subject});
+  } else {
+    n.begin(subject);
+    n.finish();
+  }
+  n.check_forgotten();
+  CHECK(n.rows<visit>("visit").at(other).email == "waldemar@x");
+  CHECK(n.has("user-clerk"));
 }
 
 TEST_CASE("erasure: a text that identifies nobody leads to no other visit") {

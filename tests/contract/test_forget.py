@@ -40,6 +40,8 @@ def test_no_file_and_no_answer_has_the_number_and_his_orders_still_work(with_ord
     packed = set() if node.peers else {"data.mdb, unpacked", "log/0000000000000001.log, unpacked"}  # a shard may have too little to pack
     assert files_of_nodes_with(node, HIS_DIGITS) >= {"data.mdb", "logs/crema.log", *packed}
     assert answers_with(node, HIS_DIGITS) >= {f"/orders/{his}", f"/drinks/{his}/events", "/sales", "/events"}
+    month = next(sale["yyyymm"] for _, sale in all_rows(node, "sales"))
+    assert node.get(f"/sales/key/{HIS}%7C{month}").ok
     offsets = [event["offset"] for event in all_events(node)]
     forget(node, "phoneNumber=+82 10-9876-5432")
     barrier(node)

@@ -238,6 +238,10 @@ TEST_CASE("targets: logs are not told what is searched for, or signed in with") 
       {"/orders?phoneNumber=010&cursor=0a&size=2", "/orders?phoneNumber=***&cursor=***&size=2"},
       {"/events?from=7", "/events?from=7"},
       {"/orders/search", "/orders/search"},
+      {"/sales/key/01012345678%7C202102", "/sales/key/***"},
+      {"/cafe/cards/key/kim@example.com/events?from=7", "/cafe/cards/key/***/events?from=7"},
+      {"/cards/k%65y/kim/stamp?note=x", "/cards/***/***/stamp?note=***"},
+      {"/cards/key/key/stamp", "/cards/key/***/***"},
       {"/cafe/session/callback?code=a&state=b", "/cafe/session/callback?code=***&state=***"},
   };
   std::string room;
