@@ -41,6 +41,19 @@ void pause(std::chrono::milliseconds time, const std::stop_token& stop) {
   std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
 }
 
+// Every system has a shard 0, so it is enough to claim that lease.
+bool has_live_writer(storage::object_store& objects, const std::string& folder, const std::stop_token& stop) {
+  using status = storage::writer_lease::status;
+  storage::writer_lease lease(objects, folder, 0, process::random_number(), 0ms);
+  for (const auto began = std::chrono::steady_clock::now(); !stop.stop_requested(); pause(send_interval / 4, stop)) {
+    const auto passed = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
+    const auto result = lease.hold(static_cast<std::uint64_t>(passed.count()));
+    lease.release();
+    if (result == status::acquired || result == status::refused) return result == status::refused;
+  }
+  throw storage::storage_error(storage::storage_errc::stopped, "the restore was stopped; it resumes at the next start");
+}
+
 // A backup directory may be on the node's own disk, and must not fill that disk. The backup therefore leaves `free_bytes_min_` of space
 // free. This is the same amount of free space below which the write-ahead log stops retaining its old segments.
 continuous_backup::continuous_backup(parts p)
@@ -65,7 +78,8 @@ storage::backup_scheduler::parts continuous_backup::scheduler_parts() {
       .steady_ms = [this] { return parts_.time.steady_ms(); },
       .retries = {attempts_for_each_part, process::random_number, [this](auto time, const auto&) { pause(time, stopping_.get_token()); }},
       .parallel_requests = parallel_requests,
-      .system_end = parts_.system_end};
+      .system_end = parts_.system_end,
+      .patience = parts_.patience};
 }
 
 void continuous_backup::start() {
@@ -85,8 +99,9 @@ void continuous_backup::start() {
         scheduler_.follow_commits(shard);
         return next;
       }
-      // Check once more whether this node leads the shard. A node that ran only briefly may have become leader since the previous check.
-      scheduler_.follow_leadership(shard);
+      // A node that ran only briefly may have become leader since the previous step, or may not have the lease yet.
+      scheduler_.follow_commits(shard);
+      if (scheduler_.awaits_lease(shard)) return std::chrono::steady_clock::now() + send_interval / 4;
       scheduler_.finish(shard);
       std::exchange(ended, nullptr)->set_value();
       return process::event_loop::when_woken;

@@ -31,6 +31,10 @@ std::unique_ptr<storage::object_store> open_object_store(const backup_settings& 
 /// Sleeps for `time`, or until a stop is requested.
 void pause(std::chrono::milliseconds time, const std::stop_token& stop);
 
+/// Whether a node is writing to the backup in `folder`. It takes a few seconds, unless the last writer has stopped cleanly. Throws
+/// std::runtime_error, also if a stop is requested.
+bool has_live_writer(storage::object_store& objects, const std::string& folder, const std::stop_token& stop);
+
 class continuous_backup {
  public:
   using source = storage::backup_scheduler::source;
@@ -44,6 +48,7 @@ class continuous_backup {
     const actors::clock& time;
     telemetry::metrics& metrics;
     std::function<std::uint64_t()> system_end;
+    std::chrono::milliseconds patience;
   };
 
   /// Opens the backup's object store. Throws std::invalid_argument if a backup setting is invalid.

@@ -189,9 +189,11 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
   // backup for old data that it must restore. To hold the backup back, this callback returns an empty timeline (the id of the journal's
   // history) until then.
   const auto timeline = [&s] { return is_bootstrapped(s) ? std::string(s.cluster_node->facade().timeline()) : std::string(); };
+  // A leader that is cut off from its cluster notices that within a few seconds. A standalone node has no former leader.
+  const auto patience = std::chrono::seconds(s.settings.cluster.is_standalone() ? 0 : 15);
   return std::make_unique<offsite::continuous_backup>(
       offsite::continuous_backup::parts{s.settings.backup, s.settings.store, folder_in_backup(system_prefix), timeline, std::move(shards),
-                                        time, s.metrics, [&s] { return s.cluster_node->facade().next_offset(); }});
+                                        time, s.metrics, [&s] { return s.cluster_node->facade().next_offset(); }, patience});
 }
 
 // Registers the disk space metrics. They are read from the file system instead of the actors, so that followers report them too.

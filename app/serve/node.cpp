@@ -163,7 +163,7 @@ class node::owner {
 node::node(declare_system declare, node_config config) : owner_(std::make_unique<owner>(declare, std::move(config))) {}
 node::~node() = default;
 
-bool node::wait_until_ready(std::chrono::milliseconds timeout) const { return owner_->wait_until_ready(timeout); }
+bool node::wait_until_ready(detail::bounded_duration timeout) const { return owner_->wait_until_ready(timeout.ms()); }
 system_client node::client() const { return system_client(owner_->client); }
 std::uint16_t node::http_port() const { return owner_->port; }
 void node::reload() { owner_->reload(); }

@@ -47,6 +47,7 @@ constexpr const char* files_of_replica[] = {storage::data_file_name,
                                             storage::damaged_marker.name,
                                             storage::purged_marker.name,
                                             storage::foreign_backup_marker.name,
+                                            storage::refused_backup_marker.name,
                                             "last-batch",
                                             storage::replaced_directory_name};
 

@@ -69,7 +69,7 @@ void backup_catalog::add(const std::string& key) {
   } else if (parse_object_key(key, erasures_folder, {&digest, &unused})) {
     erasure_lists_[digest] = key;
   }
-  has_conflict_mark_ = has_conflict_mark_ || (key.starts_with(conflicts_folder) && !key.ends_with(end_marker));
+  if (key.starts_with(conflicts_folder) && !key.ends_with(end_marker)) conflict_marks_.push_back(key);
   has_end_marker_ = has_end_marker_ || key == end_marker;
 }
 

@@ -30,8 +30,7 @@ struct commit_batch {
   std::uint64_t base = 0, base_at_ms = 0;  ///< the id and the time of the latest base backup; `base` is 0 if there is none yet
   std::uint64_t writer = 0;                ///< the id of the process that wrote the batch; 0 in a one-off backup (`crema backup`)
 
-  /// Whether the batch is only a sample of a node's commits, and is never restored. A node whose data disagree with the backup may not
-  /// extend it. It uploads samples instead, so that a restore can detect that two nodes have written different commits.
+  /// Whether the batch is a sample of the commits of a rejected writer, which is never restored. Only format 11 wrote samples.
   bool is_sample() const { return parent == 0 && start < end; }
   std::string key() const;
 };
@@ -94,7 +93,8 @@ class backup_catalog {
   /// Returns the time of the newest batch, or 0 if there is no batch.
   std::uint64_t last_written_ms() const;
   const std::vector<ancestor_mark>& ancestors() const { return ancestors_; }
-  bool has_conflict_mark() const { return has_conflict_mark_; }
+  /// The keys of the objects that say that two nodes with different histories have wanted to write to this backup.
+  const std::vector<std::string>& conflict_marks() const { return conflict_marks_; }
   bool has_end_marker() const { return has_end_marker_; }
   /// The keys of the stored lists of erasures (requests to delete a person's data), indexed by the checksum of each list.
   const std::map<std::uint64_t, std::string>& erasure_lists() const { return erasure_lists_; }
@@ -112,7 +112,8 @@ class backup_catalog {
   std::map<std::uint64_t, stored_base> bases_;
   std::vector<ancestor_mark> ancestors_;
   std::map<std::uint64_t, std::string> erasure_lists_;
-  bool has_conflict_mark_ = false, has_end_marker_ = false;
+  std::vector<std::string> conflict_marks_;
+  bool has_end_marker_ = false;
 };
 
 std::string key_of_conflict(std::uint64_t writer, std::uint64_t other_writer, std::uint64_t id);

@@ -45,6 +45,13 @@ void backup_scheduler::follow_commits(std::size_t shard) {
 void backup_scheduler::finish(std::size_t shard) {
   state_of(shard).leadership.request_stop();
   send_commits(shard, true);
+  // A failure only makes the next writer wait.
+  if (const auto writer = state_of(shard).writer) attempt([&] { writer->release(); });
+}
+
+bool backup_scheduler::awaits_lease(std::size_t shard) const {
+  const auto writer = state_of(shard).writer;
+  return writer && writer->awaits_lease();
 }
 
 void backup_scheduler::maintain(std::size_t shard) {
@@ -60,9 +67,9 @@ void backup_scheduler::follow_leadership(std::size_t shard) {
   finish(shard);
   shard_state next;
   if (!timeline.empty())
-    next.writer = std::make_shared<backup_writer>(backup_writer::parts{parts_.objects, parts_.folder, timeline, shard, from.data,
-                                                                       from.commits, from.directory, parts_.store, parts_.retries.random,
-                                                                       writer_id_, parts_.retries, parts_.parallel_requests});
+    next.writer = std::make_shared<backup_writer>(
+        backup_writer::parts{parts_.objects, parts_.folder, timeline, shard, from.data, from.commits, from.directory, parts_.store,
+                             parts_.retries.random, writer_id_, parts_.retries, parts_.parallel_requests, parts_.patience});
   const lock_guard lock(mutex_);
   shards_[shard] = std::move(next);
 }

@@ -34,6 +34,7 @@ class backup_scheduler {
     std::size_t parallel_requests = 1;
     /// Returns the offset after the last record of any shard. Required if there are several shards.
     std::function<std::uint64_t()> system_end = {};
+    std::chrono::milliseconds patience{0};  ///< how long a former leader may believe that it still leads
   };
   static constexpr std::chrono::milliseconds send_interval{1000}, expiry_interval{3'600'000};
 
@@ -44,7 +45,10 @@ class backup_scheduler {
   void follow_leadership(std::size_t shard);
   /// Calls follow_leadership(), and then sends the shard's new commits. Call this once in each `send_interval`.
   void follow_commits(std::size_t shard);
-  /// Cancels a running base backup of the shard, and sends the shard's last commits.
+  /// Whether the shard's commits will be sent within seconds, once its previous writer has failed to answer. Call it on the thread of
+  /// follow_commits().
+  bool awaits_lease(std::size_t shard) const;
+  /// Cancels a running base backup of the shard, sends the shard's last commits, and releases its lease.
   void finish(std::size_t shard);
   /// Removes expired objects, and sends a base backup, if either is due.
   void maintain(std::size_t shard);

@@ -7,11 +7,14 @@
 
 #include "core/base/process/assertion.hpp"
 #include "core/base/text/text.hpp"
+#include "recovery/tables/restore_marks.hpp"
 #include "recovery/tables/timeline.hpp"
+#include "storage/backup/are_apart.hpp"
 #include "storage/backup/data_copy.hpp"
 #include "storage/backup/end_marker.hpp"
 #include "storage/backup/for_each_key.hpp"
 #include "storage/backup/scratch_directory.hpp"
+#include "storage/backup/stored_commits.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/marker_file.hpp"
 #include "storage/kv/logged/purger.hpp"
@@ -24,6 +27,7 @@ namespace crema::storage {
 namespace {
 
 constexpr std::uint64_t merged_bytes_max = 4U << 20U;
+constexpr int compared_batches_max = 30;
 // A file in the data directory that names the last batch of commits uploaded from it. After a restart, the node may no longer have those
 // commits in memory to compare. Then only this file shows that the backup was written from this directory, and may be continued.
 struct last_batch {
@@ -38,22 +42,24 @@ struct last_batch {
   void write(const std::filesystem::path& directory) const { std::ofstream(directory / file_name) << key << ' ' << timeline; }
 };
 
-// Whether two times are at least `interval` apart. It takes the absolute difference, because the clock may have been set back.
-bool are_apart(std::uint64_t a_ms, std::uint64_t b_ms, std::chrono::milliseconds interval) {
-  return std::chrono::abs(std::chrono::milliseconds(a_ms) - std::chrono::milliseconds(b_ms)) >= interval;
-}
-
 [[noreturn]] void reject_foreign_backup() {
   throw storage_error(storage_errc::outdated,
                       "The backup has commits that this node lacks. This is harmless if the shard has just got a new leader. Otherwise a "
                       "data directory was copied or reverted; restore the backup, or choose another backup.url.");
 }
 
-[[noreturn]] void report_conflict(std::uint64_t writer) {
+[[noreturn]] void report_conflict(std::uint64_t writer, bool is_barred) {
   throw storage_error(storage_errc::outdated,
-                      "Two writers have sent different commits, because a data directory was copied or reverted. This node is the writer " +
-                          to_hex(number_key(writer)) +
+                      "Two nodes with different data use this backup, because a data directory was copied or reverted, or a restore was "
+                      "started beside its original. This node is the writer " +
+                          to_hex(number_key(writer)) + (is_barred ? ", and is not backed up" : "") +
                           ". Stop the wrong node, and move the objects that have its writer id in their names out of the backup.");
+}
+
+[[noreturn]] void report_other_writer() {
+  throw storage_error(storage_errc::outdated,
+                      "Another node writes to this backup, so this node does not. This is harmless if the shard has just got a new leader. "
+                      "Otherwise stop one of the nodes, or choose another backup.url.");
 }
 
 std::string batch_content(const commit_buffer::write_sets& commits) {
@@ -92,17 +98,21 @@ std::optional<std::uint64_t> backup_writer::own_digest(std::uint64_t index) cons
   return own && !own->empty() ? std::optional(checksum(*own->front(), 0)) : std::nullopt;
 }
 
+bool backup_writer::contradicts_buffer(const commit_batch& batch) const {
+  return std::ranges::any_of(read_commits(parts_.objects, folder_, batch), [this](const auto& commit) {
+    const auto own = own_digest(commit.first);
+    return own && *own != checksum(commit.second, 0);
+  });
+}
+
 // Whether the backup has a commit that differs from this node's commit with the same log index. Several batches are compared, because one
 // equal commit proves little: two copies of a data directory can make an identical commit, for example after an election.
 bool backup_writer::contradicts_buffer(const backup_catalog& stored, const commit_batch& tip) const {
-  constexpr int reads_max = 30;
   const auto start = parts_.commits.held().start;
   int reads = 0;
   for (const auto* batch = &tip; batch != nullptr && batch->end > start && batch->writer != parts_.id; batch = stored.parent_of(*batch)) {
     if (batch->digest != 0 && own_digest(batch->end).value_or(batch->digest) != batch->digest) return true;
-    if (batch->start == batch->end || ++reads > reads_max) continue;
-    for (const auto& [index, changes] : read_commits(parts_.objects, folder_, *batch))
-      if (const auto own = own_digest(index); own && *own != checksum(changes, 0)) return true;
+    if (batch->start != batch->end && ++reads <= compared_batches_max && contradicts_buffer(*batch)) return true;
   }
   return false;
 }
@@ -124,50 +134,53 @@ std::optional<commit_batch> backup_writer::find_own_tip(const backup_catalog& st
   return std::nullopt;
 }
 
-// Whether two writers have uploaded different commits for one log index. If so, it also stores a marker object for the other writer. A
-// writer lists only recent batches, so the writer that is further ahead would otherwise never notice the conflict.
-bool backup_writer::check_conflict(const backup_catalog& stored, agreeing_batches* known) {
-  if (stored.has_conflict_mark()) return true;
-  const auto found = find_conflict(parts_.objects, folder_, stored, known);
-  if (found) put(key_of_conflict(found->first.writer, found->second.writer, parts_.random()), {});
-  return found.has_value();
+void backup_writer::mark_conflict(std::uint64_t other_writer) {
+  put(key_of_conflict(parts_.id, other_writer, parts_.random()), {});
+  has_conflict_ = true;
 }
 
-// Uploads some of this node's commits as evidence, when the node may not extend the backup because its data disagree with it. These samples
-// are never restored. Without them, two copies of a cluster could each back up different shards, and a restore would mix the two without
-// seeing a conflict.
-void backup_writer::send_sample(std::uint64_t now_ms) {
-  const auto start = std::max(sampled_end_, parts_.commits.held().start);
-  const auto commits = parts_.commits.after(start, object_bytes);
-  if (start >= diverged_tip_ || !commits || commits->empty()) return;
-  const commit_batch sample{.end = start + commits->size(), .start = start, .at_ms = now_ms, .id = parts_.random(), .writer = parts_.id};
-  assert_that(sample.is_sample() && !chain().tip, "a rejected writer extends no chain");
-  put(sample.key(), batch_content(*commits));
-  sampled_end_ = sample.end;
+// Marks a conflict if another writer has stored a commit that differs from this node's. A backup that is merely ahead proves nothing,
+// because this node may be a former leader.
+void backup_writer::mark_contradiction(const backup_catalog& stored) {
+  const auto held = parts_.commits.held();
+  int reads = 0;
+  for (const auto& batch : stored.batches_with_commits())
+    if (batch.writer != parts_.id && batch.end > held.start && batch.start < held.end && ++reads <= compared_batches_max &&
+        contradicts_buffer(batch))
+      return mark_conflict(batch.writer);
 }
 
 bool backup_writer::is_check_due(std::uint64_t now_ms) const {
-  if (!checked_at_ms_) return true;
+  const auto last_change = parts_.commits.held().last_change;
+  // Each new change of a barred node may be the proof of a conflict.
+  if (!checked_at_ms_ || (is_barred_ && !has_conflict_ && last_change != checked_change_)) return true;
   const auto tip = chain().tip;
-  const bool is_idle = tip && parts_.commits.held().last_change <= tip->end && !has_unchecked_changes_;
+  const bool is_idle = tip && last_change <= tip->end && !has_unchecked_changes_;
   return (!is_idle || diverged_tip_ || has_conflict_ || check_error_) && are_apart(*checked_at_ms_, now_ms, check_interval);
 }
 
 // Compares the stored backup with this node's state. It lists only the batches since the previous check. expire() checks the whole chain.
 void backup_writer::check_store(std::uint64_t now_ms) {
-  const auto start = parts_.commits.held().start;
+  const auto held = parts_.commits.held();
+  const auto start = held.start;
   const auto from = std::min(checked_start_.value_or(start), foreign_backup_marker.read(parts_.directory).value_or(start));
   const backup_catalog stored(list_to_end(parts_.objects, folder_, folder_ + std::string(batches_folder) + to_hex(number_key(from))),
                               folder_);
   if (!stored.has_end_marker()) mark_ends(parts_.objects, folder_);
-  has_conflict_ = check_conflict(stored);
+  has_conflict_ = !stored.conflict_marks().empty();
+  if (!has_conflict_) {
+    refused_backup_marker.remove(parts_.directory);
+    mark_contradiction(stored);
+  }
+  is_barred_ = refused_backup_marker.exists(parts_.directory);
   diverged_tip_ = is_diverged(stored) ? std::optional(stored.tips().front().end) : std::nullopt;
   if (!chain().tip) {
     if (const auto tip = find_own_tip(stored); diverged_tip_ && !tip) {
       // Record in the data directory that the backup was written from a different copy of the data. Otherwise this node would take over the
       // backup as soon as the node had more commits than the backup.
       foreign_backup_marker.write(parts_.directory, *diverged_tip_);
-    } else {
+      is_barred_ = true;
+    } else if (lease_.is_held() && !is_barred_) {
       foreign_backup_marker.remove(parts_.directory);
       send_ancestors(now_ms);
       mark_own_ancestor(now_ms);
@@ -183,6 +196,7 @@ void backup_writer::check_store(std::uint64_t now_ms) {
   }
   checked_at_ms_ = now_ms;
   checked_start_ = start;
+  checked_change_ = held.last_change;
   check_error_ = nullptr;
   has_unchecked_changes_ = false;
 }
@@ -202,19 +216,38 @@ void backup_writer::begin_chain(std::uint64_t now_ms) {
 
 // If the object store rejects the periodic check of the backup's contents, the commits are still uploaded. But they are not reported as
 // restorable until a check succeeds.
-bool backup_writer::send_commits(std::uint64_t now_ms, bool is_last, std::uint64_t system_end) {
-  try {
-    if (is_check_due(now_ms)) check_store(now_ms);
-  } catch (const store_rejection&) {
-    if (!chain().tip) throw;
-    check_error_ = std::current_exception();
-    checked_at_ms_ = now_ms;
+void backup_writer::check_if_due(std::uint64_t now_ms) try {
+  if (is_check_due(now_ms)) check_store(now_ms);
+} catch (const store_rejection&) {
+  if (!chain().tip) throw;
+  check_error_ = std::current_exception();
+  checked_at_ms_ = now_ms;
+}
+
+void backup_writer::hold_lease(std::uint64_t now_ms) {
+  using enum writer_lease::status;
+  lease_status_ = lease_.hold(now_ms);
+  if (lease_status_ == defended) has_unchecked_changes_ = true;  // so that even an idle node finds the other node's conflict mark
+  if (lease_status_ == refused) {
+    mark_conflict(lease_.rival());
+    refused_backup_marker.write(parts_.directory, lease_.rival());
+    is_barred_ = true;
   }
-  const bool is_rejected = diverged_tip_ && !chain().tip;
-  if (is_rejected && !has_conflict_) send_sample(now_ms);
-  const bool is_restorable = !is_rejected && extend_chain(now_ms, is_last, system_end);
-  if (has_conflict_) report_conflict(parts_.id);
+  if (lease_status_ != acquired) return;
+  is_announced_ = false;
+  checked_at_ms_.reset();
+  check_if_due(now_ms);
+}
+
+bool backup_writer::send_commits(std::uint64_t now_ms, bool is_last, std::uint64_t system_end) {
+  lease_status_.reset();
+  check_if_due(now_ms);
+  if (!is_barred_) hold_lease(now_ms);
+  if (is_barred_) lease_.release();
+  const bool is_restorable = lease_.is_held() && extend_chain(now_ms, is_last, system_end);
+  if (has_conflict_) report_conflict(parts_.id, !lease_.is_held());
   if (diverged_tip_) reject_foreign_backup();
+  if (lease_status_ == writer_lease::status::contested) report_other_writer();
   if (check_error_) std::rethrow_exception(check_error_);
   return is_restorable;
 }
@@ -227,10 +260,12 @@ bool backup_writer::extend_chain(std::uint64_t now_ms, bool is_last, std::uint64
     const auto commits = to.tip && !to.is_broken ? parts_.commits.after(to.tip->end, object_bytes) : std::nullopt;
     if (!commits) {
       begin_chain(now_ms);
+      is_announced_ = true;
       return false;
     }
     const bool has_changes = held.last_change > to.tip->end, is_all = commits->empty() || to.tip->end + commits->size() >= held.end;
-    if (has_changes || system_end != system_end_ || to.next_base || commits->size() >= (is_last ? 1 : housekeeping_max) ||
+    // Even an idle writer uploads one batch. It shows that this timeline is in use, although another one may have been restored from it.
+    if (has_changes || !is_announced_ || system_end != system_end_ || to.next_base || commits->size() >= (is_last ? 1 : housekeeping_max) ||
         are_apart(to.tip->at_ms, now_ms, idle_interval))
       append(to, *commits, is_all ? now_ms : to.tip->at_ms);
     else
@@ -238,6 +273,7 @@ bool backup_writer::extend_chain(std::uint64_t now_ms, bool is_last, std::uint64
     has_unchecked_changes_ = has_unchecked_changes_ || has_changes;
     if (!is_all) continue;
     system_end_ = system_end;
+    is_announced_ = true;
     return chain().tip->base != 0;
   }
 }
@@ -307,7 +343,11 @@ void backup_writer::send_ancestors(std::uint64_t now_ms) {
   const auto stored = list(folder_, ancestors_folder);
   for (const auto& mark : stored.ancestors()) std::erase(missing, mark.ancestor);
   const auto shards = read_shard_position(*parts_.data.read()).shards;
-  for (const auto ancestor : missing) put(ancestor_mark{ancestor, shards, now_ms, parts_.random()}.key(), {});
+  // These data lack whatever an ancestor has got since the restore, so they replace it only as of then. Some restores have no time of their
+  // own, such as the automatic restore of microservices, which is dated just after its last record.
+  const auto restored = read_restore_mark(*parts_.data.read()).value_or(restore_mark{});
+  const auto at_ms = restored.at.ms > restored.reaches.ms + 1 ? std::min(now_ms, static_cast<std::uint64_t>(restored.at.ms)) : now_ms;
+  for (const auto ancestor : missing) put(ancestor_mark{ancestor, shards, at_ms, parts_.random()}.key(), {});
 }
 
 // Writes a mark into the backup, which says that the current timeline replaces the timeline to which this shard last uploaded. Shard 0
@@ -395,7 +435,7 @@ void backup_writer::remove_abandoned(const backup_catalog& stored, std::uint64_t
 std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::chrono::milliseconds retention) {
   const auto own = chain();
   const backup_catalog stored(list_to_end(parts_.objects, folder_), folder_);
-  if (check_conflict(stored, &agreeing_)) report_conflict(parts_.id);
+  if (!stored.conflict_marks().empty()) report_conflict(parts_.id, refused_backup_marker.exists(parts_.directory));
   if (is_diverged(stored)) reject_foreign_backup();
   if (own.tip && own.tip->base != 0 && !stored.chain_to(*own.tip)) break_chain(own.number);
   if (!own.tip || stored.has(*own.tip)) remove_abandoned(stored, own.next_base ? own.next_base->id : 0, now_ms);

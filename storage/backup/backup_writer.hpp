@@ -1,10 +1,11 @@
 // Writes one shard's continuous backup, for as long as this node leads the shard. backup_scheduler calls it.
 //
 // Commits are uploaded in batches, each of which names its predecessor, so they form a chain. The writer continues the stored chain if it
-// agrees with the node's buffer of recent commits. Otherwise the writer begins a new chain, which needs a new base backup. There are two
-// special cases:
-// - If the backup ends with commits that this node lacks, the writer begins no chain.
-// - If another writer has uploaded different commits, the writer keeps uploading, but removes no objects.
+// agrees with the node's buffer of recent commits. Otherwise the writer begins a new chain, which needs a new base backup.
+//
+// The writer uploads only while it holds the shard's lease (writer_lease.hpp). It is *barred* from the backup if another node keeps the
+// lease, or if the backup ends with commits that this node lacks. If the other node has a different history, the writer also stores a
+// conflict mark. Until an operator removes that mark, no writer removes objects, and a restore does not choose between the histories.
 //
 // A restore always gets a state that the shard once had, even though uploads fail, listings lag, and two nodes may write:
 // - No batch is overwritten. Each attempt has a new key and names its parent, so a second writer or a failed attempt makes a branch.
@@ -26,7 +27,7 @@
 #include "core/base/process/mutex.hpp"
 #include "storage/backup/retry_policy.hpp"
 #include "storage/backup/stored_timeline.hpp"
-#include "storage/backup/writer_conflict.hpp"
+#include "storage/backup/writer_lease.hpp"
 #include "storage/kv/logged/commit_buffer.hpp"
 #include "storage/node_store.hpp"
 
@@ -47,6 +48,7 @@ class backup_writer {
     std::uint64_t id;                   ///< the writer id, which identifies this process
     retry_policy retries = {};          ///< how the upload of each part of a base backup is retried
     std::size_t parallel_requests = 1;  ///< how many objects are removed in parallel
+    std::chrono::milliseconds patience{0};  ///< see writer_lease
   };
   /// While the data change, the writer compares the stored backup with its own state at this interval.
   static constexpr std::chrono::milliseconds check_interval{30'000};
@@ -68,6 +70,10 @@ class backup_writer {
   /// `system_end` is the offset after the last record of any shard. If that offset has changed, even an idle shard uploads a batch. The
   /// batch proves to a restore that this shard's backup is complete up to `now_ms`.
   bool send_commits(std::uint64_t now_ms, bool is_last = false, std::uint64_t system_end = 0);
+  /// Whether the last send_commits() has uploaded nothing only because the previous writer may still be alive.
+  bool awaits_lease() const { return lease_status_ == writer_lease::status::awaited; }
+  /// Lets the next writer begin at once. Call it after the last send_commits(), on the same thread.
+  void release() { lease_.release(); }
   /// Whether the store has lost an object or does not list it, and no new base backup has replaced that object yet.
   bool has_lost_objects() const { return chain().has_lost_objects; }
   /// Whether the store has rejected the removal of an object. The store must then expire old objects itself, for example by a lifecycle
@@ -101,12 +107,15 @@ class backup_writer {
   backup_catalog list(const std::string& shard_folder, std::string_view kind) const;
   void remove(const std::string& folder, const std::vector<std::string>& keys);
   std::optional<std::uint64_t> own_digest(std::uint64_t index) const;
+  bool contradicts_buffer(const commit_batch& batch) const;
   bool contradicts_buffer(const backup_catalog& stored, const commit_batch& tip) const;
   bool is_diverged(const backup_catalog& stored) const;
   std::optional<commit_batch> find_own_tip(const backup_catalog& stored) const;
-  bool check_conflict(const backup_catalog& stored, agreeing_batches* known = nullptr);
+  void mark_contradiction(const backup_catalog& stored);
+  void mark_conflict(std::uint64_t other_writer);
   bool is_check_due(std::uint64_t now_ms) const;
-  void send_sample(std::uint64_t now_ms);
+  void check_if_due(std::uint64_t now_ms);
+  void hold_lease(std::uint64_t now_ms);
   bool extend_chain(std::uint64_t now_ms, bool is_last, std::uint64_t system_end);
   std::size_t merge_with_recent(sent_batch& next) const;
   void check_store(std::uint64_t now_ms);
@@ -125,22 +134,23 @@ class backup_writer {
   const parts parts_;
   const std::string timeline_folder_ = parts_.system_folder + parts_.timeline + "/",
                     folder_ = folder_of_shard(timeline_folder_, parts_.shard);
+  writer_lease lease_{parts_.objects, parts_.system_folder, parts_.shard, parts_.id, parts_.patience};
+  std::optional<writer_lease::status> lease_status_;  // the result of the last attempt to hold the lease
   std::string sent_erasures_;
   std::optional<std::uint64_t> checked_at_ms_;
   std::optional<std::uint64_t> checked_start_;  // the first index of the commit buffer at the last check_store()
   // The backup's last index, if the last check_store() found commits that this node lacks.
   std::optional<std::uint64_t> diverged_tip_;
   std::exception_ptr check_error_;  // the error of the last check_store()
-  bool has_conflict_ = false, has_unchecked_changes_ = false;
+  std::uint64_t checked_change_ = 0;  // the log index of the last change at the last check_store()
+  bool has_conflict_ = false, is_barred_ = false, has_unchecked_changes_ = false;
+  bool is_announced_ = false;      // whether a batch was uploaded since the lease was acquired
   std::deque<sent_batch> recent_;  // the most recently uploaded batches, kept so that they can be uploaded again as one merged batch
-  // Pairs of overlapping batches of different writers that expire() has already found to have equal commits.
-  agreeing_batches agreeing_;
   // By base backup id: when expire() first saw that no batch refers to the base backup.
   std::map<std::uint64_t, std::uint64_t> unreferenced_since_ms_;
   // The id of the last base backup that send_base() began and did not finish.
   std::uint64_t failed_base_ = 0;
   std::atomic<bool> is_append_only_ = false;
-  std::uint64_t sampled_end_ = 0;
   std::uint64_t system_end_ = 0;  // the offset after the last record of any shard, as of the last uploaded batch
   mutable mutex mutex_;
   chain_state chain_ GUARDED_BY(mutex_);

@@ -11,7 +11,7 @@
 #include "core/encoding/json.hpp"
 #include "storage/backup/end_marker.hpp"
 #include "storage/backup/for_each_key.hpp"
-#include "storage/backup/writer_conflict.hpp"
+#include "storage/backup/stored_commits.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/logged/logged_store.hpp"

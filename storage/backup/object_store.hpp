@@ -11,8 +11,8 @@ struct store_rejection : std::runtime_error {
   using runtime_error::runtime_error;
 };
 
-/// The interface of the storage that holds a backup: a directory or a bucket. Keys are relative paths. A key is never written with two
-/// different contents, so a store needs no conditional writes. All calls block, are thread-safe, and throw std::runtime_error.
+/// The interface of the storage that holds a backup: a directory or a bucket. Keys are relative paths. Only a lease (writer_lease.hpp)
+/// is ever overwritten, and a store needs no conditional writes. All calls block, are thread-safe, and throw std::runtime_error.
 class object_store {
  public:
   virtual ~object_store() = default;

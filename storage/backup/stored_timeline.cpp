@@ -18,7 +18,8 @@ std::string line_of_timeline(const stored_timeline& timeline) {
   const auto time = [](std::uint64_t ms) { return to_iso_text({static_cast<std::int64_t>(ms)}); };
   const auto since = timeline.restorable_since_ms();
   return "\n  /" + timeline.folder() +
-         (since ? "  written from " + time(*since) + " to " + time(timeline.last_written_ms()) : "  has no complete base backup");
+         (since ? "  written from " + time(*since) + " to " + time(timeline.last_written_ms()) : "  has no complete base backup") +
+         timeline.conflict_lines();
 }
 
 }  // namespace
@@ -54,9 +55,16 @@ stored_timeline stored_timeline::before(std::uint64_t index) const {
 }
 
 bool stored_timeline::succeeds(const stored_timeline& other) const {
-  return std::ranges::any_of(shards_.front().ancestors(), [&](const ancestor_mark& mark) {
-    return other.folder_.ends_with(folder_of_timeline(mark.ancestor)) && other.last_written_ms() < mark.at_ms;
-  });
+  return other.conflict_lines().empty() && std::ranges::any_of(shards_.front().ancestors(), [&](const ancestor_mark& mark) {
+           return other.folder_.ends_with(folder_of_timeline(mark.ancestor)) && other.last_written_ms() < mark.at_ms;
+         });
+}
+
+std::string stored_timeline::conflict_lines() const {
+  std::string lines;
+  for (std::size_t shard = 0; shard < shards_.size(); ++shard)
+    for (const auto& key : shards_[shard].conflict_marks()) lines += "\n    " + folder_of_shard(folder_, shard) + key;
+  return lines;
 }
 
 std::vector<stored_timeline> timelines_in(const std::vector<std::string>& keys) {
@@ -81,8 +89,13 @@ std::optional<stored_timeline> current_timeline(const std::vector<std::string>& 
     const auto replaces = [&](const stored_timeline& other) {
       return &other == &timeline || (timeline.restorable_since_ms() && timeline.succeeds(other));
     };
-    if (std::ranges::all_of(all, replaces)) return timeline;
     list += line_of_timeline(timeline);
+    if (!std::ranges::all_of(all, replaces)) continue;
+    if (timeline.folder().empty() || timeline.conflict_lines().empty()) return timeline;
+    throw_format_error(
+        "two nodes with different data have used this backup, because a data directory was copied or reverted. If the backup has the data "
+        "that you want, append its folder to the path or URL. Each of these conflicts names the refused writer, and then the other one:" +
+        line_of_timeline(timeline));
   }
   throw_format_error("this location has backups of several timelines; choose a timeline by appending its folder to the path or URL:" +
                      list);

@@ -20,9 +20,11 @@ class stored_timeline {
   std::uint64_t last_written_ms() const;
   /// Returns a copy that has, in each shard, only the batches and base backups that end before this log index.
   stored_timeline before(std::uint64_t index) const;
-  /// Whether this timeline replaces `other`: it was restored from `other`, and began after the last write to `other`. A trial restore
-  /// replaces nothing, because the original node keeps writing to `other`.
+  /// Whether this timeline replaces `other`: it was restored from `other` after the last write to `other`. A trial restore replaces
+  /// nothing, because the original node writes to `other` again, or marks a conflict there.
   bool succeeds(const stored_timeline& other) const;
+  /// The keys of the conflict marks of all shards, each on a new, indented line.
+  std::string conflict_lines() const;
 
  private:
   std::string folder_;
@@ -36,7 +38,7 @@ std::string folder_of_shard(const std::string& timeline_folder, std::size_t shar
 std::vector<stored_timeline> timelines_in(const std::vector<std::string>& keys);
 /// Returns the timeline (the history since a restore) that has replaced all other timelines in these keys, or nullopt if the keys contain
 /// no timeline. If no timeline has replaced all others, throws storage_error (format) with a list of the timelines, from which the operator
-/// must choose.
+/// must choose. Also throws if the timeline has a conflict, unless the keys are relative to its folder, because the operator has chosen it.
 std::optional<stored_timeline> current_timeline(const std::vector<std::string>& keys);
 
 }  // namespace crema::storage

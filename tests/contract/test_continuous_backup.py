@@ -143,27 +143,41 @@ def test_two_nodes_at_one_place_keep_their_backups_apart(make_node, directory, r
         for _ in range(count):
             place(node)
         await_backup(node)
+        node.stop()
     assert "several timelines" in run("restore", directory, "--dry-run").stderr
     assert sorted(len(restored_orders(timeline)) for timeline in timelines_in(directory)) == [1, 2]
     assert "several timelines" in make_node({"backup.url": directory}, started=False).startup_error()
 
 
-def test_a_restore_does_not_choose_between_copies_of_a_data_directory(make_node, directory, restored_orders):
-    def writers():
-        return {path.name[-16:] for path in directory.glob("*/*/commits/*-*")}
+def test_an_idle_node_keeps_its_backup_against_a_trial_restore_and_an_empty_node(make_node, directory, restored_orders):
+    node, trial = make_node({"backup.url": directory}), make_node({"backup.url": directory}, started=False)
+    orders = {place(node)}
+    barrier(node)
+    await_backup(node)
+    assert "another node still writes" in make_node({"backup.url": directory}, started=False).startup_error()
+    run_ok("restore", directory, "--data", trial.data)
+    place(trial.start())
+    await_error(trial, "is not backed up")
+    await_backup(node)
+    node.stop()
+    place(trial.restart())
+    await_error(trial, "is not backed up")
+    assert restored_orders(directory) == orders
 
+
+def test_a_restore_does_not_choose_between_copies_of_a_data_directory(make_node, directory, restored_orders):
     node, clone = make_node({"backup.url": directory}), make_node({"backup.url": directory}, started=False)
     await_backup(node)
     node.stop()
     shutil.copytree(node.data, clone.data, dirs_exist_ok=True)
     orders = {place(node.start()), place(node)}
     node.stop()
-    original = writers()
     place(clone.start())
     await_error(clone, "copied or reverted")
     clone.stop()
-    [wrong] = writers() - original
-    assert wrong in run("restore", directory, "--dry-run").stderr
+    wrong = re.search(r"conflicts/(\w+)-", run("restore", directory, "--dry-run").stderr)[1]
+    [timeline] = timelines_in(directory)
+    assert restored_orders(timeline) == orders
     for path in list(directory.rglob(f"*{wrong}*")):
         path.unlink()
     assert restored_orders(directory) == orders

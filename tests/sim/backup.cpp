@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "core/base/text/text.hpp"
 #include "recovery/restore/restore.hpp"
 #include "recovery/restore/restored_erasures.hpp"
 #include "storage/backup/download.hpp"
@@ -127,6 +128,8 @@ class backup_check {
     await("rest", [&] { return !cluster_.has_work() && cluster_.why_not_converged().empty(); });
     await("a complete backup", [this, now_ms = clock_ms()] { return backup_.restorable_until_ms() > now_ms; });
     check_restore();
+    run_second_writer();
+    check_restore();
     fault_ = store_fault::cuts_listings;
     faulty_bucket objects(bucket_, fault_, random_.below(simulated_cluster::never), [](auto) { return true; });
     try {
@@ -204,6 +207,42 @@ class backup_check {
     await("an expiry by the next leader", [&] { return bucket_.stalled_listings > 0; });
     live(20 * moment);
     bucket_.stalled_at.reset();
+  }
+
+  // Starts the backup of a copy of shard 0, or of a restore of it, beside the cluster. The cluster may be idle. Afterwards, the operator
+  // removes what the second writer has left, which must not include a commit.
+  void run_second_writer() {
+    constexpr std::uint64_t writer_id = 0x5ec0d, seconds = 40;
+    const tests::temporary_directory work(testing::scratch_root());
+    const auto healthy = store_fault::none;
+    faulty_bucket objects(bucket_, healthy, 0, [](auto) { return true; });
+    const auto original = storage::find_backup(objects).value();
+    auto options = simulated_cluster::store_options();
+    storage::download_backup(objects, original, work.path / "copy", {.store = options, .cache = work.path / "cache", .only_shard = 0});
+    const auto directory = work.path / "copy" / storage::name_of_shard(0);
+    options.log.recent_commits = std::make_shared<storage::commit_buffer>(1U << 20U);
+    const auto data = storage::open_node_store(directory, options);
+    const bool is_copy = random_.one_in(2);
+    const auto timeline = is_copy ? original.folder().substr(0, original.folder().size() - 1) : std::string(16, 'f');
+    storage::backup_writer second({objects, "", timeline, 0, *data, *options.log.recent_commits, directory, options,
+                                   [this] { return random_.below(simulated_cluster::never); }, writer_id});
+    is_open_ = random_.one_in(2);
+    std::string error;
+    for (std::uint64_t passed = 0; passed < seconds; ++passed, live(1000ms / backup_clock_speed)) try {
+        const auto tx = data->write();
+        tx->put(storage::table::meta, "test order", std::to_string(passed));
+        tx->commit();
+        second.send_commits(static_cast<std::uint64_t>(clock_ms()));
+      } catch (const storage::storage_error& e) { error = e.what(); }
+    is_open_ = false;
+    out_.found.expect(!error.empty(), "a second writer reports no error");
+    std::erase_if(bucket_.objects, [&](const auto& object) {
+      const bool is_left = object.first.find(to_hex(storage::number_key(writer_id))) != std::string::npos;
+      out_.found.expect(!is_left || object.first.find(storage::conflicts_folder) != std::string::npos, "a second writer has stored ",
+                        object.first);
+      return is_left;
+    });
+    await("a complete backup after a second writer", [this, now_ms = clock_ms()] { return backup_.restorable_until_ms() > now_ms; });
   }
 
   static std::string phone_of(std::size_t customer) { return "010" + std::to_string(70'000'000 + customer); }

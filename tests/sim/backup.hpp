@@ -5,6 +5,7 @@
 // - A restore has every order and erasure that was acknowledged before the latest moment that health has ever reported, and is consistent.
 // - A restore from a listing that is cut short is rejected.
 // - All replicas have the same commit at each log index.
+// - A copy or a trial restore that runs beside the cluster stores no commit, and reports an error.
 // - Once the faults end, the backup catches up.
 #pragma once
 

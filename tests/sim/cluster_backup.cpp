@@ -55,6 +55,7 @@ void cluster_backup::start(simulated_cluster::machine& m, const std::filesystem:
       .retries = {3, [&life] { return life.random(); }, pause},
       .parallel_requests = 1,
       .system_end = [&node] { return node.facade().next_offset(); },
+      .patience = std::chrono::seconds(10) * parts_.clock_speed,
   });
   const auto repeat = [&](std::function<void()> work) {
     life.start_task([pause, work = std::move(work)] {

@@ -30,5 +30,8 @@ inline constexpr marker_file damaged_marker{"damaged"};
 inline constexpr marker_file begin_empty_marker{"begin-empty"};
 inline constexpr marker_file purged_marker{"purged"};
 inline constexpr marker_file foreign_backup_marker{"foreign-backup"};
+/// Another node was writing to the continuous backup, so these data must not take it over when that node stops. The number is its writer
+/// id.
+inline constexpr marker_file refused_backup_marker{"refused-backup"};
 
 }  // namespace crema::storage

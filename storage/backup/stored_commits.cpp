@@ -1,6 +1,4 @@
-#include "storage/backup/writer_conflict.hpp"
-
-#include <algorithm>
+#include "storage/backup/stored_commits.hpp"
 
 #include "storage/layout/record.hpp"
 
@@ -15,8 +13,7 @@ std::map<std::uint64_t, std::string> read_commits(object_store& from, const std:
   return commits;
 }
 
-std::optional<writer_conflict> find_conflict(object_store& in, const std::string& shard_folder, const backup_catalog& stored,
-                                             agreeing_batches* known) {
+std::optional<writer_conflict> find_conflict(object_store& in, const std::string& shard_folder, const backup_catalog& stored) {
   const auto first_difference = [&](const commit_batch& a, const commit_batch& b) -> std::optional<std::uint64_t> {
     const auto of_b = read_commits(in, shard_folder, b);
     for (const auto& [index, commit] : read_commits(in, shard_folder, a))
@@ -26,10 +23,8 @@ std::optional<writer_conflict> find_conflict(object_store& in, const std::string
   const auto batches = stored.batches_with_commits();
   for (auto a = batches.begin(); a != batches.end(); ++a)
     for (auto b = std::next(a); b != batches.end() && b->start < a->end; ++b) {
-      const std::pair<std::uint64_t, std::uint64_t> ids = std::minmax(a->id, b->id);
-      if (a->writer == b->writer || (known != nullptr && known->contains(ids))) continue;
+      if (a->writer == b->writer) continue;
       if (const auto index = first_difference(*a, *b)) return writer_conflict{*a, *b, *index};
-      if (known != nullptr) known->insert(ids);
     }
   return std::nullopt;
 }
