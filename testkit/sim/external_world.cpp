@@ -124,6 +124,14 @@ void external_world::arrive_with_key(const attempt_ptr& a, const std::string& ke
   const auto& rules = *s.fake->keys;
   if (const auto known = s.keys.find(key); known != s.keys.end()) {
     const auto what = "an attempt of " + a->request.method + " " + a->request.target + " with the idempotency key " + key;
+    if (known->second.is_from_before_restore) {
+      count("key repeated after a restore");
+      // A repeated step runs at a later time, and may see other data.
+      if (known->second.request != a->request && action_queue_.now_ms() < known->second.forgotten_at_ms) {
+        note(*a, "key repeated with another request");
+        return respond(a, rules.other_request);
+      }
+    }
     found_.expect(known->second.request == a->request, what, " differs from the first attempt with that key");
     if (action_queue_.now_ms() < known->second.forgotten_at_ms) {
       note(*a, known->second.response ? "response replayed" : "repeated while running");
@@ -242,6 +250,8 @@ void external_world::on_restore() {
   note("node: restored");
   count("restored");
   sent_.clear();
+  for (auto& [context, s] : services_)
+    for (auto& [key, known] : s.keys) known.is_from_before_restore = true;
 }
 
 void external_world::run_checks(void (testing::fake_service::*which)(const testing::system_data&) const,

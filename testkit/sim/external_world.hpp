@@ -85,6 +85,7 @@ class external_world final : public testing::service_environment {
     http_request request;
     std::int64_t forgotten_at_ms = 0;
     std::optional<http_response> response = {};  // nullopt while the service is still executing the request
+    bool is_from_before_restore = false;
   };
   struct service {
     const context_declaration* declared = nullptr;

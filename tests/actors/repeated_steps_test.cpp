@@ -128,7 +128,7 @@ TEST_CASE("repeated steps: given a restore to any record, then each lost step ma
     REQUIRE(n.charges() == each_once);
     const auto offsets = n.offsets();
     cuts = offsets.size();
-    n.restore(in.is_split ? n.size() : 1 + cut % 3, {offsets.at(cut), {}});
+    n.restore(in.is_split ? n.size() : static_cast<shard_id>(1 + cut % 3), {offsets.at(cut), {}});
     n.wait(1s);
     n.resume_calls();
     n.wait(15min, 5min);

@@ -36,6 +36,8 @@ class fake_service {
     /// idempotency key get the same error. As with a real service, the error does not prove that nothing happened: the request may still be
     /// executed, up to two minutes later.
     http_response internal_error{500};
+    /// The response to a request that differs from the first request with its key. Only a step that a restore repeats may send one.
+    http_response other_request{422};
   };
 
   virtual ~fake_service() = default;

@@ -39,7 +39,7 @@ void fake_provider::attach(provider_account& account) {
   account_ = &account;
   const auto rules = account.idempotency();
   keys = idempotency_keys{rules.lifetime, rules.header, account.error_for(provider_api::failure::key_in_use),
-                          account.error_for(provider_api::failure::internal)};
+                          account.error_for(provider_api::failure::internal), account.error_for(provider_api::failure::key_reused)};
 }
 
 http_response fake_provider::handle(const http_request& r) {

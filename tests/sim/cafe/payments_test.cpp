@@ -48,6 +48,7 @@ TEST_CASE("payments: given faulty providers and node failures, then the till and
                           "UnmatchedPayment: Accept",
                           "paid out",
                           "restored",
+                          "key repeated after a restore",
                           "response lost",
                           "repeated while running",
                           "error stored, completed later",
