@@ -11,6 +11,7 @@
 #include "storage/backup/backup_writer.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
+#include "storage/backup/stored_commits.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/tables/format.hpp"
 
