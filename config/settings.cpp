@@ -197,15 +197,16 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.permissions_file, "security.permissionsFile", text(),
        "JSON file with role permissions that replace the permissions declared by the system. It has the same format as the collections in "
        "/actuator/permissions.");
-  bind(s.insecure, "security.insecure", compared_without_sign_in(boolean(), agreement::opens),
-       "Allows listening on a non-loopback address without authentication or TLS, and accepts forwarded requests without authentication. "
-       "Use it only behind a proxy that provides both authentication and TLS.");
+  bind(
+      s.insecure, "security.insecure", compared_without_sign_in(boolean(), agreement::opens),
+      "Allows listening on a non-loopback address without authentication or TLS. A node without authentication then also accepts "
+      "forwarded requests, and those of other users of its machine. Use it only behind a proxy that provides both authentication and TLS.");
   bind(s.allowed_hosts, "security.allowedHosts", list("host names without a port (crema.internal, .internal or *)", is_host_pattern),
        "Host names, besides localhost, that a node without authentication accepts in the Host header. A leading dot matches all "
        "subdomains. * matches every name, which lets web pages reach the node by DNS rebinding.");
   bind(s.management_token, "http.managementToken", compared_without_sign_in(secret(), agreement::restricts),
        "Bearer token for the management endpoints under /actuator (contexts, dead letters, backup, faults). If unset, they accept only "
-       "local clients and no cross-origin requests.");
+       "local programs of root or of the node's user, and no cross-origin requests.");
 
   bind.constant(s.threads, "http.threads");
   bind.constant(s.header_bytes_max, "http.headerBytesMax");
@@ -266,7 +267,8 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.peer_connections.advertise, "cluster.advertise", text(), "Address advertised to other nodes. If empty, cluster.listen is used.");
   bind(
       s.peer_connections.tls, "cluster.tls", boolean(),
-      "Enables mutual TLS between nodes. If false, traffic is unencrypted and any program that can connect to cluster.listen is accepted.");
+      "Enables mutual TLS between nodes. If false, traffic is unencrypted, and any program that can connect to cluster.listen is accepted. "
+      "On a loopback address, only programs of root or of the node's user are accepted.");
   bind(s.peer_connections.certificate_file, "cluster.certificateFile", text(),
        "PEM file with this node's certificate for peer connections.");
   bind(s.peer_connections.key_file, "cluster.keyFile", text(), "PEM file with the private key for cluster.certificateFile.");

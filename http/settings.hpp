@@ -55,7 +55,7 @@ struct server_settings {
   std::string permissions_file;          ///< if set, this file's grants replace the declared grants
   std::vector<std::string> staff_roles;  ///< staff roles in addition to those that the system declares
   std::filesystem::path audit_file;      ///< if empty, the audit log is off
-  /// If true, a node without authentication accepts requests from other machines and through proxies.
+  /// If true, a node without authentication accepts requests from other machines and users, and through proxies.
   bool insecure = false;
   std::vector<std::string> allowed_hosts;  ///< host names besides localhost that a node without authentication accepts
 
@@ -106,7 +106,7 @@ struct server_settings {
 
   quota_settings quota;
 
-  std::string management_token;                         ///< if empty, only clients on this machine may use the management endpoints
+  std::string management_token;                         ///< if empty, management is only for local programs of the node's user or root
   bool faults_enabled = false;                          ///< whether /actuator/faults, /isHealthy and /makeZombie exist
   std::string explained;                                ///< the body of /actuator/settings: all values and their origins, without secrets
   std::shared_ptr<tls::certificate_expiries> expiries;  ///< the expiry dates of the process's certificates; may be null

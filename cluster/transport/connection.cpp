@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cluster/transport/settings_comparison.hpp"
+#include "core/base/process/socket_owner.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/codec.hpp"
 
@@ -134,7 +135,17 @@ void connection::process_frames() {
   } catch (const decode_error& e) { close(e.what()); }
 }
 
+// Without TLS, a loopback connection is accepted only from the users who could also read this node's files.
+bool connection::is_from_other_user() {
+  error_code unknown;
+  const auto is_local = socket_.local_endpoint(unknown).address().is_loopback();
+  return !context_ && is_local && !process::peer_is_own_user_or_root(socket_.native_handle());
+}
+
 void connection::handle_frame(const frame& f) {
+  // This check waits for the first frame, because a dialed socket has no owner until the peer has accepted it.
+  if (!std::exchange(has_received_, true) && is_from_other_user())
+    return close("it is not a running program of root or of this node's user; nodes of different users need cluster.tls");
   if (f.kind == frame_kind::rejected) return close("it rejected: " + std::string(f.payload.substr(0, 1000)));
   if (f.kind == frame_kind::welcome && f.number != peer_protocol_version)
     return close("it uses version " + std::to_string(f.number) + " of the peer protocol, this node " +

@@ -98,6 +98,7 @@ class connection : public std::enable_shared_from_this<connection> {
   void begin_frames();
   void read();
   void process_frames();
+  bool is_from_other_user();
   void handle_frame(const frame& f);
   void write();
   void start_idle_timer();
@@ -114,6 +115,7 @@ class connection : public std::enable_shared_from_this<connection> {
 
   frame_reader frames_;
   bool begun_ = false;  // whether frames may be written; see has_begun()
+  bool has_received_ = false;
   bool reading_ = true;
   std::string rejected_because_;
   std::string unwritten_, being_written_;

@@ -86,13 +86,34 @@ bool is_allowed_host(std::string_view authority, const server_settings& settings
   return std::ranges::any_of(settings.allowed_hosts, [host](const auto& pattern) { return matches_host(pattern, host); });
 }
 
-problem needs_sign_in(std::string_view why, std::string_view alternative) {
-  return not_allowed("The request was rejected, because this node has no sign-in, and " + std::string(why) +
-                     ". Set up sign-in (docs/access.md), or " + std::string(alternative) + ".");
+bool is_allowed_origin(std::string_view origin, const server_settings& settings) noexcept {
+  const auto matches = [origin](const auto& listed) { return listed == "*" || equal_ignoring_case(listed, origin); };
+  return !origin.empty() && std::ranges::any_of(settings.cors_origins, matches);
 }
 
-problem forbidden(std::string_view why) {
-  return not_allowed("Without http.managementToken only a program on this machine may manage the node, and " + std::string(why) + ".");
+problem forged_change() {
+  return not_allowed(
+      "The change was rejected as a possible cross-site request forgery, because it comes from a web page of another origin.");
+}
+
+struct foreign_source {
+  std::string_view reason, remedy;
+};
+
+// The one check of where a request without credentials comes from.
+std::optional<foreign_source> foreign_source_of(const request& r, const server_settings& settings, bool is_for_page) {
+  if (!settings.insecure) {
+    constexpr std::string_view behind_proxy = "set security.insecure=true if a proxy controls access";
+    if (!is_loopback_address(r.remote_address)) return foreign_source{"this request comes from another machine", behind_proxy};
+    if (was_forwarded(r)) return foreign_source{"this request was forwarded by a proxy", behind_proxy};
+    if (r.is_other_user)
+      return foreign_source{"this request comes from another user of this machine", "send it as root or as the user that runs the node"};
+  }
+  if (!is_allowed_host(r.host, settings))
+    return foreign_source{"the Host of this request is not localhost", "add the name to security.allowedHosts"};
+  if (!is_for_page && is_from_foreign_page(r) && !is_allowed_origin(r.origin, settings))
+    return foreign_source{"this request comes from a web page of another origin", "add that origin to http.corsOrigins"};
+  return std::nullopt;
 }
 
 std::variant<principal_ptr, problem> admitted(identity::verification_result v) {
@@ -146,9 +167,7 @@ std::optional<std::string> attempt_cookie_line(std::string_view text, std::strin
 
 std::optional<problem> check_csrf(const request& r) {
   if (is_reading(r.verb) || r.verb == method::options) return std::nullopt;
-  if (is_from_foreign_page(r))
-    return not_allowed(
-        "The change was rejected as a possible cross-site request forgery, because it comes from a web page of another origin.");
+  if (is_from_foreign_page(r)) return forged_change();
   if (r.crema_page == "1") return std::nullopt;
   return not_allowed(
       "To prevent cross-site request forgery, a change from a web page must have the header 'Crema-Page: 1'. A program should send a token "
@@ -158,10 +177,7 @@ std::optional<problem> check_csrf(const request& r) {
 cross_origin::cross_origin(const server_settings& settings)
     : settings_(settings), any_(std::ranges::count(settings.cors_origins, "*") > 0) {}
 
-bool cross_origin::allows(std::string_view origin) const noexcept {
-  if (origin.empty()) return false;
-  return any_ || std::ranges::any_of(settings_.cors_origins, [&](const auto& listed) { return equal_ignoring_case(listed, origin); });
-}
+bool cross_origin::allows(std::string_view origin) const noexcept { return is_allowed_origin(origin, settings_); }
 
 std::optional<response> cross_origin::preflight(const request& r) const {
   if (r.verb != method::options || r.access_control_request_method.empty() || !allows(r.origin)) return std::nullopt;
@@ -185,19 +201,17 @@ void cross_origin::append_lines(std::string& head, const request& r) const {
   append_header(head, "Access-Control-Expose-Headers", cors_answer_headers);
 }
 
-std::optional<problem> reject_form(const request& r) {
-  if (r.verb != method::post || is_json(r.content_type)) return std::nullopt;
-  return problem{problem_code::unsupported_media_type, "Content-Type: application/json is expected, even if the request has no body."};
+std::optional<problem> reject_foreign_request(const request& r, const server_settings& settings, bool is_for_page) {
+  const auto foreign = foreign_source_of(r, settings, is_for_page);
+  if (!foreign) return std::nullopt;
+  return not_allowed("The request was rejected, because this node has no sign-in, and " + std::string(foreign->reason) +
+                     ". Set up sign-in (docs/access.md), or " + std::string(foreign->remedy) + ".");
 }
 
-std::optional<problem> reject_foreign_request(const request& r, const server_settings& settings) {
-  if (!settings.insecure) {
-    constexpr std::string_view alternative = "set security.insecure=true if a proxy controls access";
-    if (!is_loopback_address(r.remote_address)) return needs_sign_in("this request comes from another machine", alternative);
-    if (was_forwarded(r)) return needs_sign_in("this request was forwarded by a proxy", alternative);
-  }
-  if (is_allowed_host(r.host, settings)) return std::nullopt;
-  return needs_sign_in("the Host of this request is not localhost", "add the name to security.allowedHosts");
+std::optional<problem> reject_foreign_change(const request& r, const server_settings& settings) {
+  if (r.certificate_name.empty() || is_reading(r.verb) || !is_from_foreign_page(r) || is_allowed_origin(r.origin, settings))
+    return std::nullopt;
+  return forged_change();
 }
 
 void management_guard::set_token(std::string token) {
@@ -222,11 +236,11 @@ std::optional<problem> management_guard::reject(const request& r) const {
     if (has_bearer_token(r, *required)) return std::nullopt;
     return unauthorized("A valid bearer token is needed. Send the value of http.managementToken in the Authorization header.");
   }
-  if (!is_loopback_address(r.remote_address)) return forbidden("this request comes from another machine");
-  if (was_forwarded(r)) return forbidden("this request was forwarded by a proxy");
-  if (!is_loopback_host(r.host)) return forbidden("the Host of this request is not this machine's; use localhost or 127.0.0.1");
-  if (is_from_foreign_page(r)) return forbidden("this request comes from a web page of another origin");
-  return std::nullopt;
+  static const server_settings defaults;
+  const auto foreign = foreign_source_of(r, defaults, false);
+  if (!foreign) return std::nullopt;
+  return not_allowed("Without http.managementToken, only local programs of root or of the node's user may manage the node, and " +
+                     std::string(foreign->reason) + ".");
 }
 
 authenticator::authenticator(const server_settings& s, issuer_transport to_issuer)

@@ -77,19 +77,17 @@ class cross_origin {
   bool any_;
 };
 
-/// Rejects a POST that does not declare a JSON content type, even if it has no body. This protects against CSRF: an HTML form cannot send
-/// that content type, and a script of another origin can send it only after a CORS preflight.
-std::optional<problem> reject_form(const request& r);
+/// Protects a node that has no authentication, and therefore gives every client the role "manager" (full access). Rejects a request of
+/// another machine or user, through a proxy, with a foreign host name (DNS rebinding), or from a web page of another origin, unless the
+/// settings allow it. `is_for_page` says that the request is for the web UI's files, which have no data, so that any site may link to them.
+std::optional<problem> reject_foreign_request(const request& r, const server_settings& settings, bool is_for_page = false);
 
-/// Protects a node that has no authentication, and therefore gives every client the role "manager" (full access). Rejects a request that
-/// comes from another machine, through a proxy, or with a foreign host name (DNS rebinding), unless the settings allow it.
-std::optional<problem> reject_foreign_request(const request& r, const server_settings& settings);
+/// Protects a node that has authentication. A browser shows its client certificate for the requests of any site, so a change that comes
+/// with a certificate is rejected if it is from a web page that http.corsOrigins does not list.
+std::optional<problem> reject_foreign_change(const request& r, const server_settings& settings);
 
 /// Authorizes management requests. If http.managementToken is set, the guard admits every client that sends the token. Otherwise it admits
-/// programs on this machine, but not web pages that are open in a browser on this machine.
-///
-/// A browser sends a page's requests to any address, so a local peer address proves nothing. Cross-origin pages are detected by Origin and
-/// Sec-Fetch-Site, which a page cannot omit or forge. DNS rebinding is detected by the Host header.
+/// the requests that reject_foreign_request() admits with the default settings, whatever the node's settings are.
 class management_guard {
  public:
   /// An empty `token` means that no management token is set.

@@ -5,6 +5,7 @@
 #include <ctime>
 #include <variant>
 
+#include "core/base/process/socket_owner.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
 #include "http/access/authenticator.hpp"
@@ -78,6 +79,8 @@ void session::start() {
     if (ec) return self->hard_close();  // the client has already disconnected
     self->request_.remote_address = address_text(remote, false);
     self->request_.local_authority = address_text(socket.local_endpoint(ec), true);
+    if (!self->engine_->systems.auth.requires_credentials())
+      self->request_.is_other_user = !process::peer_is_own_user_or_root(socket.native_handle());
     self->request_.trusted_peer = self->engine_->trusted.contains(self->request_.remote_address);
     self->set_payer(self->payer_of_peer());
     if (auto tls = self->engine_->tls()) return self->begin_handshake(std::move(tls));
@@ -314,6 +317,14 @@ void session::begin_request() {
   caller_span_ = engine_->recorder.begin_trace(request_, id_state_);
 }
 
+std::optional<problem> session::check_source() const {
+  if (engine_->systems.auth.requires_credentials()) return reject_foreign_change(request_, engine_->settings);
+  if (at_ != nullptr && at_->is_webhook(request_)) return std::nullopt;  // a webhook is public on every node
+  const auto path = request_.path().substr(at_ != nullptr ? at_->prefix.size() : 0);
+  const bool is_for_page = is_reading(request_.verb) && (path.size() <= 1 || path == "/ui" || path.starts_with("/ui/"));
+  return reject_foreign_request(request_, engine_->settings, is_for_page);
+}
+
 void session::handle() {
   begin_request();
   keep_alive_ = parser_->keep_alive();
@@ -322,8 +333,7 @@ void session::handle() {
     return write(std::move(there.header("Location", base_url(request_, {}) + request_.target)));
   }
   at_ = engine_->systems.find(request_.target);
-  if (!engine_->systems.auth.requires_credentials() && (at_ == nullptr || !at_->is_webhook(request_)))  // a webhook is public on every node
-    if (const auto rejected = reject_foreign_request(request_, engine_->settings)) return write(render(*rejected, request_));
+  if (const auto rejected = check_source()) return write(render(*rejected, request_));
   if (at_ != nullptr && at_->is_anonymous(request_)) request_.network = client_at(client_address(request_, engine_->trusted));
   if (const auto key = at_ != nullptr ? at_->stored_session_in(request_) : std::nullopt) return look_up_session(*key);
   const auto& auth = engine_->systems.auth;

@@ -70,6 +70,7 @@ class session : public std::enable_shared_from_this<session> {
   // Executing the request.
   void begin_request();
   void handle();
+  std::optional<problem> check_source() const;
   void await_issuer_keys();
   void look_up_session(const stored_session& key);
   void look_up_copied_session(const stored_session& key);

@@ -138,10 +138,8 @@ std::optional<problem> check_id(const record_type& command, const resource_entry
 
 std::optional<problem> read_command_body(const site& s, const resource_entry& entry, const verb_declaration*& chosen, const request& r,
                                          command_request& command) {
-  // A POST that invokes a named action needs no body. A browser, recognized by its Origin header, must still send a JSON content type. This
-  // prevents CSRF, because a page of another site cannot send that type.
+  // A POST that invokes a named action needs no body.
   const bool has_no_body = chosen != nullptr && r.body.empty();
-  if (auto p = has_no_body && !r.origin.empty() ? reject_form(r) : std::nullopt) return p;
   auto parsed = has_no_body ? parsed_json{{json_kind::object}} : parse_object(r, s.settings.json_depth_max);
   if (auto* p = std::get_if<problem>(&parsed)) return std::move(*p);
   const auto& body = std::get<parsed_json>(parsed).root;

@@ -1,7 +1,7 @@
 // Authorization: all role-based rules for paths, rows, events and commands. The router calls admit_request() before any handler. Handlers
 // call the other functions before they show or change anything. A row that the client may not read gets 404, which hides its existence.
 //
-// With authentication off, roles are not checked, and only management_guard protects the node. The exception is a request that declares
+// With authentication off, roles are not checked, and reject_foreign_request() protects the node. The exception is a request that declares
 // itself anonymous: it is always limited to the grants of the role "anonymous".
 #include <algorithm>
 

@@ -98,10 +98,8 @@ std::optional<problem> reject_unknown_input(const site& s, const call& c, const 
   return std::nullopt;
 }
 
-// Protects against CSRF: without a preflight, a web page of another origin can send neither JSON nor application/octet-stream.
 std::optional<problem> reject_content_type(const request& r, path_trait traits) {
-  if (!has(traits, path_trait::has_binary_body)) return has(traits, path_trait::is_operation) ? reject_form(r) : std::nullopt;
-  if (equal_ignoring_case(r.content_type, "application/octet-stream")) return std::nullopt;
+  if (!has(traits, path_trait::has_binary_body) || equal_ignoring_case(r.content_type, "application/octet-stream")) return std::nullopt;
   return problem{problem_code::unsupported_media_type, "Content-Type: application/octet-stream is expected."};
 }
 

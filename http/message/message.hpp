@@ -57,6 +57,8 @@ struct request {
   std::string certificate_name;  ///< the name in the verified client certificate; empty without a certificate
   /// This server's address, such as "127.0.0.1:8080". Links use it if the request has no usable Host.
   std::string local_authority;
+  /// The peer is not a program of the node's user or of root. Only a node without authentication checks that.
+  bool is_other_user = false;
   bool trusted_peer = false;     ///< the peer is a trusted proxy, so X-Forwarded-* and Forwarded apply
   bool over_tls = false;         ///< the port uses TLS; also true for a plain request that is redirected to https
   bool client_has_gone = false;  ///< the peer had disconnected when an operation_plan ended

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "core/base/process/process.hpp"
+#include "core/base/process/socket_owner.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "http/access/scope.hpp"
 #include "http/connection/payer.hpp"
@@ -60,6 +61,8 @@ class connection : public std::enable_shared_from_this<connection> {
     // An unauthenticated client cannot extend this deadline by sending requests.
     close_after(limits().request_read_timeout_ms);
     is_authenticated_ = !owner_.shared.auth.requires_credentials();
+    if (is_authenticated_ && !limits().insecure && !process::peer_is_own_user_or_root(socket_.socket().native_handle()))
+      return reject("this node has no sign-in, and the client is a program of another user; set up sign-in (docs/access.md)");
     if (!is_authenticated_ && limits().quota.enabled)
       charge_quota_of(http::client_at(client_->host));
     else if (!become_consumer())

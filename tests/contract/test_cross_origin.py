@@ -22,7 +22,7 @@ def cors(answer):
 def test_off_by_default(node):
     assert cors(node.post("/orders", json=order_body(), headers={"Origin": SHOP})) == {}
     asked = node.request("OPTIONS", "/orders", headers={"Origin": SHOP, **PREFLIGHT})
-    assert asked.status_code == 200 and cors(asked) == {} and "Origin" not in node.get("/orders").headers.get("Vary", "")
+    assert asked.status_code == 403 and cors(asked) == {} and "Origin" not in node.get("/orders").headers.get("Vary", "")
 
 
 def test_a_listed_page_may_do_everything(shop):

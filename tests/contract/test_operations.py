@@ -265,7 +265,7 @@ def test_management_asks_for_its_token_where_one_is_set(make_node):
     ({"X-Forwarded-For": "10.0.0.1"}, 403),  # clients of a local proxy do not count as local
     ({"Host": "rebound.example"}, 403),
     ({"Origin": "http://localhost:3000", "Sec-Fetch-Site": "same-site"}, 403),
-    ({"Content-Type": "text/plain"}, 415),  # a page can send this type without a preflight
+    ({"Origin": "https://other.example", "Content-Type": "text/plain"}, 403),  # a page can send this type without a preflight
 ])
 def test_management_without_a_token_is_for_programs_of_this_machine_only(node, headers, status):
     rejected = node.post("/actuator/contexts/drink/stop", headers={**node.as_manager, **headers})

@@ -42,10 +42,11 @@ TEST_CASE("management: without a token, local clients are allowed") {
 
 TEST_CASE("management: without a token, all other clients are denied") {
   for (const auto* peer : {"10.0.0.1", "::2", "192.168.0.1"}) CHECK(rejected_after([&](request& r) { r.remote_address = peer; }) == 403);
-  for (const auto* host : {"crema.example", "localhost.example", "127.0.0.1.example", "[::2]", "10.0.0.1", ""}) {
+  for (const auto* host : {"crema.example", "localhost.example", "127.0.0.1.example", "[::2]", "10.0.0.1"}) {
     CAPTURE(host);
     CHECK(rejected_after([&](request& r) { r.host = host; }) == 403);
   }
+  CHECK(rejected_after([](request& r) { r.is_other_user = true; }) == 403);
   CHECK(rejected_after([](request& r) { r.x_forwarded_for = "127.0.0.1"; }) == 403);
   CHECK(rejected_after([](request& r) { r.x_forwarded_host = "localhost"; }) == 403);
   CHECK(rejected_after([](request& r) { r.forwarded = "for=127.0.0.1"; }) == 403);
@@ -66,20 +67,6 @@ TEST_CASE("management: without a token, only a page of this very origin may") {
   CHECK(from("null", "cross-site") == 403);
   CHECK(from("null", "") == 403);
   CHECK(from("https://evil.example", "cross-site") == 403);
-}
-
-TEST_CASE("management: a request that changes a node must declare JSON content") {
-  auto r = local_post();
-  CHECK_FALSE(reject_form(r));
-  for (const auto* type : {"", "text/plain", "application/x-www-form-urlencoded", "multipart/form-data"}) {
-    CAPTURE(type);
-    r.content_type = type;
-    r.verb = method::post;
-    REQUIRE(reject_form(r));
-    CHECK(kind_of(reject_form(r)->code).status == 415);
-    r.verb = method::get;
-    CHECK_FALSE(reject_form(r));
-  }
 }
 
 TEST_CASE("management: a configured token decides access, regardless of the request's source") {
@@ -111,6 +98,32 @@ TEST_CASE("a node without sign-in rejects other machines and proxies, unless sec
     settings.insecure = true;
     CHECK_FALSE(reject_foreign_request(r, settings));
   }
+}
+
+TEST_CASE("a node without sign-in rejects a page of another origin, unless http.corsOrigins lists it") {
+  server_settings settings;
+  settings.insecure = GENERATE(false, true);
+  auto r = local_post();
+  r.verb = method::get;
+  r.sec_fetch_site = "cross-site";
+  CHECK(reject_foreign_request(r, settings));
+  CHECK_FALSE(reject_foreign_request(r, settings, true));
+  settings.cors_origins = {"https://shop.example"};
+  CHECK(reject_foreign_request(r, settings));  // an image has no Origin
+  r.origin = "https://shop.example";
+  CHECK_FALSE(reject_foreign_request(r, settings));
+  CHECK(rejected(management_guard{""}, r) == 403);
+}
+
+TEST_CASE("a page of another origin cannot make a change with the browser's client certificate") {
+  server_settings settings;
+  auto r = local_post();
+  r.certificate_name = "kim";
+  CHECK_FALSE(reject_foreign_change(r, settings));
+  r.origin = "https://shop.example";
+  CHECK(reject_foreign_change(r, settings));
+  settings.cors_origins = {r.origin};
+  CHECK_FALSE(reject_foreign_change(r, settings));
 }
 
 TEST_CASE("a node without sign-in answers only to localhost and security.allowedHosts") {

@@ -145,13 +145,9 @@ TEST_CASE("router: an action has a path, and a link while it is possible") {
     CHECK(json::parse(r.body)["status"] == "OrderCanceled");
     CHECK_FALSE(json::parse(r.body)["_links"].contains("cancel"));
   }
-  SECTION("it needs no body, but of a browser a media type that no form has") {
+  SECTION("it needs no body, and then no media type") {
     auto form = s.make(method::post, "/cups/1/cancel");
     form.content_type = GENERATE(as<std::string>(), "", "text/plain");
-    form.origin = "https://elsewhere.example";
-    CHECK(s.run(form).status == 415);
-    CHECK(s.facade.asked.size() == 1);
-    form.origin.clear();
     CHECK(s.run(form).status == 200);
   }
   SECTION("what is wrong is rejected") {

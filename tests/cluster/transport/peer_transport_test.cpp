@@ -96,7 +96,9 @@ TEST_CASE("transport: given a peer that falls silent or resets, then the connect
     CHECK(n1.lost("n2"));
     CHECK(n1.to("n2").last_error == "no answer for 200 ms");
   }
-  other.welcome()->reset();
+  const auto second = other.welcome();
+  REQUIRE(n1.up("n2"));
+  second->reset();
   CHECK(n1.lost("n2"));
   const auto third = other.welcome();
   CHECK(n1.up("n2"));
