@@ -56,9 +56,19 @@ std::span<const http::page_file> embedded_pages() {
   return pages;
 }
 
+// The format is in docs/formats/README.md.
+void keep_revocations_in(const std::filesystem::path& file, identity::token_settings& tokens) {
+  std::ifstream stored(file, std::ios::binary);
+  if (!stored && std::filesystem::exists(file))
+    throw std::runtime_error(file.string() + ", which lists the signed-out tokens, cannot be read; check its owner and permissions");
+  tokens.stored_revocations.assign(std::istreambuf_iterator<char>(stored), {});
+  tokens.store_revocations = [file](const std::string& lines) { storage::replace_file(file, lines); };
+}
+
 http::server_settings facade_settings_of(const config::values& v, const config::node_settings& s, commands::issuer_keys* keys) {
   auto settings = s.http;
   settings.audit_file = std::filesystem::path(s.data_directory) / "logs" / "audit.log";
+  keep_revocations_in(std::filesystem::path(s.data_directory) / "revoked-tokens", settings.tokens);
   if (keys != nullptr) {
     settings.tokens.keys_file = keys->file();
     settings.tokens.refresh_keys = std::bind_front(&commands::issuer_keys::refresh_now, keys);

@@ -158,7 +158,7 @@ class authenticator {
   const std::shared_ptr<identity::token_verifier> verifier_;  // null if tokens are not accepted
   const std::unique_ptr<identity::machine_list> machines_;    // null if security.machinesFile is not set
   const std::shared_ptr<const issuer_client> issuer_;
-  identity::revocation_list used_;  // the sign-in attempts that have been used
+  identity::revocation_list used_{10'000};  // the sign-in attempts that have been used
 };
 
 }  // namespace crema::http

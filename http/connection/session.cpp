@@ -9,6 +9,7 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
 #include "http/access/authenticator.hpp"
+#include "http/handlers/revoked_tokens.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/settings.hpp"
 
@@ -336,6 +337,19 @@ void session::handle() {
   if (const auto rejected = check_source()) return write(render(*rejected, request_));
   if (at_ != nullptr && at_->is_anonymous(request_)) request_.network = client_at(client_address(request_, engine_->trusted));
   if (const auto key = at_ != nullptr ? at_->stored_session_in(request_) : std::nullopt) return look_up_session(*key);
+  if (!*engine_->knows_sign_outs && at_ != nullptr && !token_of(request_).empty()) return await_sign_outs();
+  check_signing_key();
+}
+
+// The node has just started, and the token's user may have signed out at another node while this node was down.
+void session::await_sign_outs() {
+  begin_waiting();
+  no_deadline();  // the request to the other nodes has its own time limit
+  fetch_revoked_tokens(*at_->facade.others(), engine_->systems.auth.tokens(), request_.now.ms / 1000,
+                       [this, on_loop = on_loop_afterwards()] { on_loop([this] { check_signing_key(); }); });
+}
+
+void session::check_signing_key() {
   const auto& auth = engine_->systems.auth;
   auth.refresh_keys&& auth.lacks_key_of(token_of(request_)) ? await_issuer_keys() : apply_quota();
 }

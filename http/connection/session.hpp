@@ -71,6 +71,8 @@ class session : public std::enable_shared_from_this<session> {
   void begin_request();
   void handle();
   std::optional<problem> check_source() const;
+  void await_sign_outs();
+  void check_signing_key();
   void await_issuer_keys();
   void look_up_session(const stored_session& key);
   void look_up_copied_session(const stored_session& key);

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/base/telemetry/log.hpp"
+
 namespace crema::http {
 
 namespace {
@@ -16,17 +18,30 @@ void send_revoked_tokens(other_nodes& others, std::string revocations, std::func
                  [done = std::move(done)](const auto& /*answers*/) { done(); });
 }
 
-void fetch_revoked_tokens(other_nodes& others, const std::shared_ptr<identity::token_verifier>& tokens, std::int64_t now_s) {
+void fetch_revoked_tokens(other_nodes& others, const std::shared_ptr<identity::token_verifier>& tokens, std::int64_t now_s,
+                          std::function<void()> done) {
   others.ask_all({"GET", revoked_tokens_target, tokens->revoked().digest(now_s), {}},
-                 [tokens, now_s](const std::vector<node_response>& answers) {
+                 [tokens, now_s, done = std::move(done)](const std::vector<node_response>& answers) {
                    for (const auto& a : answers)
                      if (a.status == 200) tokens->add_revocations(a.body, now_s);
+                   done();
                  });
+}
+
+bool store_revoked_tokens(identity::token_verifier& tokens, std::int64_t now_s) try {
+  tokens.store_revocations(now_s);
+  return true;
+} catch (const std::exception& e) {
+  telemetry::log(telemetry::level::error, "the signed-out tokens cannot be stored; check the data directory's disk", {{"error", e.what()}});
+  return false;
 }
 
 std::optional<node_response> answer_revoked_tokens(const node_request& asked, identity::token_verifier* tokens, std::int64_t now_s) {
   if (asked.target != revoked_tokens_target) return std::nullopt;
-  if (tokens != nullptr && asked.method == "POST") tokens->add_revocations(asked.body, now_s);
+  if (tokens != nullptr && asked.method == "POST") {
+    tokens->add_revocations(asked.body, now_s);
+    store_revoked_tokens(*tokens, now_s);
+  }
   if (tokens == nullptr || asked.method == "POST" || asked.body == tokens->revoked().digest(now_s)) return node_response{204, {}, {}, {}};
   return node_response{200, {}, {}, tokens->revoked().lines(now_s)};
 }

@@ -2,7 +2,7 @@
 //
 // A sign-out is sent to all reachable nodes. A node that has missed a sign-out, or has restarted, catches up by anti-entropy: it
 // periodically sends a digest of its list, and each node whose list differs responds with its whole list. The shards are not involved.
-// Thread-safe; no function blocks.
+// Each node stores its list, so a sign-out survives a restart of all nodes. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -21,10 +21,14 @@ inline constexpr std::chrono::seconds revoked_tokens_interval{1};
 /// Sends `revocations`, as token_verifier::revoke returns them, to all other nodes. `done` is called when all nodes have answered or timed
 /// out.
 void send_revoked_tokens(other_nodes& others, std::string revocations, std::function<void()> done);
-/// Runs one round of anti-entropy, and adds the revocations that this node lacks. Call it every revoked_tokens_interval.
-void fetch_revoked_tokens(other_nodes& others, const std::shared_ptr<identity::token_verifier>& tokens, std::int64_t now_s);
+/// Runs one round of anti-entropy, and adds the revocations that this node lacks. Call it every revoked_tokens_interval. `done` is
+/// called at the end of the round, on any thread. The caller stores the new revocations.
+void fetch_revoked_tokens(
+    other_nodes& others, const std::shared_ptr<identity::token_verifier>& tokens, std::int64_t now_s, std::function<void()> done = [] {});
+/// Stores this node's revocations. It blocks. If it fails, it logs the reason and returns false.
+bool store_revoked_tokens(identity::token_verifier& tokens, std::int64_t now_s);
 /// Answers the requests that send_revoked_tokens() and fetch_revoked_tokens() send. Returns nullopt for any other request. `tokens` is null
-/// if this node does not accept tokens.
+/// if this node does not accept tokens. It blocks while it stores a sign-out.
 std::optional<node_response> answer_revoked_tokens(const node_request& asked, identity::token_verifier* tokens, std::int64_t now_s);
 
 }  // namespace crema::http

@@ -73,19 +73,28 @@ action sign_in(const site& s, const request& r) {
   return answer;
 }
 
-// Deletes the cookie and revokes its token. An API key is not revoked, because programs still use it.
+// Deletes the cookie and revokes its token durably. An API key is not revoked, because programs still use it.
 action sign_out(const site& s, const request& r) {
   response answer{204, {}, {}, end_session(s.base_path(r))};
   const auto token = cookie_value(r, session_cookie);
   if (token.empty() || !s.auth.requires_credentials()) return answer;
   const auto admitted = s.auth.admit(token, r.now);
   if (const auto* const requester = std::get_if<principal_ptr>(&admitted)) answer.signed_in_or_out = identity::name_of(**requester);
-  auto revoked = s.auth.tokens() ? s.auth.tokens()->revoke(std::string(token), r.now.ms / 1000) : std::string();
-  auto* const others = s.facade.others();
-  if (revoked.empty() || others == nullptr) return answer;
-  return operation_plan{[others, revoked = std::move(revoked), answer](const std::function<void(make_response)>& done) {
-    send_revoked_tokens(*others, revoked, [done, answer] { done([answer](const request&) { return answer; }); });
-  }};
+  const auto& tokens = s.auth.tokens();
+  if (!tokens) return answer;
+  const auto now_s = r.now.ms / 1000;
+  auto revoked = tokens->revoke(std::string(token), now_s);
+  // If an earlier attempt could not store the revocation, the token is invalid already, but the sign-out is not complete.
+  if (revoked.empty() && !tokens->has_unstored_revocations()) return answer;
+  const auto start = [tokens, now_s, others = s.facade.others(), revoked = std::move(revoked), answer](const auto& done) {
+    const auto respond = [done, answer, is_stored = store_revoked_tokens(*tokens, now_s)] {
+      done([answer, is_stored](const request& now) {
+        return is_stored ? answer : render(rejection::stopped("The node cannot store the sign-out; try again."), now);
+      });
+    };
+    others != nullptr ? send_revoked_tokens(*others, revoked, respond) : respond();
+  };
+  return operation_plan{start, true};
 }
 
 constexpr std::string_view callback = "/session/callback";

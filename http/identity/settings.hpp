@@ -19,6 +19,10 @@ struct token_settings {
   /// Fetches the key set from `keys_url` again, unless it was fetched moments ago, and then calls `done` on any thread. The function does
   /// not block. It is set only if `keys_url` is set.
   std::function<void(std::function<void()> done)> refresh_keys = {};
+  /// The signed-out tokens that the node has stored, as revocation_list::lines() returns them.
+  std::string stored_revocations = {};
+  /// Durably replaces the stored revocations. It blocks, and throws if it fails. If it is unset, revocations are kept only in memory.
+  std::function<void(const std::string& lines)> store_revocations = {};
 };
 
 /// Settings for browser sign-in at the issuer (OpenID Connect).

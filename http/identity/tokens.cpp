@@ -137,7 +137,9 @@ struct token_verifier::key {
   edwards_ptr edwards;              // set for the key type OKP
 };
 
-token_verifier::token_verifier(token_settings settings) : settings_(std::move(settings)), keys_(read_keys()) {}
+token_verifier::token_verifier(token_settings settings) : settings_(std::move(settings)), keys_(read_keys()) {
+  revoked_.add_lines(settings_.stored_revocations, 0);
+}
 token_verifier::~token_verifier() = default;
 
 void token_verifier::reload() {
@@ -226,14 +228,27 @@ std::string token_verifier::revoke(const std::string& token, std::int64_t now_s)
   const auto digest = digest_of(signed_text(token));
   const lock_guard lock(mutex_);
   revoked_.add(signed_text(token), v.requester->until_s, now_s);
+  ++changes_;
   std::erase_if(seen_, [&](const auto& s) { return s.second.digest == digest; });
   return revocation_line(digest, v.requester->until_s);
 }
 
 void token_verifier::add_revocations(std::string_view lines, std::int64_t now_s) {
   const lock_guard lock(mutex_);
-  if (const auto added = revoked_.add_lines(lines, now_s); !added.empty())
-    std::erase_if(seen_, [&](const auto& s) { return added.contains(s.second.digest); });
+  const auto added = revoked_.add_lines(lines, now_s);
+  if (added.empty()) return;
+  ++changes_;
+  std::erase_if(seen_, [&](const auto& s) { return added.contains(s.second.digest); });
+}
+
+// Sign-outs that wait for the same write share the next write.
+void token_verifier::store_revocations(std::int64_t now_s) {
+  const auto wanted = changes_.load();
+  const lock_guard lock(storing_);
+  if (stored_changes_ >= wanted) return;
+  const auto included = changes_.load();
+  if (settings_.store_revocations) settings_.store_revocations(revoked_.lines(now_s));
+  stored_changes_ = included;
 }
 
 std::string token_verifier::validity_error(const principal& p, std::int64_t now_s) const {
@@ -268,9 +283,16 @@ verification_result token_verifier::check(const std::string& token, const keys& 
 bool revocation_list::add(std::string_view text, std::int64_t until_s, std::int64_t now_s) {
   auto digest = digest_of(text);
   const lock_guard lock(mutex_);
+  return insert(std::move(digest), until_s, now_s);
+}
+
+bool revocation_list::insert(std::string digest, std::int64_t until_s, std::int64_t now_s) {
   if (until_s_.contains(digest)) return false;
-  if (until_s_.size() >= entries_max) std::erase_if(until_s_, [&](const auto& e) { return e.second <= now_s; });
-  if (until_s_.size() >= entries_max) until_s_.erase(std::ranges::min_element(until_s_, {}, [](const auto& e) { return e.second; }));
+  if (until_s_.size() >= std::min(purge_at_, entries_max_)) {
+    std::erase_if(until_s_, [&](const auto& e) { return e.second <= now_s; });
+    purge_at_ = 2 * until_s_.size();  // so that the scans cost a constant time for each entry
+  }
+  if (until_s_.size() >= entries_max_) until_s_.erase(std::ranges::min_element(until_s_, {}, [](const auto& e) { return e.second; }));
   until_s_.emplace(std::move(digest), until_s);
   return true;
 }
@@ -302,16 +324,13 @@ std::string revocation_list::digest(std::int64_t now_s) const {
 
 std::unordered_set<std::string> revocation_list::add_lines(std::string_view lines, std::int64_t now_s) {
   constexpr std::size_t digits = 64;
-  const auto rank = [](const auto& e) { return std::pair(e.second, std::string_view(e.first)); };
   std::unordered_set<std::string> added;
   const lock_guard lock(mutex_);
   for (auto end = lines.find('\n'); end != std::string_view::npos && end > digits; lines.remove_prefix(end + 1), end = lines.find('\n')) {
     std::int64_t until_s = 0;
     if (std::from_chars(lines.data() + digits + 1, lines.data() + end, until_s).ec != std::errc{}) break;
     const std::string digest(lines.substr(0, digits));
-    if (until_s <= now_s || !until_s_.emplace(digest, until_s).second) continue;
-    added.insert(digest);
-    if (until_s_.size() > entries_max) until_s_.erase(std::ranges::min_element(until_s_, {}, rank));
+    if (until_s > now_s && insert(digest, until_s, now_s)) added.insert(digest);
   }
   return added;
 }

@@ -4,6 +4,7 @@
 // misused as the secret.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -22,7 +23,9 @@ namespace crema::identity {
 // Revoked, unexpired credentials, such as the tokens of signed-out users. Stores only digests, each until expiry. Thread-safe.
 class revocation_list {
  public:
-  static constexpr std::size_t entries_max = 10'000;  ///< a full list evicts the entry that expires first
+  /// A list that has `entries_max` entries evicts the entry that expires first, which makes that credential valid again. So only a list
+  /// that unauthenticated clients can fill should have a limit.
+  explicit revocation_list(std::size_t entries_max = SIZE_MAX) : entries_max_(entries_max) {}
 
   /// Revokes the credential `text` until `until_s`. Returns false if it was already revoked.
   bool add(std::string_view text, std::int64_t until_s, std::int64_t now_s);
@@ -32,12 +35,15 @@ class revocation_list {
   std::string lines(std::int64_t now_s) const;
   /// Returns a checksum of the unexpired entries. Two nodes with the same entries get the same checksum.
   std::string digest(std::int64_t now_s) const;
-  /// Adds the entries that lines() has returned on another node, up to the first malformed line. Returns the digests that were new. A full
-  /// list keeps the entries that expire last, so the lists of all nodes converge.
+  /// Adds the entries that lines() has returned on another node, up to the first malformed line. Returns the digests that were new.
   std::unordered_set<std::string> add_lines(std::string_view lines, std::int64_t now_s);
 
  private:
+  bool insert(std::string digest, std::int64_t until_s, std::int64_t now_s) REQUIRES(mutex_);
+
+  const std::size_t entries_max_;
   mutable mutex mutex_;
+  std::size_t purge_at_ GUARDED_BY(mutex_) = 0;                               // the size at which the expired entries are removed next
   std::unordered_map<std::string, std::int64_t> until_s_ GUARDED_BY(mutex_);  // each entry's expiry, by its digest
 };
 
@@ -66,6 +72,9 @@ class token_verifier {
   std::string revoke(const std::string& token, std::int64_t now_s);
   /// Adds the revocations that another node has sent; see revocation_list::add_lines. Thread-safe.
   void add_revocations(std::string_view lines, std::int64_t now_s);
+  /// Makes all revocations so far durable. It blocks, and throws if they cannot be stored; a later call then tries again. Thread-safe.
+  void store_revocations(std::int64_t now_s);
+  bool has_unstored_revocations() const noexcept { return stored_changes_ != changes_; }
   const revocation_list& revoked() const noexcept { return revoked_; }
 
  private:
@@ -88,6 +97,9 @@ class token_verifier {
   /// The cache of verified tokens. A token is removed from it when it is revoked.
   mutable std::unordered_map<std::string, seen_token> seen_ GUARDED_BY(mutex_);
   revocation_list revoked_;
+  // How often revoked_ has grown, and how many of these changes are durable.
+  std::atomic<std::uint64_t> changes_ = 0, stored_changes_ = 0;
+  mutex storing_;  // held while storing, so that an older list cannot replace a newer one
 };
 
 /// One OpenID Connect sign-in attempt. Only the browser stores the attempt's text, so any node can handle the callback. The state, nonce

@@ -1,6 +1,7 @@
 #include "modules/devices/device.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 #include <crema/devices.hpp>
 #include <crema/external/signature.hpp>
@@ -15,6 +16,29 @@ bool is_invited(const device& s, const given& g) { return g.exists && s.status =
 
 outcome revoked(const device& s) {
   return record_event<device_revoked>(s, status{device_status::revoked}, key_digest{}).cancelling_timer(expiry_timer);
+}
+
+// Returns the id of the device that has caused the command, or 0 if no device has.
+std::int64_t acting_device(const given& g) {
+  std::int64_t id = 0;
+  if (const auto text = g.principal.id(); g.principal.kind() == principal_kind::device) std::from_chars(text.begin(), text.end(), id);
+  return id;
+}
+
+// The lookup locks the devices. So an issuer's revocation is either seen here, or commits later and then finds this device.
+const device* find_device(const given& g, std::int64_t id) { return g.find<device>(static_cast<std::uint64_t>(id)); }
+
+result<issuers> issuers_of_new_link(const given& g) {
+  const auto id = acting_device(g);
+  if (id == 0) return issuers{};
+  const auto* const issuer = find_device(g, id);
+  if (issuer == nullptr) return rejection::conflict("This device has been revoked, so it cannot make a link.");
+  auto chain = issuer->issuers;
+  std::erase_if(chain, [&](std::int64_t earlier) { return find_device(g, earlier) == nullptr; });
+  if (chain.size() >= issuers::count_max)
+    return rejection::conflict("This device was added through too many other devices. Make the link on an older device.");
+  chain.push_back(id);
+  return issuers{std::move(chain)};
 }
 
 std::int64_t idle_ms_max(const system_settings& settings) { return std::get<std::int64_t>(settings.find(idle_setting)->second); }
@@ -59,15 +83,18 @@ result<outcome> decide(const device&, const invite_device& c, const given& g) {
     return rejection::invalid("role", "Field 'role' must be one of " + g.setting<std::string>(roles_setting) + " (devices.roles).");
   if (const auto example = link_key::fields().front().example; c.link_digest == digest_of_key(example.substr(1, example.size() - 2)))
     return rejection::invalid("key", "Field 'key' is the published example; send random digits.");
+  const auto issued_by = issuers_of_new_link(g);
+  if (!issued_by) return issued_by.why();
   const auto expiry_ms = g.setting<std::int64_t>(expiry_setting);
   return record_event<device_invited>(c, status{device_status::invited}, link_times{{g.now.ms + expiry_ms}}, last_seen_at{},
-                                      key_digest{c.link_digest})
+                                      key_digest{c.link_digest}, *issued_by)
       .then_after(expiry_timer, std::chrono::milliseconds(expiry_ms), expire_device_link{});
 }
 
 result<outcome> decide(const device& s, const sign_in_device& c, const given& g) {
   const bool is_open = is_invited(s, g) && g.now.ms < s.link_expires_at.ms && s.timeline == c.timeline;
   if (!is_open || !equal_in_constant_time(s.key_digest, c.link_digest)) return rejection::no_such("link");
+  if (!s.issuers.empty() && find_device(g, s.issuers.back()) == nullptr) return rejection::no_such("link");
   auto signed_in = record_event<device_signed_in>(s, status{device_status::active}, link_times{s.link_expires_at, g.now},
                                                   last_seen_at{g.now}, key_digest{c.key_digest});
   return with_idle_timer(std::move(signed_in), g.now, g);
@@ -94,6 +121,18 @@ result<outcome> decide(const device& s, const revoke_device&, const given& g) {
   return revoked(s);
 }
 
+// A link ends with the device that made it. A signed-in device ends only if its issuer was revoked by somebody else, because the issuer may
+// then have been in the wrong hands. The revoking device keeps its access, and so does whatever that device has issued.
+result<outcome> decide(const device& s, const revoke_issued_device& c, const given& g) {
+  const auto issuer = std::ranges::find(s.issuers, c.ended_issuer);
+  if (!g.exists || issuer == s.issuers.end()) return nothing();
+  if (is_invited(s, g) && c.ended_issuer == s.issuers.back()) return revoked(s);
+  const bool has_expired = g.principal.kind() == principal_kind::timer;
+  const auto revoker = acting_device(g);
+  const bool is_vouched_for = std::cmp_equal(revoker, g.id) || std::find(issuer, s.issuers.end(), revoker) != s.issuers.end();
+  return has_expired || is_vouched_for ? nothing() : revoked(s);
+}
+
 result<outcome> decide(const device& s, const expire_device_link&, const given& g) { return is_invited(s, g) ? revoked(s) : nothing(); }
 
 result<outcome> decide(const device& s, const revoke_owner_link&, const given& g) {
@@ -115,7 +154,7 @@ void declare(system_builder& system, const std::vector<std::string>& roles) {
 
   system.context<device>("device", "device", "devices")
       .handles<invite_device, sign_in_device, revoke_device, expire_device_link, revoke_owner_link, revoke_restored_device>()
-      .handles<note_device_use, check_idle_device, expire_idle_device>()
+      .handles<note_device_use, check_idle_device, expire_idle_device, revoke_issued_device>()
       .records<device_invited, device_signed_in, device_seen, device_revoked>()
       // Every microservice gets a copy of the devices, so it can check a session while the devices' own microservice is down.
       .is_reference_data()
@@ -123,6 +162,16 @@ void declare(system_builder& system, const std::vector<std::string>& roles) {
       .on_remove<revoke_device>()
       .finder_among(status_finder, &device::status, {"Invited", "Active"})
       .used_when([](const system_settings& settings) { return settings.contains("security.devices"); });
+
+  // Every device learns of the end of a signed-in device, and decides whether its own access ends too. The command keeps the principal of
+  // the revocation.
+  const auto issuer_has_ended = [](const device_revoked&, const event_meta& m) {
+    return compose<revoke_issued_device>(ended_issuer{static_cast<std::int64_t>(m.id)});
+  };
+  system.whenever<device_revoked>()
+      .when([](const auto& e) { return e.signed_in_at.has_value(); })
+      .tell_all<revoke_issued_device>(issuer_has_ended, status_finder, "Invited")
+      .tell_all<revoke_issued_device>(issuer_has_ended, status_finder, "Active");
 
   // At startup, a node may print a sign-in link for the owner (the first manager), so several such links can exist. When the owner signs in
   // with one link, the unused links are revoked. Devices from before a restore are revoked at the same time: they can no longer sign in,

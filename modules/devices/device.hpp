@@ -85,7 +85,22 @@ struct last_seen_at {
   }
 };
 
-using device_facts = facts<name_and_role, status<device_status>, link_times, last_seen_at, key_digest, data_timeline, is_owner_link>;
+/// The ids of the devices through which this device got its access. The last device made its link, the one before that made the last
+/// device's link, and so on. Devices that had ended before the link was made are left out. Empty if no device made the link.
+struct issuers {
+  static constexpr std::size_t count_max = 100;
+
+  std::vector<std::int64_t> issuers{};
+  static field_list fields() { return {field<&issuers::issuers>("issuers").items(0, count_max).hide()}; }
+};
+
+struct ended_issuer {
+  std::int64_t ended_issuer = 0;  ///< the id of a device that was revoked, has signed out, or has expired
+  static field_list fields() { return {field<&ended_issuer::ended_issuer>("endedIssuer")}; }
+};
+
+using device_facts =
+    facts<name_and_role, status<device_status>, link_times, last_seen_at, key_digest, data_timeline, is_owner_link, issuers>;
 
 struct device_invited : event<"DeviceInvited", device_facts> {};
 struct device_signed_in : event<"DeviceSignedIn", device_facts> {};
@@ -105,6 +120,7 @@ bool is_last_seen_stale(const device& s, timestamp now, const system_settings& s
 struct invite_device : command<"invite_device", name_and_role, link_key, data_timeline, is_owner_link> {};
 struct sign_in_device : command<"sign_in_device", link_key, key_digest, data_timeline> {};
 struct revoke_device : command<"revoke_device"> {};
+struct revoke_issued_device : command<"revoke_issued_device", ended_issuer> {};
 struct expire_device_link : command<"expire_device_link"> {};
 struct note_device_use : command<"note_device_use"> {};
 struct check_idle_device : command<"check_idle_device"> {};
@@ -115,6 +131,7 @@ struct revoke_restored_device : command<"revoke_restored_device", data_timeline>
 result<outcome> decide(const device&, const invite_device&, const given&);
 result<outcome> decide(const device&, const sign_in_device&, const given&);  // every rejection is not_found
 result<outcome> decide(const device&, const revoke_device&, const given&);
+result<outcome> decide(const device&, const revoke_issued_device&, const given&);
 result<outcome> decide(const device&, const expire_device_link&, const given&);
 result<outcome> decide(const device&, const note_device_use&, const given&);
 result<outcome> decide(const device&, const check_idle_device&, const given&);

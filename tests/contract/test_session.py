@@ -128,6 +128,14 @@ def test_who_signs_out_is_out_with_all_that_is_open(serve, token):
     assert kim.rsplit(".", 1)[1] not in told
 
 
+def test_a_sign_out_survives_a_crash(serve, token):
+    node, kim, lee = serve(), token("manager", sub="kim"), token("manager", sub="lee")
+    assert sign_in(node, kim).request("DELETE", "/session").status_code == 204
+    node.kill9()
+    node.start()
+    assert [node.get("/orders", headers={"Cookie": f"crema-session={one}"}).status_code for one in (kim, lee)] == [401, 200]
+
+
 def test_a_programs_key_outlives_a_browsers_session(make_node, tmp_path):
     machines = tmp_path / "machines.json"
     key = run("key", machines, "till-3", "--role", "barista").stdout.strip()

@@ -86,4 +86,7 @@ def test_a_sign_out_holds_on_every_node(cluster, people):
     assert browser.request("DELETE", "/session").status_code == 204
     assert status_at(n1) == status_at(n2) == 401
     n3.start()
-    wait_until(lambda: status_at(n3) == 401, "the restarted node knows the sign-out")
+    assert status_at(n3) == 401
+    cluster.end()
+    cluster.start()
+    assert status_at(n1) == status_at(n2) == status_at(n3) == 401

@@ -55,16 +55,36 @@ TEST_CASE("revoked tokens: a sign-out reaches another node at once, and a node t
   CHECK(to_second.last.status == 204);
 }
 
-TEST_CASE("revoked tokens: full lists converge, and what has expired does not travel") {
+TEST_CASE("revoked tokens: a revocation that could not be stored is stored by the next attempt, and holds after a restart") {
+  const tests::temporary_directory keys;
+  const auto token = identity::make_development_token(keys.path, {{"barista"}, {{"sub", "kim"}}, now_s, now_s + 100});
+  identity::token_settings settings;
+  settings.keys_file = keys.path / "tokens.json";
+  bool is_disk_full = true;
+  settings.store_revocations = [&](const std::string& lines) {
+    if (is_disk_full) throw std::runtime_error("the disk is full");
+    settings.stored_revocations = lines;
+  };
+  identity::token_verifier node(settings);
+  node.revoke(token, now_s);
+  CHECK_FALSE(store_revoked_tokens(node, now_s));
+  CHECK(node.has_unstored_revocations());
+  is_disk_full = false;
+  CHECK(store_revoked_tokens(node, now_s));
+  CHECK_FALSE(node.has_unstored_revocations());
+  CHECK_FALSE(identity::token_verifier(settings).verify_credential(token, now_s).requester);
+}
+
+TEST_CASE("revoked tokens: long lists converge and lose nothing, and what has expired does not travel") {
   identity::revocation_list one, other;
-  for (std::size_t i = 0; i < one.entries_max; ++i) one.add(std::to_string(i), now_s + 50, now_s);
+  for (int i = 0; i < 20'000; ++i) one.add(std::to_string(i), now_s + 50, now_s);
   other.add("same expiry", now_s + 50, now_s);
   other.add("later", now_s + 60, now_s);
   other.add_lines(one.lines(now_s), now_s);
   CHECK(one.digest(now_s) != other.digest(now_s));
   one.add_lines(other.lines(now_s), now_s);
   CHECK(one.digest(now_s) == other.digest(now_s));
-  CHECK(one.has("later"));
+  CHECK(std::ranges::count(one.lines(now_s), '\n') == 20'002);
   CHECK(std::ranges::count(one.lines(now_s + 50), '\n') == 1);
 }
 

@@ -103,6 +103,25 @@ def test_a_revocation_ends_streams_and_is_audited(make_node):
         ("device 2 (Tablet)", "POST", "/session")]
 
 
+@pytest.mark.parametrize("shards", [1, 3])
+def test_a_revocation_ends_what_the_device_has_issued_and_a_sign_out_ends_only_its_links(make_node, shards):
+    node = make_node({**DEVICES, "cluster.shards": shards})
+    owner = joined(node, owner_link(node))
+    lost = joined(node, link := link_for(owner, "manager"))
+    go_between = joined(node, link_for(lost, "manager"))
+    thief, spare, spare_of_go_between = joined(node, link_for(go_between, "manager")), link_for(lost), link_for(go_between)
+    assert go_between.request("DELETE", "/session").status_code == 204
+    assert use(Browser(node.base), spare_of_go_between).status_code == 401
+    barrier(node)
+    assert thief.get("/orders").status_code == 200
+
+    revoke(owner, link)
+    assert use(Browser(node.base), spare).status_code == 401
+    barrier(node)
+    assert thief.get("/orders").status_code == 401
+    assert statuses(owner) == ["Active"]
+
+
 def test_an_owner_who_has_lost_every_device_gets_back_in(make_node):
     node = make_node(DEVICES)
     joined(node, owner_link(node))

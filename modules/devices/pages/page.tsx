@@ -68,7 +68,7 @@ function Row({ device, onRevoked }: { device: Device; onRevoked: () => void }) {
         {signedInAt && <small>{say("since", { day: day(parseTime(signedInAt)) })}</small>}
         {lastSeenAt && <small>{say("lastSeen", { day: day(parseTime(lastSeenAt)) })}</small>}
       </div>
-      <Sure question={say("revokeIt", { name })} costs={isThis ? say("needsNewLink") : ""} onAct={revoke}>
+      <Sure question={say("revokeIt", { name })} costs={say(isThis ? "needsNewLink" : "revokesIssued")} onAct={revoke}>
         {say("revoke")}
       </Sure>
     </li>

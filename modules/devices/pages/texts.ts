@@ -37,6 +37,10 @@ export const say = texts({
   revoke: ["Revoke", "해제"],
   revokeIt: ["Revoke {name}?", "{name} 기기를 해제할까요?"],
   needsNewLink: ["You will need a new link to get back in.", "다시 로그인하려면 새 링크가 필요합니다."],
+  revokesIssued: [
+    "Links and other devices that it has added are revoked too.",
+    "이 기기가 추가한 링크와 다른 기기도 함께 해제됩니다.",
+  ],
   addSecond: [
     "Add a second device for a manager, so that you can still get in if this one is lost.",
     "이 기기를 잃어버려도 로그인할 수 있도록 관리자 기기를 하나 더 추가하세요.",

@@ -47,6 +47,31 @@ TEST_CASE("device: an invitation needs a declared role and a node that has devic
   none().when(invitation("manager")).and_after("expiry", std::chrono::hours(1), expire_device_link{});
 }
 
+TEST_CASE("device: a link needs its issuer, both when it is made and when it is used") {
+  const auto by_device_1 = none().as(principal(principal_kind::device, "1"));
+  by_device_1.when(invitation()).then_rejected(rejection_kind::conflict);
+  const auto link = after<device_invited>(by_device_1.with_reference(active().state), invitation()).state;
+  CHECK(link.issuers == std::vector<std::int64_t>{1});
+
+  const auto without_issuer = none().followed_by(compose<device_invited>(link));
+  without_issuer.when(use_of("link")).then_rejected(rejection_kind::not_found);
+  CHECK(after<device_signed_in>(without_issuer.with_reference(active().state), use_of("link")).state.status == device_status::active);
+}
+
+TEST_CASE("device: when an issuer ends, its links end, and its devices end if somebody else has revoked it") {
+  const auto by_device = [](int id) { return principal(principal_kind::device, std::to_string(id)); };
+  const auto ends = [](aggregate_fixture<device> fourth, std::int64_t issuer, const principal& by) {
+    fourth.state.issuers = {1, 2, 3};
+    return !fourth.with_id(4).as(by).when(compose<revoke_issued_device>(ended_issuer{issuer}))->events.empty();
+  };
+  const principal idle(principal_kind::timer, "expiry"), user(principal_kind::user, "kim");
+  for (const auto& by : {by_device(1), by_device(3), idle, user}) CHECK(ends(invited(), 3, by));
+  for (const auto& by : {by_device(1), by_device(9), user}) CHECK(ends(active(), 2, by));
+  for (const auto& by : {by_device(2), by_device(3), by_device(4), idle}) CHECK_FALSE(ends(active(), 2, by));
+  CHECK_FALSE(ends(invited(), 2, by_device(2)));
+  CHECK_FALSE(ends(active(), 9, by_device(1)));
+}
+
 TEST_CASE("device: a link works once") {
   CHECK(active().state.key_digest == "session");
   for (const auto* const key : {"link", "session"}) active().when(use_of(key)).then_rejected(rejection_kind::not_found);

@@ -42,10 +42,9 @@ TEST_CASE("sign-in: SHA-256 in base64 matches the test vector") {
   CHECK(challenge.find_first_of("+/=") == std::string::npos);
 }
 
-TEST_CASE("revoked tokens: a full list evicts the entry that expires first") {
-  revocation_list list;
-  for (std::size_t i = 0; i < revocation_list::entries_max; ++i)
-    REQUIRE(list.add(std::to_string(i), now_s + 10 + static_cast<std::int64_t>(i), now_s));
+TEST_CASE("revoked tokens: a list with a limit evicts the entry that expires first") {
+  revocation_list list(100);
+  for (std::size_t i = 0; i < 100; ++i) REQUIRE(list.add(std::to_string(i), now_s + 10 + static_cast<std::int64_t>(i), now_s));
   CHECK_FALSE(list.add("5", now_s + 15, now_s));
   CHECK(list.add("one more", now_s + 99'999, now_s));
   CHECK_FALSE(list.has("0"));
