@@ -91,9 +91,9 @@ struct runtime_settings {
   std::uint64_t active_max = 10000;  ///< requests are rejected if 1.5 times this many aggregates are active
   /// Idle aggregates are passivated when the number of active aggregates exceeds `passivate_above` or `active_max`, whichever is smaller.
   std::uint64_t passivate_above = 512;
-  std::uint64_t cached_max = 100000;    ///< the most cached states of aggregates that have no actor
-  std::uint32_t mailbox_max = 10000;    ///< the most messages that may wait for one aggregate
-  std::uint64_t in_flight_max = 20000;  ///< the most client requests that may be in progress
+  std::uint64_t cached_bytes_max = 128ULL << 20U;  ///< for the cached states of aggregates that have no actor
+  std::uint32_t mailbox_max = 10000;               ///< the most messages that may wait for one aggregate
+  std::uint64_t in_flight_max = 20000;             ///< the most client requests that may be in progress
   /// If this many requests are running, further requests wait in the admission queue, unless the node is idle.
   std::uint32_t queue_above = 512;
   std::uint64_t outbox_max = 1000000;   ///< the most undelivered messages for one context

@@ -21,8 +21,7 @@ void bind_data(const binder& bind, node_settings& s) {
   bind(s.data_directory, "data.directory", text("the path of a directory", is_directory_name),
        "Directory for the journal, all stored state and the log files (logs/). It must be on a local disk.");
   bind(s.store.state.map_bytes_max, "data.mapBytesMax", integer(4 * mib, 16 * tib, "bytes"),
-       "Maximum size of the data file. The unused part takes only address space, not memory or disk. Near the limit, writes are rejected "
-       "(503).");
+       "Maximum size of a shard's data file. By default, the file may fill its disk. Near the limit, writes are rejected (503).");
   bind(s.store.state.reserve_bytes, "data.reserveBytes", integer(0, tib, "bytes"),
        "Disk space to keep free. With less free space, writes are rejected (503). If a commit would need this space, the node stops "
        "instead of filling the disk. 0 disables the reserve.");

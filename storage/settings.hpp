@@ -27,7 +27,7 @@ using entry_namer = std::string (*)(table, std::string_view key);
 inline std::string name_by_table(table t, std::string_view) { return "an entry in '" + std::string(name_of(t)) + "'"; }
 
 struct lmdb_options {
-  std::uint64_t map_bytes_max = 64ULL << 30U;  ///< the maximum size of the data file; uses address space, not memory
+  std::uint64_t map_bytes_max = 16ULL << 40U;  ///< the maximum size of the data file; see kv/lmdb/map_size.hpp
   /// A commit is rejected as `full` if less disk space than this is free. 0 disables the check.
   std::uint64_t reserve_bytes = 256ULL << 20U;
   unsigned readers_max = 512;  ///< the maximum number of concurrent snapshots

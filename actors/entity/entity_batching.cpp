@@ -60,7 +60,7 @@ void entity::decide_entry(delivery_ptr& d, ask_batch::entry& e, std::uint64_t ev
       blocked_attempt unused;
       try_to_decide(d, none, unused);
       if (e.reply) record_wait(*d);
-      if (state_.version > 0) shared_.transactions.keep(lock_);
+      if (state_.version > 0) shared_.transactions.keep(lock_, state_);
     }
   } catch (const std::exception&) {}  // the entry stays undecided; the aggregate's own actor then gets the same failure, and reports it
   release_latch();

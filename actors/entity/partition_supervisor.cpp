@@ -350,7 +350,7 @@ class active_entities {
     if (auto [state, lock, was_reactivated] = std::exchange(p->by.gauge->aggregate, {}); was_reactivated) {
       auto& transactions = shared_.entities.transactions;
       if (!lock) lock = transactions.make_lock({context_.index, p->id, p->key}, state, guard_);
-      if (lock) transactions.keep(lock);
+      if (lock) transactions.keep(lock, state);
     }
     p->by.gauge->last_step_us.store(-1, std::memory_order_relaxed);
     if (pooled_.size() < pooled_max)

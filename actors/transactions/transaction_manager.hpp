@@ -38,6 +38,7 @@
 #include "actors/transactions/transaction.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
+#include "core/values/memory_bytes.hpp"
 
 namespace crema::actors {
 
@@ -91,8 +92,10 @@ class transaction_manager {
   /// Sets the lock's committed state, unless it is already loaded. The caller must have obtained the lock before it read `committed` from
   /// the store; otherwise that state could be stale.
   void set_loaded_state(aggregate_lock& lock, const aggregate_state& committed);
-  /// Keeps the lock in the shard's cache, which holds up to runtime_settings::cached_max locks.
-  void keep(const lock_ptr& lock) { cache_.keep(lock, shared_.settings.cached_max); }
+  /// Keeps the lock in the shard's cache, which holds up to runtime_settings::cached_bytes_max. `state` is the aggregate's latest state.
+  void keep(const lock_ptr& lock, const aggregate_state& state) {
+    cache_.keep(lock, lock_cache::entry_bytes + memory_bytes_of(state.fields), shared_.settings.cached_bytes_max);
+  }
   /// Empties the cache if it has not been used for the time runtime_settings::idle. Call this periodically.
   void drop_idle_cache() { cache_.drop_if_idle(shared_.time.steady_ms(), shared_.settings.idle.count()); }
   /// Drops from the cache those of `aggregates` (pairs of context and id) that belong to the partition `where`. Returns false if one of

@@ -28,6 +28,7 @@
 #include "storage/backup/download.hpp"
 #include "storage/erasure/redaction.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
+#include "storage/kv/lmdb/map_size.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
@@ -199,7 +200,7 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
 // Registers the disk space metrics. They are read from the file system instead of the actors, so that followers report them too.
 void measure_space(telemetry::metrics& metrics, const std::vector<std::filesystem::path>& shards, const storage::lmdb_options& limits) {
   metrics.make_gauge("crema_disk_data_file_limit_bytes", "Maximum size of a data file (data.mapBytesMax)")
-      .set(static_cast<double>(limits.map_bytes_max));
+      .set(static_cast<double>(storage::map_bytes_for(shards.front().parent_path(), limits.map_bytes_max)));
   metrics.add_refresh(
       [shards, reserve = limits.reserve_bytes,
        free = metrics.make_gauge("crema_disk_free_bytes", "Free space on the data directory's disk, minus data.reserveBytes"),

@@ -22,7 +22,10 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t seen_max = 20'000;
+constexpr std::size_t seen_bytes_max = std::size_t{64} << 20U;
+
+// Estimates the memory of a cached token: its text, and its claims as a JSON tree.
+std::size_t cached_bytes_of(const std::string& token) { return 512 + 4 * token.size(); }
 
 using process::c_deleter;
 using jws_ptr = std::unique_ptr<cjose_jws_t, c_deleter<cjose_jws_release>>;
@@ -147,6 +150,7 @@ void token_verifier::reload() {
   const lock_guard lock(mutex_);
   keys_ = std::move(fresh);
   seen_.clear();
+  seen_bytes_ = 0;
 }
 
 std::vector<token_verifier::key> token_verifier::keys_in(const std::string& text) {
@@ -192,10 +196,19 @@ verification_result token_verifier::verify_credential(const std::string& token, 
   const lock_guard lock(mutex_);
   if (revoked_.has(signed_text(token))) return {nullptr, "The token was revoked when its user signed out."};
   // Evict only a part of the cache. Otherwise the tokens of all users would have to be verified again at once.
-  if (seen_.size() >= seen_max)
-    std::erase_if(seen_, [&, n = 0](const auto& s) mutable { return s.second.requester->until_s <= now_s || ++n % 8 == 0; });
-  if (keys_ == known) seen_.emplace(token, seen_token{v.requester, digest_of(signed_text(token))});
+  if (seen_bytes_ >= seen_bytes_max)
+    uncache_if([&, n = 0](const seen_token& s) mutable { return s.requester->until_s <= now_s || ++n % 8 == 0; });
+  if (keys_ == known && seen_.emplace(token, seen_token{v.requester, digest_of(signed_text(token))}).second)
+    seen_bytes_ += cached_bytes_of(token);
   return v;
+}
+
+void token_verifier::uncache_if(const std::function<bool(const seen_token&)>& matches) const {
+  for (auto at = seen_.begin(); at != seen_.end();) {
+    const bool is_removed = matches(at->second);
+    if (is_removed) seen_bytes_ -= cached_bytes_of(at->first);
+    at = is_removed ? seen_.erase(at) : std::next(at);
+  }
 }
 
 bool token_verifier::lacks_key_of(const std::string& token) const {
@@ -229,7 +242,7 @@ std::string token_verifier::revoke(const std::string& token, std::int64_t now_s)
   const lock_guard lock(mutex_);
   revoked_.add(signed_text(token), v.requester->until_s, now_s);
   ++changes_;
-  std::erase_if(seen_, [&](const auto& s) { return s.second.digest == digest; });
+  uncache_if([&](const seen_token& s) { return s.digest == digest; });
   return revocation_line(digest, v.requester->until_s);
 }
 
@@ -238,7 +251,7 @@ void token_verifier::add_revocations(std::string_view lines, std::int64_t now_s)
   const auto added = revoked_.add_lines(lines, now_s);
   if (added.empty()) return;
   ++changes_;
-  std::erase_if(seen_, [&](const auto& s) { return added.contains(s.second.digest); });
+  uncache_if([&](const seen_token& s) { return added.contains(s.digest); });
 }
 
 // Sign-outs that wait for the same write share the next write.

@@ -94,8 +94,10 @@ class token_verifier {
     std::shared_ptr<const principal> requester;
     std::string digest;  ///< the digest under which revoked_ would list the token
   };
+  void uncache_if(const std::function<bool(const seen_token&)>& matches) const REQUIRES(mutex_);
   /// The cache of verified tokens. A token is removed from it when it is revoked.
   mutable std::unordered_map<std::string, seen_token> seen_ GUARDED_BY(mutex_);
+  mutable std::size_t seen_bytes_ GUARDED_BY(mutex_) = 0;
   revocation_list revoked_;
   // How often revoked_ has grown, and how many of these changes are durable.
   std::atomic<std::uint64_t> changes_ = 0, stored_changes_ = 0;

@@ -23,7 +23,7 @@ class postgresql_module final : public node_module {
          "postgresql://crema@db.example:5432/shop?sslmode=verify-full. "
          "If empty, nothing is copied.");
     bind(settings_.password, "postgresql.password", config::secret(), "Password for postgresql.url.");
-    bind.constant(settings_.cached_rows_max, "postgresql.cachedRowsMax");
+    bind.constant(settings_.cached_bytes_max, "postgresql.cachedBytesMax");
     bind.require([](const config::values& v) -> std::optional<std::string> {
       if (!has_password(v.get_text("postgresql.url"))) return std::nullopt;
       return "postgresql.url contains a password, which would be displayed: move the password to a file and set postgresql.passwordFile";

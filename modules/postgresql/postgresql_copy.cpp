@@ -24,6 +24,7 @@
 #include "core/base/text/text.hpp"
 #include "core/declaration/derived_definition.hpp"
 #include "core/encoding/json.hpp"
+#include "core/values/memory_bytes.hpp"
 #include "core/values/nested.hpp"
 
 namespace crema::postgresql {
@@ -348,14 +349,14 @@ std::string table_definition(const view_declaration& view, const std::string& sc
 // need no query. It runs on the thread of its connection. Its methods throw copy_failed.
 class view_table final : public row_store {
  public:
-  // `schema` is already quoted. `last_id` is the highest id that next_id() has ever returned. write() clears the cache if it has more than
-  // `cached_rows_max` rows.
+  // `schema` is already quoted. `last_id` is the highest id that next_id() has ever returned. write() clears a cache that has more than
+  // `cached_bytes_max`.
   view_table(connection& server, const view_declaration& view, const std::string& schema, shard_position in, std::uint64_t last_id,
-             std::size_t cached_rows_max)
+             std::size_t cached_bytes_max)
       : server_(server),
         view_(view),
         table_(schema + "." + sql_name(view.resource.collection)),
-        cached_rows_max_(cached_rows_max),
+        cached_bytes_max_(cached_bytes_max),
         in_(in),
         last_id_(last_id) {
     highest_ = highest_stored_ = std::stoull(*server_.query("SELECT coalesce(max(id), 0) FROM " + table_).front().front());
@@ -378,12 +379,12 @@ class view_table final : public row_store {
       for (const auto* const f : used_finders_)
         for (const auto* const r : {&e.row, &row})
           if (*r)
-            for (const auto& key : keys_of(*f, *r)) last_ids_.erase(key);
+            for (const auto& key : keys_of(*f, *r)) key_bytes_ -= last_ids_.erase(key) * key.size();
     } else if (is_new && row) {
       for (const auto* const f : used_finders_)
-        for (auto& key : keys_of(*f, row)) last_ids_[std::move(key)] = id;
+        for (auto& key : keys_of(*f, row)) set_last_id(std::move(key), id);
     }
-    e.row = std::move(row);
+    set_row(e, std::move(row));
     if (!e.is_changed) changed_.push_back(id);
     e.is_changed = true;
     highest_ = std::max(highest_, id);
@@ -399,7 +400,7 @@ class view_table final : public row_store {
     const auto key = key_of(*finder, *view_.resource.row, arguments);
     auto at = last_ids_.find(key);
     if (at == last_ids_.end() && has_all_last_ids_) return {};
-    if (at == last_ids_.end()) at = last_ids_.emplace(key, last_stored(*finder, arguments)).first;
+    if (at == last_ids_.end()) at = set_last_id(key, last_stored(*finder, arguments));
     return at->second == 0 ? reference_row{} : reference_row{at->second, get(at->second)};
   }
 
@@ -421,9 +422,14 @@ class view_table final : public row_store {
     changed_.clear();
     old_rows_changed_ = false;
     highest_stored_ = highest_;
-    if (rows_.size() > cached_rows_max_) rows_.clear();
-    if (last_ids_.size() > cached_rows_max_) {
+    constexpr std::size_t entry_bytes = 96;  // a node of the map, with its bucket
+    if (row_bytes_ + rows_.size() * entry_bytes > cached_bytes_max_) {
+      rows_.clear();
+      row_bytes_ = 0;
+    }
+    if (key_bytes_ + last_ids_.size() * entry_bytes > cached_bytes_max_) {
       last_ids_.clear();
+      key_bytes_ = 0;
       has_all_last_ids_ = false;
     }
   }
@@ -434,12 +440,23 @@ class view_table final : public row_store {
     bool is_changed = false;
   };
 
+  void set_row(entry& e, value row) {
+    row_bytes_ = row_bytes_ - memory_bytes_of(e.row) + memory_bytes_of(row);
+    e.row = std::move(row);
+  }
+
+  std::unordered_map<std::string, std::uint64_t>::iterator set_last_id(std::string key, std::uint64_t id) {
+    const auto [at, is_new] = last_ids_.insert_or_assign(std::move(key), id);
+    if (is_new) key_bytes_ += at->first.size();
+    return at;
+  }
+
   entry& find(std::uint64_t id) {
     const auto [at, fresh] = rows_.try_emplace(id);
     if (fresh && id <= highest_stored_) {
       const auto& type = *view_.resource.row;
       const auto found = server_.query("SELECT id" + column_readings(type) + " FROM " + table_ + " WHERE id = $1", {std::to_string(id)});
-      if (!found.empty()) at->second.row = row_from_columns(type, found.front());
+      if (!found.empty()) set_row(at->second, row_from_columns(type, found.front()));
     }
     return at->second;
   }
@@ -458,7 +475,8 @@ class view_table final : public row_store {
   connection& server_;
   const view_declaration& view_;
   const std::string table_;
-  const std::size_t cached_rows_max_;  // limits both rows_ and last_ids_
+  const std::size_t cached_bytes_max_;         // limits rows_, and also last_ids_
+  std::size_t row_bytes_ = 0, key_bytes_ = 0;  // of the rows in rows_, and of the keys in last_ids_
   const shard_position in_;
   std::uint64_t last_id_;
   // `highest_` is the highest row id, including the rows that have not been written yet. `highest_stored_` is the highest row id in
@@ -541,8 +559,8 @@ class postgresql_copy final : public view_copy {
     const auto ids = json_or_throw(stored[1].value_or("{}"));
     is_published_ = stored[2] == "t";
     for (const auto& v : system_.views)
-      tables_.push_back(
-          std::make_unique<view_table>(server_, v, sql_name(schema_), in_, ids.value(v.name, std::uint64_t{0}), settings_.cached_rows_max));
+      tables_.push_back(std::make_unique<view_table>(server_, v, sql_name(schema_), in_, ids.value(v.name, std::uint64_t{0}),
+                                                     settings_.cached_bytes_max));
     return bytea_bytes(stored[0].value_or(""));
   }
 

@@ -16,7 +16,7 @@ namespace crema::postgresql {
 struct copy_settings {
   std::string url;  ///< the database's URL; if empty, nothing is copied
   std::string password;
-  std::size_t cached_rows_max = 500'000;  ///< the maximum number of rows of each view that stay cached in memory
+  std::size_t cached_bytes_max = std::size_t{128} << 20U;  ///< for the rows of each view that stay cached in memory
 };
 
 /// Returns the copy for the shard `in`, or null if the settings name no database. `system` must outlive the copy.

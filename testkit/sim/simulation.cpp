@@ -89,7 +89,7 @@ run_configuration configure_system(const workload& s, std::uint64_t seed, const 
   n.batch_items_max = random.one_in(3) ? 1 : 4096;
   n.idle = milliseconds(random.one_in(2) ? 20 : 30000);
   n.active_max = random.one_in(3) ? 4 : 10000;
-  n.cached_max = seed % 2 == 0 ? 8 : n.cached_max;
+  n.cached_bytes_max = seed % 2 == 0 ? 10'000 : n.cached_bytes_max;
   n.mailbox_max = random.one_in(4) ? 2 : 10000;
   n.restart_intensity = random.one_in(5) ? 10 : 1000;
   n.backoff_max = milliseconds(50);

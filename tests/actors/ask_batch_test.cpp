@@ -92,7 +92,7 @@ struct depot : testing::stepped_node {
 
 TEST_CASE("ask batches: asks that read or change idle aggregates start no actor, and each counts as a call") {
   actors::runtime_settings s;
-  s.cached_max = GENERATE(0U, 100U);
+  s.cached_bytes_max = GENERATE(0U, 150'000U);
   depot n(3, s);
   const auto passed = n.bins().bulkhead.passed.load();
   CHECK(n.ask("tour", {}, walking(1, 3, {"a", "b", "read"})).resource.row.as<tour>()->note == "new a b ");

@@ -184,7 +184,7 @@ TEST_CASE("cached states: aggregates that fit into the cache come back without a
   auto s = settings();
   s.partitions = 1;
   s.passivate_above = 1;
-  s.cached_max = GENERATE(0U, 1U, 100U);
+  s.cached_bytes_max = GENERATE(0U, 1500U, 150'000U);  // room for no state, one, or many
   const auto disk = std::make_shared<damaged_store>(std::shared_ptr<storage::store>(storage::make_memory_store()));
   stepped_node n(test_system(), s, disk);
   n.run_until_idle();
@@ -196,7 +196,7 @@ TEST_CASE("cached states: aggregates that fit into the cache come back without a
   disk->damage(table::state, storage::row_key({false, stored_id_of("account")}, 1));
   const auto again = n.send("account", 1, deposit{1, "d"});
   n.run_until_idle();
-  CHECK((again->answers == 1 && !again->answer->rejected) == (s.cached_max == 100));
+  CHECK((again->answers == 1 && !again->answer->rejected) == (s.cached_bytes_max == 150'000));
 }
 
 }  // namespace crema::damaged_value_test

@@ -7,10 +7,10 @@ namespace crema::actors::lock_cache_test {
 
 // Refers to the locks 0 to 9 without keeping them alive.
 struct watched_cache {
-  void use(std::size_t id, std::size_t capacity = 3) {
+  void use(std::size_t id, std::size_t bytes = 100) {
     auto lock = locks.at(id).lock();
     if (!lock) locks.at(id) = lock = lock_ptr(new aggregate_lock{{0, id, {}}});
-    cache.keep(lock, capacity);
+    cache.keep(lock, bytes, 300);
   }
   std::string alive() const {
     std::string ids;
@@ -32,10 +32,24 @@ TEST_CASE("lock cache: a full cache replaces the oldest lock that was not used a
   CHECK(c.alive().size() == 3);
 }
 
-TEST_CASE("lock cache: a capacity of 0 keeps nothing") {
+TEST_CASE("lock cache: a large state displaces several small ones, and a state that is larger than the cache is not kept") {
   watched_cache c;
-  c.use(1, 0);
-  CHECK(c.alive().empty());
+  for (const auto id : {1U, 2U, 3U}) c.use(id);
+  c.use(4, 301);
+  CHECK(c.alive() == "123");
+  c.use(4, 200);
+  CHECK(c.alive() == "34");
+}
+
+TEST_CASE("lock cache: a cached state that grows is charged again") {
+  watched_cache c;
+  for (const auto id : {1U, 2U, 3U}) c.use(id);
+  c.use(1, 200);
+  CHECK(c.alive() == "13");
+  c.use(1, 301);
+  CHECK(c.alive().find('1') == std::string::npos);
+  for (const auto id : {5U, 6U, 7U}) c.use(id);
+  CHECK(c.alive() == "567");
 }
 
 TEST_CASE("lock cache: it is freed once it has been idle for the whole time") {

@@ -287,7 +287,7 @@ TEST_CASE("threads: given batches of asks and actors that compete for two aggreg
   actors::runtime_settings settings;
   settings.threads = 4;
   settings.passivate_above = 1;
-  settings.cached_max = GENERATE(0U, 100U);
+  settings.cached_bytes_max = GENERATE(0U, 150'000U);
   settings.ask_time_limit = settings.contexts["charge"].bulkhead.call_timeout = patience;
   running_node n(directory.path, billing(), settings);
   for (int i = 0; i < 2; ++i) REQUIRE_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).rejected);

@@ -2,7 +2,9 @@
 
 import os
 import shutil
+import subprocess
 
+import pytest
 import requests
 
 from crema import await_log, barrier, free_port, order_body, place, run, run_ok, total, wait_until
@@ -55,6 +57,16 @@ def test_callers_are_rejected_while_there_is_room_for_what_is_under_way(make_nod
     assert total(node, "orders") == placed + 1
     node.stop()
     run_ok("verify", "--data", node.data)
+
+
+@pytest.mark.parametrize("shards", [1, 64])
+def test_by_default_a_data_file_may_be_as_large_as_its_disk(make_node, small_disk, shards):
+    subprocess.run(["mount", "-o", "remount,size=1t", small_disk], check=True)  # a tmpfs takes memory only for its contents
+    node = make_node({"cluster.shards": shards, "data.preallocateBytes": 0}, started=False)
+    node.data = small_disk / "data"
+    place(node.start())
+    maps = [line.split()[0].split("-") for line in open(f"/proc/{node.process.pid}/maps") if line.rstrip().endswith("data.mdb")]
+    assert len(maps) == shards and min(int(end, 16) - int(start, 16) for start, end in maps) >= 1 << 40
 
 
 def test_near_the_maps_limit_callers_are_rejected_also_after_a_restart_and_a_higher_limit_lets_them_in(make_node):

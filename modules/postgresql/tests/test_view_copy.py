@@ -93,7 +93,7 @@ def test_a_killed_database_costs_no_order_and_no_row(make_node, database):
 
 
 def test_rows_that_the_copier_has_forgotten_are_changed_where_they_are(make_node, database):
-    node = make_node({"postgresql.url": database.url, "postgresql.cachedRowsMax": 3})
+    node = make_node({"postgresql.url": database.url, "postgresql.cachedBytesMax": 500})
     for turn in range(2):
         for customer in range(10):
             order = place(node, f"0102000{customer:04}")

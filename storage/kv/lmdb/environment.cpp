@@ -17,6 +17,7 @@
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/directory/not_current.hpp"
+#include "storage/kv/lmdb/map_size.hpp"
 
 namespace crema::storage {
 
@@ -145,6 +146,7 @@ environment::environment(const fs::path& directory, const lmdb_options& options,
       options_(options),
       lock_(lock ? std::move(lock)
                  : std::make_shared<directory_lock>(directory_, options.read_only ? directory_use::read : directory_use::write)) {
+  options_.map_bytes_max = map_bytes_for(directory_, options.map_bytes_max);
   const bool is_new = needs_new_file(directory_, options);
   directory_file_.reset(open_private(directory_, O_RDONLY | O_DIRECTORY));
   if (directory_file_.get() < 0) check(errno, "open the data directory");
