@@ -5,7 +5,6 @@
 // SOURCE is the continuous backup of a standalone node. The 86,400 commits after its first batch are sent again, one each second, to
 // WORK/day. WORK/base gets a base backup of the same data. Then the program prints the requests of an idle day.
 #include <iostream>
-#include storage / backup / stored_commits.hpp
 
 #include "core/base/process/process.hpp"
 #include "storage/backup/backup_writer.hpp"
