@@ -39,8 +39,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "The request is not allowed, for one of three reasons. (1) The token's roles do not allow it, or the resource belongs or would belong "
      "to another user. (2) A web page sent a change with the cookie of /session, but from another origin or without `Crema-Page: 1`. (3) "
      "The node has no sign-in, or for management no http.managementToken, and the request was not local: it came from another machine or "
-     "user, a "
-     "proxy, a foreign Host, or a web page of another origin.",
+     "user, a proxy, a foreign Host, or a web page of another origin.",
      "Request your own resources, or use a role with the permission: /actuator/permissions lists the roles. Send management requests from "
      "this machine, to http://localhost or http://127.0.0.1, or use an http.managementToken."},
     {not_found, "not-found", 404, "Not found",

@@ -9,6 +9,7 @@
 #include "recovery/restore/restore.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/projection_samples.hpp"
 #include "tests/actors/at_rest_checks.hpp"
 #include "tests/actors/health.hpp"
 #include "tests/actors/test_system.hpp"
@@ -204,7 +205,7 @@ TEST_CASE("background jobs: a build is overdue after a minute without a step, ho
   CHECK(testing::overdue_jobs(n).empty());  // also before its projector has taken it over
 }
 
-TEST_CASE("builds: a view is rebuilt when its fields, its events or its version change, and not otherwise") {
+TEST_CASE("builds: a view is rebuilt when its fields, its events, its logic or its version change, and not otherwise") {
   auto disk = data_of({.sales = true});
   {
     office n({.sales = true}, disk);
@@ -219,7 +220,8 @@ TEST_CASE("builds: a view is rebuilt when its fields, its events or its version 
     return n.revenue();
   };
   CHECK(revenue_of({.sales = true}, false) == 25'000);
-  CHECK(revenue_of({.sales = true, .fee = 100}, false) == 25'000);
+  CHECK(revenue_of({.sales = true, .fee = 100}, true) == 26'000);
+  CHECK(revenue_of({.sales = true, .version = 2}, true) == 25'000);
   CHECK(revenue_of({.sales = true, .fee = 100, .version = 2}, true) == 26'000);
   CHECK(revenue_of({.sales = true, .wider_rows = true}, true) == 25'000);
   CHECK(revenue_of({.sales = true, .takes_cancellations = true}, true) == 22'500);
@@ -415,6 +417,12 @@ TEST_CASE("builds: a projection that searches a new finder waits until its index
   {
     office n({.sales = true}, disk);
     REQUIRE_FALSE(n.ask("order", {}, office::order_of(13)).rejected);  // the last row to be indexed
+  }
+  {  // Without samples, the changed projection does not cause a rebuild.
+    const auto keys = storage::sample_keys(*disk->read());
+    const auto tx = disk->write();
+    for (const auto& key : keys) tx->erase(table::meta, key);
+    tx->commit();
   }
   office n({.sales = true, .compares_prices = true}, disk);
   for (const auto amount : {13, 1}) n.send("order", {}, office::order_of(amount));

@@ -316,12 +316,11 @@ TEST_CASE("erasure: an account that has entered visits for others is not the per
   const auto hers = n.enter("ingeborg@x", "nut allergy", "clerk");
   const auto other = n.enter("waldemar@x", "hot", "clerk");
   const std::string subject = GENERATE(true, false) ? "email=ingeborg@x" : "visit/" + std::to_string(hers);
-  if (GENERATE(true, false)) {
+  if (GENERATE(true, false))
     n.restore(n.size(), {}, {subject});
-  } else {
+  else
     n.begin(subject);
-    n.finish();
-  }
+  n.finish();
   n.check_forgotten();
   CHECK(n.rows<visit>("visit").at(other).email == "waldemar@x");
   CHECK(n.has("user-clerk"));

@@ -41,7 +41,6 @@ TEST_CASE("durations: a timer with the longest delay waits, and one with the sho
   REQUIRE_FALSE(n.ask("alarm", {}, wind{}).rejected);
   n.advance(5s);
   n.crash();
-  n.start();
   n.advance(5s);
   CHECK(n.row<alarm>("alarm", 1).value_or(alarm{}).rings == 1);
   CHECK(n.rows_in(storage::table::timers) == 4);

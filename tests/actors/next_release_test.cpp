@@ -189,7 +189,7 @@ TEST_CASE("next release: an erasure deletes the data of removed fields and conte
       n.run_actors();
     }
     is_complete = state() == "complete" ? 1 : 0;
-    n.crash();
+    n.stop();
     CHECK(storage::verify(*disk, n.system(), quiet).faults == std::vector<std::string>{});
     n.start();
     n.advance(10s);

@@ -147,13 +147,13 @@ TEST_CASE("scrub: given a changed evolve with the same version, then health name
              Contains("States of member") && Contains("7 of 8 checked states") && Contains("member/1") && Contains(".version(2)"));
 }
 
-TEST_CASE("check-upgrade: given changed functions, then it has counts and examples, and passes only with new versions") {
+TEST_CASE("check-upgrade: given changed functions, then it has counts and examples, and a changed evolve needs a new version") {
   const auto old = old_data(1);
   CHECK_THAT(to_text(check(old, declaration())), Contains("rebuild nothing") && Contains("/members: 0 of 8") && Contains("passed"));
   const auto version = GENERATE(1U, 2U), view_version = GENERATE(1U, 2U);
   const auto report = check(old, declaration({true, version, 5, view_version}));
-  CHECK(report.passed() == (version == 2 && view_version == 2));
-  CHECK(report.builds.size() == version + view_version - 2);
+  CHECK(report.passed() == (version == 2));
+  CHECK(report.builds.size() == version);  // the view is rebuilt in either case
   CHECK_THAT(to_text(report), Contains("/members: 7 of 8 rows differ") && Contains("5 in 'points'") &&
                                   Contains("/members/1  it becomes archived") && Contains("/members/3  points: 1 -> 30") &&
                                   Contains("/turnovers/1  amount: 3 -> 8"));

@@ -319,10 +319,12 @@ inline std::map<std::pair<table, std::string>, std::string> contents(const store
   return all;
 }
 
-/// The same, independent of how journal records are grouped into blocks.
+/// The same, independent of how journal records are grouped into blocks, and without the time of a restore.
 inline std::map<std::pair<table, std::string>, std::string> by_record(const store& s) {
   auto all = contents(s);
-  std::erase_if(all, [](const auto& e) { return e.first.first == table::journal; });
+  std::erase_if(all, [](const auto& e) {
+    return e.first.first == table::journal || (e.first.first == table::meta && e.first.second.starts_with("restored"));
+  });
   const auto now = s.read();
   journal_reader log(*now, 0);
   while (const auto r = log.next())

@@ -189,11 +189,12 @@ TEST_CASE("transport: an unsupported protocol version is reported, and an older 
   connected_node n1("n1");
   const raw_listener newer;
   n1.dial("n2", newer.address);
-  const auto c = newer.welcome(7);
-  CHECK(n1.fails("n2", "it uses version 7"));
+  constexpr auto next_version = peer_protocol_version + 1;
+  const auto c = newer.welcome(next_version);
+  CHECK(n1.fails("n2", "it uses version " + std::to_string(next_version)));
 
   raw_connection next(n1.on.address());
-  next.send({frame_kind::hello, 0, encode(hello{7, "ours", "cafeteria", "n2", "n1", connection_purpose::messages, 1000})});
+  next.send({frame_kind::hello, 0, encode(hello{next_version, "ours", "cafeteria", "n2", "n1", connection_purpose::messages, 1000})});
   const auto answer = next.next();
   REQUIRE(answer);
   CHECK((answer->kind == frame_kind::welcome && answer->number == peer_protocol_version));

@@ -19,6 +19,15 @@ struct no_part {
   std::int64_t unlisted = 0;
 };
 struct order : state<"order", amount>, no_part {};
+
+}  // namespace crema::builder_calls_test
+
+// Hides the unlisted member from the check of fields(), so that the builder's own check is reached.
+template <>
+inline constexpr crema::detail::struct_info crema::detail::info_of<crema::builder_calls_test::order>{&typeid(builder_calls_test::order)};
+
+namespace crema::builder_calls_test {
+
 struct wallet : state<"wallet", amount> {};
 struct page : row<"page", amount> {};
 struct placed : event<"Placed", amount> {};

@@ -32,10 +32,7 @@ struct with_own_id {
 };
 
 struct poured : event<"poured", size> {};
-struct no_part {
-  std::int64_t unlisted = 0;
-};
-struct cup : state<"cup", size, price>, no_part {};
+struct cup : state<"cup", size, price> {};
 struct pour : command<"pour", size> {};
 struct bill : state<"bill", sum> {};
 struct charge : command<"charge", sum> {};
@@ -258,12 +255,6 @@ TEST_CASE("declaration: a policy that sends a command without a handler") {
   add_cup(b);
   b.whenever<poured>().tell<charge>([](const poured& e) { return charge{e.size}; });
   CHECK_THROWS_WITH(std::move(b).build(), Contains("no context handles 'charge', which a policy sends on 'poured'"));
-}
-
-TEST_CASE("declaration: a finder on a member that is not a field") {
-  system_builder b("teahouse");
-  b.context<cup>("cup", "cup", "cups").handles<pour>().finder("findByUnlisted", &cup::unlisted);
-  CHECK_THROWS_WITH(std::move(b).build(), Contains("finder 'findByUnlisted' of 'cups' names a member that is not in the field list"));
 }
 
 TEST_CASE("declaration: an invariant has the additions and subtractions of both sides, keyed by the ids of its left side") {

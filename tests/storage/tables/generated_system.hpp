@@ -69,11 +69,19 @@ struct leaf_cell {
   std::string text;
 };
 struct inner {
-  inner() = default;  // its fields are not its members, so these must not be counted
   std::array<leaf_cell, cells_max> leaves;
   static inline field_list described;  // the fields being declared
   static field_list fields() { return described; }
 };
+
+}  // namespace crema::generated
+
+// The fields of `inner` are not its members, so its members must not be checked.
+template <>
+inline constexpr crema::detail::struct_info crema::detail::info_of<crema::generated::inner>{&typeid(generated::inner)};
+
+namespace crema::generated {
+
 struct outer {
   std::array<leaf_cell, cells_max> leaves;
   std::array<inner, cells_max> records;

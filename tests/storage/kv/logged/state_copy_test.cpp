@@ -197,6 +197,7 @@ struct cloned_node : bed {
     fs::copy(original.data, data, fs::copy_options::recursive);
     original.start(original.data);
     CHECK(original.send(0));
+    fs::copy(original.data / "last-batch", data, fs::copy_options::overwrite_existing);  // a new writer has sent an empty batch
     options.log.recent_commits = std::make_shared<commit_buffer>(25'000);
     live = open(data);
     writer.emplace(backup_writer::parts{original.objects,
@@ -231,7 +232,8 @@ std::string run_side_by_side(backed_up& first, backup_writer& second, int second
       first.send(0);
     } catch (const storage_error&) {}  // it may have found the conflict
     try {
-      CHECK_FALSE(second.send_commits(first.now));
+      const bool is_restorable = second.send_commits(first.now);
+      CHECK_FALSE(is_restorable);
     } catch (const storage_error& e) { error = e.what(); }
   }
   return error;
