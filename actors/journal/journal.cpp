@@ -261,7 +261,7 @@ bool journal::advance_commit(const storage::waker& wake) {
     if (!std::exchange(c.has_begun, true)) {
       commit_began_us_.store(time_.steady_us(), std::memory_order_relaxed);
       c.changing = std::count_if(c.of.steps.begin(), c.of.steps.end(), [](const auto& s) {
-        return s.record || !s.changes.empty() || !s.meta.empty() || !s.replacements.empty();
+        return s.record || !s.changes.empty() || !s.meta.empty() || !s.replacements.empty() || s.before_commit;
       });
       if (c.changing > 0) c.tx = log_.prepare(c.of.steps);
       if (c.tx && extend_) extend_(*c.tx);

@@ -169,9 +169,9 @@ struct backed_up : bed {
     until = static_cast<std::uint64_t>(found.until().ms);
     return all_of(*open_state_store(copy / name_of_shard(0), small_store()));
   }
-  void remove_writer(std::string_view id) {
+  void remove_writer(std::string_view id, const std::vector<std::string>& kept = {}) {
     for (const auto& key : objects.list({}, {}))
-      if (key.find(id) != std::string::npos) objects.remove(key);
+      if (key.find(id) != std::string::npos && std::ranges::count(kept, key) == 0) objects.remove(key);
   }
   bool is_complete() { return restored() == all_of(*live); }
   std::vector<std::string> keys_in(const std::string& folder) {
@@ -382,6 +382,7 @@ TEST_CASE("continuous backup: a restore does not replace changes that its origin
 TEST_CASE("continuous backup: two copies that have both written say so, and only the operator chooses between them") {
   backed_up b;
   cloned_node clone(b);
+  const auto before_the_copy = b.objects.list({}, {});
   clone.take_over(b.now);
   clone.commit(*clone.live, GENERATE(1, 15, 20));
   CHECK(clone.writer->send_commits(b.now));
@@ -391,7 +392,7 @@ TEST_CASE("continuous backup: two copies that have both written say so, and only
   CHECK_THROWS_WITH(b.restored(), Contains("conflicts/00000000000a0002-00000000000b0000"));
   const bool keeps_clone = GENERATE(false, true);
   b.writer->release();
-  b.remove_writer(keeps_clone ? "00000a0002" : "00000b0000");
+  b.remove_writer(keeps_clone ? "00000a0002" : "00000b0000", before_the_copy);
   CHECK(b.restored() == bed::all_of(keeps_clone ? *clone.live : *b.live));
   CHECK((keeps_clone ? clone.writer : b.writer)->send_commits(b.now + 2 * backup_writer::check_interval.count()));
 }
