@@ -91,10 +91,13 @@ void backup_scheduler::send_commits(std::size_t shard, bool is_last) {
   // case make expire() due at once, because expire() also finds out what can still be restored.
   const bool has_new_chain = error.empty() && s.is_restorable && !is_restorable;
   const bool is_back = error.empty() && !s.commits_error.empty() && !s.expiry_error.empty();
-  if (has_new_chain || is_back) s.expires_at_ms = 0;
+  // Only after the writer's first upload can expire() tell whether a restore would choose this timeline.
+  const bool has_begun = is_restorable && !s.is_restorable && shard == 0;
+  if (has_new_chain || is_back || has_begun) s.expires_at_ms = 0;
   if (s.is_restorable && before.writer->has_lost_objects()) s.complete_at_ms.reset();
   s.commits_error = std::move(error);
   s.has_tried = true;
+  s.has_rival = before.writer->has_rival();
   s.is_restorable = is_restorable;
   if (is_restorable) s.complete_at_ms = began_ms;
 }
@@ -142,7 +145,7 @@ std::optional<std::int64_t> backup_scheduler::age_ms() const {
   for (std::size_t shard = 0; shard < parts_.shards.size(); ++shard) {
     const auto s = state_of(shard);
     if (!s.writer && !parts_.shards[shard].leads()) continue;
-    if (!s.complete_at_ms) return std::nullopt;
+    if (!s.complete_at_ms || s.has_rival) return std::nullopt;
     age = std::max(age, parts_.steady_ms() - *s.complete_at_ms);
   }
   return age;
@@ -156,6 +159,7 @@ backup_scheduler::last_errors backup_scheduler::errors() const {
       all.commits =
           "The store does not list objects that it accepted earlier, so they may be lost. A new base backup will replace them; check the "
           "backup store.";
+    if (s.has_rival) all.commits = "The backup's previous writer has not stopped cleanly. This node waits a few seconds for its answer.";
     if (!s.commits_error.empty()) all.commits = s.commits_error;
     for (const auto* const error : {&s.expiry_error, &s.base_error})
       if (!error->empty()) all.maintenance = *error;

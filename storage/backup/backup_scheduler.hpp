@@ -54,6 +54,7 @@ class backup_scheduler {
   void maintain(std::size_t shard);
 
   /// Returns the age of the latest moment to which all shards that this node leads can be restored, or nullopt if no such moment is known.
+  /// None is known while a writer has a rival.
   std::optional<std::int64_t> age_ms() const;
   /// The most recent backup errors, of any shard: from uploading commits, and from maintenance (base backups and expiry). Each text is
   /// empty again once the failed work has succeeded.
@@ -70,7 +71,7 @@ class backup_scheduler {
     std::stop_source leadership;
     // On the steady clock: all commits up to this time can be restored.
     std::optional<std::int64_t> complete_at_ms;
-    bool has_tried = false, is_restorable = false;
+    bool has_tried = false, is_restorable = false, has_rival = false;
     std::string commits_error, base_error, expiry_error;
     std::int64_t expires_at_ms = 0, retries_at_ms = 0;
     std::uint32_t base_failures = 0, expiry_failures = 0;  // numbers of consecutive failures

@@ -48,14 +48,6 @@ struct last_batch {
                       "data directory was copied or reverted; restore the backup, or choose another backup.url.");
 }
 
-[[noreturn]] void report_conflict(std::uint64_t writer, bool is_barred) {
-  throw storage_error(storage_errc::outdated,
-                      "Two nodes with different data use this backup, because a data directory was copied or reverted, or a restore was "
-                      "started beside its original. This node is the writer " +
-                          to_hex(number_key(writer)) + (is_barred ? ", and is not backed up" : "") +
-                          ". Stop the wrong node, and move the objects that have its writer id in their names out of the backup.");
-}
-
 [[noreturn]] void report_other_writer() {
   throw storage_error(storage_errc::outdated,
                       "Another node writes to this backup, so this node does not. This is harmless if the shard has just got a new leader. "
@@ -132,6 +124,17 @@ std::optional<commit_batch> backup_writer::find_own_tip(const backup_catalog& st
                                           : tip.end == parts_.commits.held().start && tip.key() == last_sent)
       return tip;
   return std::nullopt;
+}
+
+// A refused node keeps its id across restarts, because the conflict's name has that id.
+void backup_writer::report_conflict() const {
+  const auto refused_as = refused_backup_marker.read(parts_.directory);
+  const bool is_barred = refused_as || foreign_backup_marker.exists(parts_.directory);
+  throw storage_error(storage_errc::outdated,
+                      "Two nodes with different data use this backup, because a data directory was copied or reverted, or a restored or "
+                      "empty node was started beside the original. This node is the writer " +
+                          to_hex(number_key(refused_as.value_or(parts_.id))) + (is_barred ? ", and is not backed up" : "") +
+                          ". Stop the wrong node, and move the objects that have its writer id in their names out of the backup.");
 }
 
 void backup_writer::mark_conflict(std::uint64_t other_writer) {
@@ -230,7 +233,7 @@ void backup_writer::hold_lease(std::uint64_t now_ms) {
   if (lease_status_ == defended) has_unchecked_changes_ = true;  // so that even an idle node finds the other node's conflict mark
   if (lease_status_ == refused) {
     mark_conflict(lease_.rival());
-    refused_backup_marker.write(parts_.directory, lease_.rival());
+    refused_backup_marker.write(parts_.directory, parts_.id);
     is_barred_ = true;
   }
   if (lease_status_ != acquired) return;
@@ -245,7 +248,7 @@ bool backup_writer::send_commits(std::uint64_t now_ms, bool is_last, std::uint64
   if (!is_barred_) hold_lease(now_ms);
   if (is_barred_) lease_.release();
   const bool is_restorable = lease_.is_held() && extend_chain(now_ms, is_last, system_end);
-  if (has_conflict_) report_conflict(parts_.id, !lease_.is_held());
+  if (has_conflict_) report_conflict();
   if (diverged_tip_) reject_foreign_backup();
   if (lease_status_ == writer_lease::status::contested) report_other_writer();
   if (check_error_) std::rethrow_exception(check_error_);
@@ -435,7 +438,7 @@ void backup_writer::remove_abandoned(const backup_catalog& stored, std::uint64_t
 std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::chrono::milliseconds retention) {
   const auto own = chain();
   const backup_catalog stored(list_to_end(parts_.objects, folder_), folder_);
-  if (!stored.conflict_marks().empty()) report_conflict(parts_.id, refused_backup_marker.exists(parts_.directory));
+  if (!stored.conflict_marks().empty()) report_conflict();
   if (is_diverged(stored)) reject_foreign_backup();
   if (own.tip && own.tip->base != 0 && !stored.chain_to(*own.tip)) break_chain(own.number);
   if (!own.tip || stored.has(*own.tip)) remove_abandoned(stored, own.next_base ? own.next_base->id : 0, now_ms);
@@ -457,7 +460,20 @@ std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::ch
               "expiry removes nothing that the latest restore needs");
   remove(folder_, keys);
   expire_ancestors(keep_from_ms);
+  if (parts_.shard == 0 && own_base != nullptr) reject_rival_timelines();
   return needed->batches.back().at_ms;
+}
+
+// A restore refuses to choose between timelines. The operator must learn that now, and not after the loss of the disk.
+void backup_writer::reject_rival_timelines() const {
+  const auto all = timelines_in(parts_.objects.list(parts_.system_folder, {}));
+  const auto own = std::ranges::find(all, timeline_folder_, &stored_timeline::folder);
+  if (own == all.end() || !own->restorable_since_ms()) return;
+  for (const auto& other : all)
+    if (&other != &*own && !own->succeeds(other))
+      throw storage_error(storage_errc::outdated, "The backup has several timelines, so a restore cannot choose one. This node writes /" +
+                                                      timeline_folder_ + ". If that is the right one, move /" + other.folder() +
+                                                      " out of the backup.");
 }
 
 void backup_writer::expire_ancestors(std::uint64_t keep_from_ms) {

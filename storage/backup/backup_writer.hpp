@@ -72,6 +72,8 @@ class backup_writer {
   bool send_commits(std::uint64_t now_ms, bool is_last = false, std::uint64_t system_end = 0);
   /// Whether the last send_commits() has uploaded nothing only because the previous writer may still be alive.
   bool awaits_lease() const { return lease_status_ == writer_lease::status::awaited; }
+  /// Whether the last send_commits() has found that another node writes to this backup, has written other data to it, or may do so.
+  bool has_rival() const { return has_conflict_ || is_barred_ || awaits_lease() || lease_status_ == writer_lease::status::contested; }
   /// Lets the next writer begin at once. Call it after the last send_commits(), on the same thread.
   void release() { lease_.release(); }
   /// Whether the store has lost an object or does not list it, and no new base backup has replaced that object yet.
@@ -127,6 +129,8 @@ class backup_writer {
   void remove_abandoned(const backup_catalog& stored, std::uint64_t pending, std::uint64_t now_ms);
   void send_erasures();
   void expire_ancestors(std::uint64_t keep_from_ms);
+  void reject_rival_timelines() const;
+  [[noreturn]] void report_conflict() const;
   base_backup copy_data(const std::filesystem::path& copy, std::uint64_t now_ms, const std::stop_token& stop) const;
   void send_part(const std::filesystem::path& file, const base_backup& base, std::uint64_t part, const std::stop_token& stop);
   void put(const std::string& key, std::string_view content) { parts_.objects.put(folder_ + key, seal_object(key, content)); }

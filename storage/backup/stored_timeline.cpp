@@ -93,12 +93,16 @@ std::optional<stored_timeline> current_timeline(const std::vector<std::string>& 
     if (!std::ranges::all_of(all, replaces)) continue;
     if (timeline.folder().empty() || timeline.conflict_lines().empty()) return timeline;
     throw_format_error(
-        "two nodes with different data have used this backup, because a data directory was copied or reverted. If the backup has the data "
-        "that you want, append its folder to the path or URL. Each of these conflicts names the refused writer, and then the other one:" +
+        "two nodes with different data have used this backup, because a data directory was copied or reverted. Each of these conflicts "
+        "names "
+        "the refused writer, and then the other one. To restore the data of that other one, run 'restore' with this folder appended to "
+        "the path or URL:" +
         line_of_timeline(timeline));
   }
-  throw_format_error("this location has backups of several timelines; choose a timeline by appending its folder to the path or URL:" +
-                     list);
+  throw_format_error(
+      "this location has backups of several timelines. To choose one, run 'restore' with its folder appended to the path or URL, and leave "
+      "backup.url as it is:" +
+      list);
 }
 
 }  // namespace crema::storage

@@ -190,13 +190,13 @@ TEST_CASE("next release: an erasure deletes the data of removed fields and conte
     }
     is_complete = state() == "complete" ? 1 : 0;
     n.stop();
-    CHECK(storage::verify(*disk, n.system(), quiet).faults == std::vector<std::string>{});
+    CHECK_THAT(storage::verify(*disk, n.system(), quiet).faults, Catch::Equals(std::vector<std::string>{}));
     n.start();
     n.advance(10s);
     REQUIRE(state() == "complete");
     CHECK_THAT(all_bytes(*disk), !Contains("ingeborg") && !Contains("555-0100"));
     CHECK(n.row<member<no_phone>>("member", 1).value_or(member<no_phone>{}).email == "waldemar@x");
-    CHECK(storage::verify(*disk, n.system(), quiet).faults == std::vector<std::string>{});
+    CHECK_THAT(storage::verify(*disk, n.system(), quiet).faults, Catch::Equals(std::vector<std::string>{}));
   }
 }
 

@@ -142,7 +142,10 @@ def test_two_nodes_at_one_place_keep_their_backups_apart(make_node, directory, r
         node = make_node({"backup.url": directory, "backup.autoRestore": "false"})
         for _ in range(count):
             place(node)
-        await_backup(node)
+        if count == 1:
+            await_backup(node)
+        else:
+            await_error(node, "several timelines")
         node.stop()
     assert "several timelines" in run("restore", directory, "--dry-run").stderr
     assert sorted(len(restored_orders(timeline)) for timeline in timelines_in(directory)) == [1, 2]
@@ -158,10 +161,27 @@ def test_an_idle_node_keeps_its_backup_against_a_trial_restore_and_an_empty_node
     run_ok("restore", directory, "--data", trial.data)
     place(trial.start())
     await_error(trial, "is not backed up")
+    assert backup_health(trial)["status"] == "DEGRADED"
     await_backup(node)
     node.stop()
     place(trial.restart())
     await_error(trial, "is not backed up")
+    assert list(directory.rglob(re.search(r"is the writer (\w+)", backup_health(trial)["errors"])[1] + "-*"))
+    assert restored_orders(directory) == orders
+
+
+def test_an_original_that_returns_after_a_trial_restore_names_the_timeline_to_remove(make_node, directory, restored_orders):
+    node, trial = make_node({"backup.url": directory}), make_node({"backup.url": directory}, started=False)
+    orders = {place(node)}
+    await_backup(node)
+    node.stop()
+    run_ok("restore", directory, "--data", trial.data)
+    place(trial.start())
+    await_backup(trial)
+    trial.stop()
+    await_error(node.start(), "several timelines")
+    shutil.rmtree(directory / re.search(r"move /(\w+)/", backup_health(node)["errors"])[1])
+    await_backup(node)
     assert restored_orders(directory) == orders
 
 
@@ -174,6 +194,7 @@ def test_a_restore_does_not_choose_between_copies_of_a_data_directory(make_node,
     node.stop()
     place(clone.start())
     await_error(clone, "copied or reverted")
+    assert backup_health(clone)["status"] == "DEGRADED"
     clone.stop()
     wrong = re.search(r"conflicts/(\w+)-", run("restore", directory, "--dry-run").stderr)[1]
     [timeline] = timelines_in(directory)
