@@ -113,11 +113,12 @@ journal_record read_sampled_event(wire::reader& in, const record_type& type) {
   return r;
 }
 
-// A run that throws proves nothing about the rows, and a rebuild would only fail. `check-upgrade` reports such a projection.
-bool contradicts_sample(const view_declaration& view, const projection_declaration& projection, std::string_view sample) {
+// A run that throws proves nothing about the rows, and a rebuild would only fail. `check-upgrade` reports such a projection. A damaged
+// sample proves nothing either, and the scrub reports it.
+bool contradicts_sample(const view_declaration& view, const projection_declaration& projection, const cursor& sample) {
   std::optional<replayed_rows> rows;
   try {
-    wire::reader in(sample);
+    wire::reader in(sample.value());
     const auto r = read_sampled_event(in, *projection.event);
     project(view, projection, rows.emplace(*view.resource.row, in.rest()), r, 0);
     return rows->has_deviated() || rows->has_unused_accesses();
@@ -151,7 +152,7 @@ bool contradicts_samples(const snapshot& now, const view_declaration& view) {
   for (const auto& projection : view.projections) {
     const auto prefix = prefix_of_samples(view, projection);
     for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
-      if (contradicts_sample(view, projection, at->value())) return true;
+      if (contradicts_sample(view, projection, *at)) return true;
   }
   return false;
 }

@@ -39,8 +39,9 @@ def test_an_answer_that_repeats_it_writes_it_out(node, phone):
 
 
 def test_no_log_holds_it(node, phone):
-    node.get(f"/{phone}-\u202e")
+    node.get("/a-\u202e")
     node.request("GET", f"/orders/1?x={phone}", headers={"Accept": "a\u009bb".encode("latin-1")})
+    node.get(f"/{phone}")
     await_text(node.data / "logs" / "access.log", phone)
     for file in node.data.glob("logs/*.log"):
         assert not raw_in(file.read_text(encoding="utf-8")), file
