@@ -17,7 +17,7 @@ const bool is_new = [] {
 
 const char* const added_context = std::getenv("BAKERY_ADDS");  // NOLINT(concurrency-mt-unsafe)
 
-// Version 1 leaves a member out. The members of a struct with a constructor are not counted.
+// Version 1 leaves a member out. The members of a struct with a constructor are not counted, but its fields must cover its bytes.
 struct recipe {
   recipe() = default;
   recipe(std::int64_t duration, std::string with) : minutes(duration), topping(std::move(with)) {}
@@ -26,7 +26,10 @@ struct recipe {
   std::string topping;
   static field_list fields() {
     field_list all{field<&recipe::minutes>("minutes")};
-    if (is_new) all.push_back(field<&recipe::topping>("topping"));
+    if (is_new)
+      all.push_back(field<&recipe::topping>("topping"));
+    else
+      all.front().member_bytes = sizeof(recipe);
     return all;
   }
 };
