@@ -5,6 +5,7 @@
 
 #include <cerrno>
 
+#include "core/base/process/process.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/store.hpp"
 
@@ -21,7 +22,8 @@ void directory_store::put(const std::string& key, std::string bytes) {
     throw store_rejection("The disk of " + root_.string() + " would have less than " + std::to_string(reserve_bytes_ >> 20U) +
                           " MiB left; free disk space.");
   make_private_directories((root_ / key).parent_path());
-  replace_file(root_ / key, bytes);
+  // Several nodes may write a lease or an end marker at the same time.
+  replace_file(root_ / key, bytes, "." + std::to_string(process::random_number()) + ".new");
 }
 
 std::string directory_store::get(const std::string& key) {

@@ -101,8 +101,8 @@ void make_empty_directory(const fs::path& directory) {
                         "The directory " + directory.string() + " is not empty; a copy of the data needs a new or empty directory.");
 }
 
-void replace_file(const fs::path& path, std::string_view text) {
-  const fs::path fresh = path.string() + ".new";
+void replace_file(const fs::path& path, std::string_view text, const std::string& extension) {
+  const fs::path fresh = path.string() + extension;
   {
     const file_descriptor file(open_or_reject(fresh, O_WRONLY | O_CREAT | O_TRUNC));
     if (!write_all(file.get(), text)) throw_file_error("write", fresh, errno);

@@ -47,8 +47,9 @@ void make_private_directories(const std::filesystem::path& directory);
 /// directory is not empty), io.
 void make_empty_directory(const std::filesystem::path& directory);
 
-/// Atomically replaces `path`: after a crash it has either the old or the new contents. Throws storage_error (io).
-void replace_file(const std::filesystem::path& path, std::string_view text);
+/// Atomically replaces `path`: after a crash it has either the old or the new contents. Throws storage_error (io). The temporary file
+/// gets `extension`, which must differ between processes that may replace the file at the same time.
+void replace_file(const std::filesystem::path& path, std::string_view text, const std::string& extension = ".new");
 
 /// Removes a file if it exists. The removal is durable only after the directory is synced. Throws storage_error (io).
 void remove_file(const std::filesystem::path& path);

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <map>
 #include <memory>
 #include <set>
@@ -418,6 +419,19 @@ TEST_CASE("continuous backup: an equal last commit does not let a copy continue 
   clone.commit(*clone.live, 2);
   CHECK_THROWS_WITH(clone.writer->send_commits(b.now), Contains("copied or reverted"));
   CHECK_THROWS_WITH(b.restored(), Contains("conflicts/00000000000b0000"));
+}
+
+TEST_CASE("continuous backup: several nodes can write one object of a directory at the same time") {
+  const backed_up b;
+  const auto write_as = [&](char node) {
+    directory_store objects(b.place, 0);
+    for (int i = 0; i < 50; ++i) objects.put("contested", std::string(100, node));
+  };
+  auto first = std::async(std::launch::async, write_as, 'a');
+  CHECK_NOTHROW(write_as('b'));
+  CHECK_NOTHROW(first.get());
+  const auto stored = directory_store(b.place, 0).get("contested");
+  CHECK((stored == std::string(100, 'a') || stored == std::string(100, 'b')));
 }
 
 TEST_CASE("continuous backup: the buffer counts the overhead of each commit") {
