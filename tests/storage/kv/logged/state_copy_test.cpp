@@ -617,7 +617,7 @@ TEST_CASE("continuous backup: an ancestor that is still written is neither repla
   b.begin_next_timeline();
   b.take_base();
   b.objects.put("0000000000000001/shard-0/" + commit_batch{.at_ms = b.now}.key(), {});
-  b.writer->expire(b.now, 0s);
+  CHECK_THROWS_WITH(b.writer->expire(b.now, 0s), Contains("move /0000000000000001/ out of the backup"));
   CHECK(b.bases() == 1);
   CHECK_THROWS_WITH(b.restored(), Contains("several timelines"));
 }
