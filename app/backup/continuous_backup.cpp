@@ -61,8 +61,8 @@ continuous_backup::continuous_backup(parts p)
       free_bytes_min_(storage::log_options_of(parts_.store).log.retention_free_bytes_min),
       objects_(open_object_store(parts_.settings, free_bytes_min_, aborting_.get_token())),
       scheduler_(scheduler_parts()),
-      metrics_refresh_(
-          parts_.metrics.add_refresh([this, monitor = telemetry::job_monitor(parts_.metrics)]() mutable { monitor.update(jobs()); })) {}
+      metrics_refresh_(parts_.metrics.add_refresh(
+          [this, monitor = telemetry::job_monitor(parts_.metrics)]() mutable { monitor.update(jobs(scheduler_.covered().age_ms)); })) {}
 
 storage::backup_scheduler::parts continuous_backup::scheduler_parts() {
   constexpr std::uint32_t attempts_for_each_part = 5;
@@ -142,21 +142,22 @@ void continuous_backup::yield_disk_space(std::size_t shard) {
 
 // Returns the backup's background jobs for health reports. If a base backup or the removal of expired objects has failed, the maintenance
 // job is reported as overdue at once, because the next retry may be minutes away.
-std::vector<telemetry::background_job> continuous_backup::jobs() const {
+std::vector<telemetry::background_job> continuous_backup::jobs(std::optional<std::int64_t> age_ms) const {
   const auto errors = scheduler_.errors();
-  const auto age = scheduler_.age_ms();
   telemetry::background_job commits{"backup", {}, -1ms, errors.commits};
-  if (age) commits = telemetry::job_with_age(commits.name, std::chrono::milliseconds(*age), late_after, errors.commits);
+  if (age_ms) commits = telemetry::job_with_age(commits.name, std::chrono::milliseconds(*age_ms), late_after, errors.commits);
   telemetry::background_job maintenance{"backup/maintenance", {}, {}, errors.maintenance};
   if (!errors.maintenance.empty()) maintenance.make_overdue();
   return {commits, maintenance};
 }
 
 void continuous_backup::add_health(health_report& to) const {
-  const auto all = jobs();
+  const auto covered = scheduler_.covered();
+  const auto all = jobs(covered.age_ms);
   for (const auto& d : all) to.add_job(d, parts_.time.wall());
   auto& component = to.details["backup"] = nlohmann::json::object();
   if (const auto age = all.front().age) component["ageMs"] = age->count();
+  component["shards"] = covered.shards;
   if (scheduler_.is_append_only()) component["appendOnly"] = true;
 }
 

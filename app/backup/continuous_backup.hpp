@@ -64,7 +64,7 @@ class continuous_backup {
   void add_health(health_report& to) const;
 
  private:
-  std::vector<telemetry::background_job> jobs() const;
+  std::vector<telemetry::background_job> jobs(std::optional<std::int64_t> age_ms) const;
   storage::backup_scheduler::parts scheduler_parts();
   void yield_disk_space(std::size_t shard);
   void repeat_for_shards(std::function<void(std::size_t)> work);

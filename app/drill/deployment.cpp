@@ -240,11 +240,21 @@ void deployment::recover_from_backup(const std::string& name) {
   if (await_exit(child, "recover") != 0) fail("recover", "failed");
 }
 
-std::vector<json> deployment::health_of_each(const std::string& component) const {
-  std::vector<json> all;
-  for (const auto& n : nodes_)
-    all.push_back(send_to(n, "GET", "/actuator/health", nullptr).body.value("components", json::object()).value(component, json::object()));
-  return all;
+// A node reports only the shards that it leads. A shard whose leadership moves between two requests may therefore be in no report.
+std::optional<steady_clock::time_point> deployment::restorable_until() const {
+  const auto asked_at = steady_clock::now();
+  std::set<std::size_t> replicated, reported;
+  std::int64_t age_ms = 0;
+  for (const auto& n : nodes_) {
+    const auto backup = send_to(n, "GET", "/actuator/health", nullptr).body.value("components", json::object()).value("backup", json());
+    if (!backup.contains("ageMs") || backup.value("status", "") != "UP") return std::nullopt;
+    age_ms = std::max(age_ms, backup.at("ageMs").get<std::int64_t>());
+    reported.merge(backup.at("shards").get<std::set<std::size_t>>());
+    for (const auto& member : send_to(n, "GET", "/actuator/cluster", nullptr).body.value("nodes", json::array()))
+      replicated.merge(member.value("replicas", std::set<std::size_t>{0}));
+  }
+  if (replicated.empty() || !std::ranges::includes(reported, replicated)) return std::nullopt;
+  return asked_at - std::chrono::milliseconds(age_ms + 1);
 }
 
 std::vector<json> deployment::log_of(std::size_t index) const {

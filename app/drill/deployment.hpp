@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -69,8 +70,8 @@ class deployment {
   void launch_all();
   /// Whether each node leads a shard.
   bool has_balanced_leaders() const;
-  /// Returns the named component of each node's health report.
-  std::vector<json> health_of_each(const std::string& component) const;
+  /// The latest moment to which the continuous backup can restore all shards, or nullopt if the nodes do not report such a moment now.
+  std::optional<steady_clock::time_point> restorable_until() const;
   /// The complete lines that a node has logged, oldest first.
   std::vector<json> log_of(std::size_t index) const;
   /// Returns the CPU time that all running nodes together have used since they started.

@@ -570,14 +570,9 @@ void lose_all_disks(const definition& system, milliseconds time, report& out) {
   workload load(cluster, system, workload::kind::orders);
   steady_clock::time_point restorable_until, lost_at;
   const auto has_backup_of = [&](steady_clock::time_point moment) {
-    const auto asked_at = steady_clock::now();
-    std::int64_t age_ms = 0;
-    for (const auto& backup : cluster.health_of_each("backup")) {
-      if (backup.value("status", "") != "UP") return false;
-      age_ms = std::max(age_ms, backup.at("ageMs").get<std::int64_t>());
-    }
-    if (!cluster.has_balanced_leaders()) return false;  // no node reports the backup of a shard that has no leader
-    restorable_until = asked_at - milliseconds(age_ms + 1);
+    const auto until = cluster.restorable_until();
+    if (!until || !cluster.has_balanced_leaders()) return false;
+    restorable_until = *until;
     return restorable_until > moment;
   };
   const auto counted = load.run(steady_customers, steady_pause_max, [&] {
@@ -674,11 +669,7 @@ void write_off_open_items(deployment& nodes, report& out) {
 
 void recover_microservice(deployment& nodes, workload& load, const definition& system, const std::string& name, milliseconds phase,
                           report& out) {
-  const auto is_backed_up = [&, since = steady_clock::now()] {  // a node reports ageMs only when all of its shards have a base backup
-    return std::ranges::all_of(nodes.health_of_each("backup"), [&, asked_at = steady_clock::now()](const json& backup) {
-      return backup.value("status", "") == "UP" && backup.contains("ageMs") && asked_at - milliseconds(backup.at("ageMs")) > since;
-    });
-  };
+  const auto is_backed_up = [&, since = steady_clock::now()] { return nodes.restorable_until() > since; };
   const auto counted = load.run(steady_customers, steady_pause_max, [&] {
     out.check(nodes.eventually(is_backed_up) && keep_accepting(nodes, load, phase), "Orders are accepted, and " + name + " is backed up");
     kill_microservice(nodes, name, out);

@@ -71,7 +71,7 @@ json health_schema() {
       {"backgroundJobs", {{"details", map_of(object({{"status", status}}, {{{"succeededUntil", "dueAt", "lastError"}, text}}))}}},
       {"viewCopy", {{"connected", boolean_schema}, {"behind", number}}},
       {"quotas", {{"details", map_of(text)}}},
-      {"backup", {{"ageMs", number}, {"appendOnly", boolean_schema}}},
+      {"backup", {{"ageMs", number}, {"shards", list_of(number)}, {"appendOnly", boolean_schema}}},
       {"contexts", {{"details", map_of(one_of({"UP", "STOPPED"}))}}},
       {"security", {{"insecure", boolean_schema}}}};
   for (const auto& kind : condition_kinds()) details.try_emplace(std::string(kind.component));

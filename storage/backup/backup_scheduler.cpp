@@ -140,15 +140,18 @@ void backup_scheduler::send_base(std::size_t shard) {
   s.retries_at_ms = parts_.steady_ms() + retry_delay_ms(s.base_failures);
 }
 
-std::optional<std::int64_t> backup_scheduler::age_ms() const {
-  std::int64_t age = 0;
+backup_scheduler::coverage backup_scheduler::covered() const {
+  coverage all{.shards = {}, .age_ms = 0};
   for (std::size_t shard = 0; shard < parts_.shards.size(); ++shard) {
     const auto s = state_of(shard);
     if (!s.writer && !parts_.shards[shard].leads()) continue;
-    if (!s.complete_at_ms || s.has_rival) return std::nullopt;
-    age = std::max(age, parts_.steady_ms() - *s.complete_at_ms);
+    all.shards.push_back(shard);
+    if (!s.complete_at_ms || s.has_rival)
+      all.age_ms.reset();
+    else if (all.age_ms)
+      all.age_ms = std::max(*all.age_ms, parts_.steady_ms() - *s.complete_at_ms);
   }
-  return age;
+  return all;
 }
 
 backup_scheduler::last_errors backup_scheduler::errors() const {

@@ -53,9 +53,15 @@ class backup_scheduler {
   /// Removes expired objects, and sends a base backup, if either is due.
   void maintain(std::size_t shard);
 
-  /// Returns the age of the latest moment to which all shards that this node leads can be restored, or nullopt if no such moment is known.
-  /// None is known while a writer has a rival.
-  std::optional<std::int64_t> age_ms() const;
+  /// How far the backup of the shards that this node leads has got.
+  struct coverage {
+    /// The shards that `age_ms` describes. During a failover, a shard is in no node's list.
+    std::vector<std::size_t> shards;
+    /// The age of the latest moment to which all of `shards` can be restored, or nullopt if no such moment is known. None is known while a
+    /// writer has a rival.
+    std::optional<std::int64_t> age_ms;
+  };
+  coverage covered() const;
   /// The most recent backup errors, of any shard: from uploading commits, and from maintenance (base backups and expiry). Each text is
   /// empty again once the failed work has succeeded.
   struct last_errors {

@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from cluster import Cluster, place_with_key
+from cluster import Cluster, await_backups, place_with_key
 from crema import all_rows, await_backup, backup_health, barrier, assert_invariants_hold, place, run, run_ok, wait_until
 from erasure import SMALL_FILES, files_with, forget
 from lost_changes import reverting
@@ -225,13 +225,11 @@ def test_shards_continue_their_backups_after_a_failover(tmp_path, directory, res
     with Cluster(tmp_path / "cluster", settings={"cluster.shards": 3, "backup.url": directory}) as cluster:
         n1, n2, _ = cluster.start().nodes.values()
         orders = {place_with_key(n2, f"010{n:08}") for n in range(6)}
-        for node in cluster.running():
-            await_backup(node)
+        await_backups(cluster)
         n1.kill9()
         orders |= {place_with_key(n2, f"010{n:08}") for n in range(6)}
         barrier(n2)
-        for node in cluster.running():
-            await_backup(node)
+        await_backups(cluster)
     assert restored_orders(directory, "--shards", 1) == orders
 
 

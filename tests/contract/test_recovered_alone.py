@@ -1,7 +1,7 @@
 """Nodes that keep running follow a shard that was recovered alone."""
 
-from cluster import Cluster, answered, place_with_key, read_as_a_group
-from crema import await_backup, barrier, run_ok, total, wait_until
+from cluster import Cluster, answered, await_backups, place_with_key, read_as_a_group
+from crema import barrier, run_ok, total, wait_until
 from lost_changes import losing_changes
 from microservices import Microservices
 
@@ -47,8 +47,7 @@ def test_all_shards_are_backed_up_in_the_new_timeline_of_the_first(make_node, tm
 
     def place_and_back_up(number):
         place_all(second, number, 8)
-        await_backup(first)
-        await_backup(second)
+        await_backups(cluster)
 
     place_and_back_up(100)
     before = timeline_at(second)

@@ -8,7 +8,7 @@ import uuid
 
 import pytest
 
-from cluster import Cluster, answered, await_status, back_up, place_with_key
+from cluster import Cluster, answered, await_backups, await_status, back_up, place_with_key
 from crema import await_backup, barrier, assert_invariants_hold, id_of, order_body, run, run_ok, wait_until
 from losses import await_open_items
 from lost_changes import reverting
@@ -26,11 +26,6 @@ def place(tmp_path):
 def lose(node):
     node.kill9()
     shutil.rmtree(node.data)
-
-
-def await_backups(cluster):
-    for node in cluster.running():
-        await_backup(node)
 
 
 def totals(node, collections):

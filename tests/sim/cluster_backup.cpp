@@ -74,7 +74,7 @@ void cluster_backup::read_health(simulated_cluster& cluster) {
   for (shard_id shard = 0; shard < cluster.machines().front().shard_slots.size(); ++shard) {
     const auto* const leader = cluster.leader(shard);
     if (leader == nullptr || !leader->member->is_confirmed_leader(shard)) return;
-    const auto age = nodes_.at(leader->index)->scheduler->age_ms();
+    const auto age = nodes_.at(leader->index)->scheduler->covered().age_ms;
     if (!age) return;
     age_ms = std::max(age_ms, *age);
   }

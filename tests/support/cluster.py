@@ -7,11 +7,12 @@ import os
 import pathlib
 import re
 import subprocess
+import time
 import uuid
 
 import requests
 
-from crema import DEADLINE_S, REPOSITORY, Node, free_port, place, run, run_ok, wait_until
+from crema import DEADLINE_S, REPOSITORY, Node, backed_up_shards, free_port, place, run, run_ok, wait_until
 
 NAMES = ["n1", "n2", "n3"]
 
@@ -73,6 +74,23 @@ def back_up(node, directory, *options):
         assert made.returncode == 0 or "try again" in made.stderr, made.stderr
         return made.returncode == 0
     wait_until(is_made, "a backup")
+
+
+def await_backups(cluster):
+    """Waits until the continuous backup has everything that was committed before the call, in each shard that has a replica on a running
+    node. A node reports only the shards that it leads, so waiting node by node would miss a shard whose leadership moves meanwhile."""
+    since = time.monotonic()
+
+    def replicas_of(node):
+        own = next(m for m in await_status(node)["nodes"] if m["node"] == cluster.name_of(node))
+        return own.get("replicas", [0])
+
+    needed = {shard for node in cluster.running() for shard in replicas_of(node)}
+
+    def is_complete():
+        reported = [backed_up_shards(node, since) for node in cluster.running()]
+        return None not in reported and needed <= set().union(*reported)
+    wait_until(is_complete, f"the backup of the shards {sorted(needed)}")
 
 
 def transfer_leadership(cluster, name, via):

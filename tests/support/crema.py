@@ -482,11 +482,15 @@ def backup_health(node):
     return {**components["backup"], "errors": " ".join(errors).strip()}
 
 
-def await_backup(node):
-    """Waits until the continuous backup has everything that was committed before the call."""
-    since = time.monotonic()
+def backed_up_shards(node, since):
+    """The shards that the node leads, if its backup has all that they committed before `since` (time.monotonic). Otherwise None."""
+    asked, health = time.monotonic(), backup_health(node)
+    if health["status"] == "UP" and not health["errors"] and asked - (health["ageMs"] + 1) / 1000 > since:
+        return set(health.get("shards", range(64)))  # the benchmarks also run older programs, which do not name their shards
+    return None
 
-    def is_complete():
-        asked, health = time.monotonic(), backup_health(node)
-        return health["status"] == "UP" and not health["errors"] and asked - (health["ageMs"] + 1) / 1000 > since
-    wait_until(is_complete, "the backup")
+
+def await_backup(node):
+    """Waits until the continuous backup has everything that was committed before the call. For several nodes, use await_backups()."""
+    since = time.monotonic()
+    wait_until(lambda: backed_up_shards(node, since) is not None, "the backup")

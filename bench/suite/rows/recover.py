@@ -8,6 +8,7 @@ import tempfile
 import time
 
 import crema
+from cluster import await_backups
 from microservices import Microservices
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_most
 from suite.load import measure as run
@@ -25,11 +26,10 @@ def seconds_of(binary, *command):
     return time.monotonic() - began
 
 
-def await_backups(system):
+def await_drinks_and_backups(system):
     door = system.gateway
     crema.wait_until(lambda: door.get("/drinks?size=1").json().get("page", {}).get("totalElements") == crema.total(door, "orders"), "the drinks", deadline_s=3600)
-    for node in system.nodes.values():
-        crema.await_backup(node)
+    await_backups(system)
 
 
 class BackedUpSystem:
@@ -45,7 +45,7 @@ class BackedUpSystem:
             bench.progress(f"recover: {orders} orders")
             run(self.door.port, "post", seed=orders, seconds=min(10, bench.seconds))
         self.orders = orders
-        await_backups(self.system)
+        await_drinks_and_backups(self.system)
         self.backup = shutil.copytree(live, self.work / "backup")  # a recovered node soon writes a base backup, which would shorten later rounds
         self.lost.kill9()
 
@@ -66,7 +66,7 @@ class BackedUpSystem:
         self.lost.start()
         crema.wait_until(lambda: self.door.get("/drinks?size=1").status_code == 200, "the recovered microservice", deadline_s=600)
         seconds = time.monotonic() - began
-        await_backups(self.system)
+        await_drinks_and_backups(self.system)
         self.lost.kill9()
         return seconds
 

@@ -10,7 +10,7 @@ import json
 import secrets
 import shutil
 
-from cluster import answered, place_with_key
+from cluster import answered, await_backups, place_with_key
 from crema import all_events, all_rows, assert_invariants_hold, await_backup, barrier, dead_letters, inject, order_body, run_ok, wait_until
 from erasure import forget
 from losses import await_open_items
@@ -58,8 +58,7 @@ def write_cluster(directory, scratch):
         create("/subscriptions", {"email": "waiting@example.com", "planId": plan})
         call = wait_until(lambda: next((c for c in gateway.charges if c["email"] == "waiting@example.com"), None), "the first attempt")
         events = all_events(node)
-        for member in whole.nodes.values():
-            await_backup(member)
+        await_backups(whole)
         kill_and_save(whole, directory, {"rows": rows, "events": events, "call": call})
 
 
@@ -108,8 +107,7 @@ def write_microservices(directory, scratch):
         inject(node, target="drink", kind="hang")
         waiting_order = place_with_key(node, "01040000000")
         events = all_events(node)
-        for member in whole.nodes.values():
-            await_backup(member)
+        await_backups(whole)
 
         # The coordinator cannot commit, so its participants keep their intents.
         shard_of_order = next(m for m in whole.status(node)["microservices"] if m["name"] == "order")["shards"][0]
