@@ -73,11 +73,14 @@ class event_printer {
   void header(std::string_view name, std::string_view value) {
     if (is_header(name, "crema-timeline")) timeline_ = one_line(std::string(value));
     if (is_header(name, "crema-from")) position_ = one_line(std::string(value));
+    if (!is_header(name, "crema-pending-shards")) return;
+    lacks_transactions_ = true;
+    notices_ << "The events of some transactions may be left out until these shards answer: " << one_line(std::string(value)) << std::endl;
   }
 
   /// Returns the hint ". Continue with --from …", or an empty string if no position is known yet.
   std::string how_to_continue() const { return position_.empty() ? "" : ". Continue with --from " + position_; }
-  bool is_incomplete() const noexcept { return is_incomplete_; }
+  bool is_incomplete() const noexcept { return is_incomplete_ || lacks_transactions_; }
 
  private:
   void line(std::string_view text) {
@@ -112,7 +115,7 @@ class event_printer {
   const remote& node_;
   std::ostream& notices_;
   std::string pending_, timeline_, position_;
-  bool is_incomplete_ = false;
+  bool is_incomplete_ = false, lacks_transactions_ = false;
 };
 
 // Parses a range such as "400-620", or a single value such as "400".

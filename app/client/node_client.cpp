@@ -13,6 +13,7 @@
 #include "core/encoding/json.hpp"
 #include "core/messages/idempotency.hpp"
 #include "core/queries/row_lookup.hpp"
+#include "core/queries/unknown_outcome.hpp"
 
 namespace crema {
 
@@ -27,22 +28,6 @@ detail::client_port::rows versioned(std::vector<stored_row> found) {
   detail::client_port::rows all;
   for (auto& r : found) all.push_back({std::move(r.row), r.id, r.version});
   return all;
-}
-
-// Converts the rows of a read into the client's result. `may_be_stale` means that the rows may lack a committed change. The flag is copied
-// into each row. If the flag is set and there are no rows, nothing could carry the warning, so the function returns a rejection.
-result<detail::client_port::rows> result_of_read(std::vector<stored_row> found, bool may_be_stale) {
-  if (found.empty() && may_be_stale)
-    return rejection::overloaded(
-        "The result may be out of date, because a shard does not know yet whether a transaction that affects it has committed; try again.");
-  auto all = versioned(std::move(found));
-  for (auto& row : all) row.may_be_stale = may_be_stale;
-  return all;
-}
-
-result<detail::client_port::rows> result_of_read(std::optional<stored_row> found, bool may_be_stale) {
-  if (!found && !may_be_stale) return rejection::no_such("resource");
-  return result_of_read(found ? std::vector{std::move(*found)} : std::vector<stored_row>(), may_be_stale);
 }
 
 std::optional<rejection> error_in_command(const context_declaration& c, const detail::client_request& r) {
@@ -209,8 +194,8 @@ void node_client::begin(const node_link::ports& node, const job_ptr& j) {
 // Waits until a read would see all acknowledged changes. The read then runs on the `reads_` queue instead of the caller's thread, because
 // it may wait for the disk or for another node.
 void node_client::await_current_rows(const node_link::ports& node, const job_ptr& j) {
-  const auto go = [weak = weak_from_this(), j](shard_mask pending) {
-    j->may_be_stale = pending.any();
+  const auto go = [weak = weak_from_this(), j](shard_mask silent) {
+    j->silent_shards = silent;
     if (const auto self = weak.lock()) self->reads_.post([self, j] { self->attempt(&node_client::look_up, j); });
   };
   const auto& to = j->request.to;
@@ -231,23 +216,26 @@ void node_client::look_up(const node_link::ports& node, const job_ptr& j) {
   if (link_->now_ms() >= j->deadline_ms)
     return finish(j->number,
                   rejection::overloaded("The deadline passed before the node could read. Try again, or raise the request's timeout."));
+  const auto reject_unknown_outcome = [&] { finish(j->number, unknown_transaction_outcome(node.facade, j->silent_shards)); };
+  // A command goes on if its aggregate is known, and meets the intent there.
+  if (j->silent_shards.any() && !r.command) return reject_unknown_outcome();
   if (!r.to) {
     auto found = find_all(node.facade, j->collection, r.finder, r.arguments);
-    return found ? finish(j->number, result_of_read(std::move(*found), j->may_be_stale)) : finish(j->number, found.why());
+    return found ? finish(j->number, versioned(std::move(*found))) : finish(j->number, found.why());
   }
   const auto id = r.to->key ? id_of_key(node.facade, j->collection, *r.to->key) : r.to->id;
-  if (!id) return finish(j->number, result_of_read(std::nullopt, j->may_be_stale));
+  if (!id) return j->silent_shards.any() ? reject_unknown_outcome() : finish(j->number, rejection::no_such("resource"));
   r.command ? ask(node, j, id) : fetch(node, j, *id);
 }
 
 void node_client::fetch(const node_link::ports& node, const job_ptr& j, std::uint64_t id) {
-  node.facade.fetch(j->collection, id,
-                    [weak = weak_from_this(), number = j->number](result<std::optional<stored_row>> found, shard_mask pending) {
-                      const auto self = weak.lock();
-                      if (!self) return;
-                      if (!found) return self->finish(number, found.why());
-                      self->finish(number, result_of_read(std::move(*found), pending.any()));
-                    });
+  node.facade.fetch(j->collection, id, [weak = weak_from_this(), number = j->number](result<std::optional<stored_row>> found, shard_mask) {
+    const auto self = weak.lock();
+    if (!self) return;
+    if (!found) return self->finish(number, found.why());
+    if (!*found) return self->finish(number, rejection::no_such("resource"));
+    self->finish(number, versioned({std::move(**found)}));
+  });
 }
 
 telemetry::span node_client::begin_span(const detail::client_request& r) {

@@ -50,7 +50,7 @@ class node_client final : public detail::client_port, public std::enable_shared_
     detail::client_request request;
     std::int64_t deadline_ms = 0;
     collection_ref collection{};
-    bool may_be_stale = false;  // true if query_port::await_committed_steps() reported a shard with an undecided transaction
+    shard_mask silent_shards{};  // the result of query_port::await_committed_steps()
   };
   using job_ptr = std::shared_ptr<job>;
   using step = void (node_client::*)(const node_link::ports&, const job_ptr&);

@@ -9,6 +9,9 @@
 // - The commit decision does not exist. Either the transaction has not committed, or the step has been recorded in the meantime. The read
 //   does not wait.
 //
+// If either shard does not answer in time, the outcome is unknown, and the resolver names that shard. The read must then be rejected
+// (core/queries/unknown_outcome.hpp), unless its client accepts partial data.
+//
 // Thread-safe. No method blocks.
 #pragma once
 
@@ -34,7 +37,7 @@ result<std::vector<storage::open_entry>> open_entries_in(const storage::store& s
 /// Makes a read wait until the shards have applied the intents of all transactions that have already committed.
 class intent_resolver {
  public:
-  /// The longest time that a read waits for a shard to apply the intents of committed transactions.
+  /// The longest time that a read waits for the commit decisions, and for a shard to apply the intents of committed transactions.
   static constexpr std::chrono::milliseconds wait_max{1000};
 
   /// The resolver's access to one shard. Everything that it refers to must stay valid until stop() has returned.
@@ -54,8 +57,10 @@ class intent_resolver {
   /// Waits until each shard in `among` has applied the intents of committed transactions. `intents` selects which intents matter. Call it
   /// after await_linearizable() has succeeded for these shards.
   ///
-  /// Afterwards, `resume` is called on any thread. It receives the shards that may still have such intents after `wait_max`.
-  void await_steps(storage::open_query intents, shard_mask among, std::function<void(shard_mask pending)> resume);
+  /// Afterwards, `resume` is called on any thread. It receives the shards that leave the outcome of an intent unknown: a coordinator's
+  /// shard that has not answered, or a participant's shard that has not recorded a committed step within `wait_max`. The read does not wait
+  /// for a coordinator's shard that is in `skipped`, or that is known to be unavailable.
+  void await_steps(storage::open_query intents, shard_mask among, shard_mask skipped, std::function<void(shard_mask silent)> resume);
 
  private:
   class waiting_read;

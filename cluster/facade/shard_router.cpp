@@ -23,6 +23,7 @@
 #include "core/queries/health_report.hpp"
 #include "core/queries/row_lookup.hpp"
 #include "core/queries/row_order.hpp"
+#include "core/queries/unknown_outcome.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/reference_part.hpp"
@@ -228,10 +229,12 @@ void shard_router::fetch(collection_ref from, std::uint64_t id, row_handler done
   });
 }
 
+// If the outcome of an intent stays unknown, `done` receives a rejection, together with the shards that have not answered.
 void shard_router::fetch_after_steps(collection_ref from, std::uint64_t id, row_handler done) {
-  await_committed_steps({from, id}, {}, [&home = facade_of(from.index, id), from, id, done = std::move(done)](shard_mask pending) {
+  await_committed_steps({from, id}, {}, [this, &home = facade_of(from.index, id), from, id, done = std::move(done)](shard_mask silent) {
+    if (silent.any()) return done(unknown_transaction_outcome(*this, silent), silent);
     try {
-      home.fetch(from, id, [done, pending](result<std::optional<stored_row>> row, shard_mask) { done(std::move(row), pending); });
+      home.fetch(from, id, [done](result<std::optional<stored_row>> row, shard_mask) { done(std::move(row), {}); });
     } catch (const query_rejected& e) { done(e.why(), {}); } catch (const std::exception& e) {
       done(rejection::internal(e.what()), {});
     }
@@ -249,8 +252,9 @@ void shard_router::await_committed_steps(const query_scope& reads, shard_mask mi
     resume = [this, all, next = std::move(resume)](shard_mask pending) {
       parts_.advancer->raise_watermarks(all, [next, pending] { next(pending); });
     };
-  if (!reads.collection) return parts_.intents->await_steps({.all_intents = true}, among, std::move(resume));
-  parts_.intents->await_steps({resource_of(system(), *reads.collection).id.id, reads.id.value_or(0), reads.key}, among, std::move(resume));
+  if (!reads.collection) return parts_.intents->await_steps({.all_intents = true}, among, missing, std::move(resume));
+  parts_.intents->await_steps({resource_of(system(), *reads.collection).id.id, reads.id.value_or(0), reads.key}, among, missing,
+                              std::move(resume));
 }
 
 // Asks all shards concurrently for a row of a view. If the view's rows are sums over the shards, the partial rows from all shards are

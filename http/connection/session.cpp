@@ -8,6 +8,7 @@
 #include "core/base/process/socket_owner.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
+#include "core/queries/unknown_outcome.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/handlers/revoked_tokens.hpp"
 #include "http/message/forwarded.hpp"
@@ -48,6 +49,15 @@ std::string address_text(const tcp::endpoint& at, bool with_port) {
   auto text = address.to_string();
   if (!with_port) return text;
   return (address.is_v6() ? "[" + text + "]" : text) + ":" + std::to_string(at.port());
+}
+
+// Whether the request is a read whose client has asked for data that may lack a committed transaction.
+bool accepts_older_data(const request& r) { return is_reading(r.verb) && (prefers_partial(r.prefer) || r.crema_read == "local"); }
+
+// The 503 for a request that depends on an intent whose outcome is unknown. `r.pending_shards` are the shards that have not answered.
+response reject_unknown_outcome(const system_facade& facade, request& r) {
+  r.missing_shards = r.pending_shards;
+  return render(unknown_transaction_outcome(facade, r.pending_shards), r);
 }
 
 }  // namespace
@@ -414,12 +424,22 @@ void session::dispatch() {
   if (at_ == nullptr || !at_->facade.may_lag() || !reads_rows()) return execute_action(find_route());
   if (request_.crema_read != "local") return await_linearizable();
   local_read_lag_ms_ = at_->facade.lag_ms();
-  if (at_->fallback_for(request_) != site::fallback::rejection) {
-    const auto shards = at_->facade.shards();
-    for (std::size_t s = 0; s < shards.size(); ++s)
-      request_.missing_shards[s] = shards[s]->queries_wait({}) && !shards[s]->others()->has_leader();
+  const bool may_be_partial = at_->fallback_for(request_) != site::fallback::rejection;
+  const auto shards = at_->facade.shards();
+  shard_mask leaderless;
+  for (std::size_t s = 0; s < shards.size(); ++s) {
+    const auto* const others = shards[s]->others();
+    leaderless[s] = others != nullptr && (others->is_down() || !others->has_leader());
+    if (may_be_partial) request_.missing_shards[s] = shards[s]->queries_wait({}) && !others->has_leader();
   }
-  route_read_request();
+  if (leaderless.none() || !at_->awaits_steps(request_)) return route_read_request();
+  // The lag of the local replica does not cover an intent whose coordinator has no leader, so look for such intents and name their shards.
+  begin_waiting();
+  set_deadline_ms(engine_->settings.request_time_limit_ms);
+  at_->facade.await_committed_steps(at_->reads_of(request_), leaderless, back_on_loop([this](shard_mask silent) {
+                                      request_.pending_shards = silent;
+                                      route_read_request();
+                                    }));
 }
 
 // Whether this node reads rows to handle the request, and so must first be up to date. This is true for reads, and for two kinds of writes:
@@ -448,10 +468,12 @@ void session::await_linearizable() {
   const bool may_be_partial = at_->fallback_for(request_) != site::fallback::rejection;
   const auto named = may_be_partial ? std::nullopt : at_->item_in(request_);
   if (named && named->is_whole_path && is_reading(request_.verb) && at_->facade.queries_wait(reads)) {
-    auto on_row_read = back_on_loop([this](result<std::optional<stored_row>> row, shard_mask pending) {
-      if (!row) return reject_read(row.why());
+    auto on_row_read = back_on_loop([this](result<std::optional<stored_row>> row, shard_mask silent) {
+      if (!row) {
+        request_.pending_shards = silent;
+        return silent.any() ? route_read_request() : reject_read(row.why());
+      }
       request_.fetched.emplace(std::move(*row));
-      request_.pending_shards = pending;
       execute_action(find_route());
     });
     return at_->facade.fetch(named->of, named->id, std::move(on_row_read));
@@ -480,6 +502,8 @@ void session::reject_read(const rejection& why) {
 // Routes a request whose handler may read rows. If those reads may wait for another node, the handler runs in a pool.
 void session::route_read_request() {
   const processor_meter meter(payer_);
+  if (request_.pending_shards.any() && is_reading(request_.verb) && !accepts_older_data(request_))
+    return end_wait_with(reject_unknown_outcome(at_->facade, request_));
   // Some shards are unavailable, so the result may be incomplete. It cannot prove that the client's cached response is current, so never
   // respond with 304.
   if (request_.missing_shards.any()) request_.if_none_match.clear();
@@ -505,7 +529,14 @@ response session::failed(const std::exception& why) const {
 
 void session::execute_action(action a) {
   route_ = static_cast<route_id>((at_ != nullptr ? at_->first_route : 0) + a.route);
-  if (auto* ready = std::get_if<response>(&a.what)) return write(std::move(*ready));
+  if (auto* ready = std::get_if<response>(&a.what)) {
+    // A write that reaches its aggregate meets the intent there. But a write must not be rejected here for a row that the intent may
+    // change.
+    const bool depends_on_row = ready->status == 404 || ready->status == 412;
+    if (depends_on_row && request_.pending_shards.any() && !accepts_older_data(request_))
+      return write(reject_unknown_outcome(at_->facade, request_));
+    return write(std::move(*ready));
+  }
   if (auto* plan = std::get_if<reader_plan>(&a.what)) return run_reader(std::move(*plan));
   if (!pay_for_write(a)) return;
   if (auto* stream = std::get_if<stream_plan>(&a.what)) return start_stream(std::move(*stream));
@@ -705,7 +736,7 @@ void session::append_head(const response& r, framing f) {
     lines.append(std::string_view(is_from_copy ? "Crema-Stale-Shards: " : "Crema-Missing-Shards: "));
     lines.append(list_shards(request_.missing_shards)).append("\r\n");
   }
-  const bool is_pending = ((r.status == 200 && is_reading(request_.verb)) || r.status == 404) && request_.pending_shards.any();
+  const bool is_pending = (r.status == 200 || r.status == 404) && is_reading(request_.verb) && request_.pending_shards.any();
   if (is_pending) lines.append("Crema-Pending-Shards: ").append(list_shards(request_.pending_shards)).append("\r\n");
   if (!r.tag.empty()) lines.append("ETag: \"").append(r.tag).append("\"\r\n");
   lines.flush();

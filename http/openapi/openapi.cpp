@@ -42,9 +42,8 @@ json shared_headers() {
   add("Location", formatted("uri"), "The URL of the new resource.");
   add("Idempotency-Replayed", one_of({"true"}), "This is the stored response to an earlier request with the same Idempotency-Key.");
   add("Crema-Pending-Shards", matching("^[0-9]+(, [0-9]+)*$"),
-      "After a change of reference data: the shards that have not yet confirmed that they store it. After a read: the shards whose rows or "
-      "events may "
-      "lack a committed change.");
+      "After a change of reference data: the shards that have not yet confirmed that they store it. After a read with "
+      "`Prefer: partial` or `Crema-Read: local`: the shards that have not answered, whose transactions may be missing from the response.");
   add("Preference-Applied", text, "`wait=` and the maximum wait that was applied, in seconds.");
   add("Link", text,
       "Links by RFC 8288. For a list: the pages `first`, `prev`, `next` and `last`. For a change: the child resources that it creates, as "
@@ -78,10 +77,12 @@ json shared_parameters(const server_settings& settings) {
                                   "Execute the request only if the resource has none of these ETags. Otherwise the response is 412.")},
       {"ifChanged", parameter("header", "If-None-Match", false, with_example(text, "\"1-0\""),
                               "Send the body only if its ETag is not in this list. Otherwise the response is 304.")},
-      {"PreferPartial", parameter("header", "Prefer", false, with_example(text, "partial"),
-                                  "`partial`: leave out the rows or events of unavailable shards, instead of answering 503.")},
+      {"PreferPartial",
+       parameter("header", "Prefer", false, with_example(text, "partial"),
+                 "`partial`: leave out the rows, events and transactions of unavailable shards, instead of answering 503.")},
       {"Prefer", parameter("header", "Prefer", false, with_example(text, "wait=5"),
-                           "`wait=5`: while the resource is pending, the response waits for up to 5 seconds (RFC 7240).")},
+                           "`wait=5`: while the resource is pending, the response waits for up to 5 seconds (RFC 7240). "
+                           "`partial`: a read leaves out a transaction whose outcome is unknown, instead of answering 503.")},
       {"Idempotency-Key", parameter("header", "Idempotency-Key", settings.require_idempotency_key, key,
                                     "A retry with the same key and content returns the first response, and is not executed again.")}};
   json named;

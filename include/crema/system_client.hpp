@@ -63,7 +63,7 @@ struct versioned_row {
   bool is_replayed = false;
   std::vector<child_address> children{};  ///< after a command: the child aggregates that its events create
   value answer{};                         ///< after a command: the reply, if the rule used answering(); read it with as<Reply>()
-  /// After a read: true if the row may lack a change of a committed transaction. HTTP reports this case in the header Crema-Pending-Shards.
+  /// Always false, and kept for source compatibility. A read that may lack a committed transaction is rejected as `overloaded`.
   bool may_be_stale = false;
 };
 

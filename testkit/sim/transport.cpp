@@ -5,6 +5,7 @@
 #include <boost/beast/http/error.hpp>
 
 #include "core/base/process/sender_quarantine.hpp"
+#include "core/queries/unknown_outcome.hpp"
 #include "http/connection/parser.hpp"
 #include "http/connection/request_telemetry.hpp"
 #include "http/message/forwarded.hpp"
@@ -94,11 +95,13 @@ exchange_ptr transport::send(std::string_view bytes) {
     return x;
   }
   const auto reads = systems_.find(r.target)->reads_of(r);
-  const auto go = [this, weak = std::weak_ptr(x)](shard_mask pending) {
+  const auto go = [this, weak = std::weak_ptr(x)](shard_mask silent) {
     const auto waiting = weak.lock();
     if (!waiting || waiting->cut) return;
-    waiting->request.pending_shards = pending;
-    route(waiting);
+    if (silent.none()) return route(waiting);
+    waiting->lacked_majority = true;
+    answer(
+        *waiting, [&] { return render(unknown_transaction_outcome(facade_, silent), waiting->request); }, false);
   };
   facade_.await_linearizable_of(reads, [this, weak = std::weak_ptr(x), reads, go](const std::optional<rejection>& why) {
     const auto waiting = weak.lock();

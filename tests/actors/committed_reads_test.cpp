@@ -3,10 +3,12 @@
 #include <crema/system_builder.hpp>
 
 #include "actors/transactions/remote/ask_message.hpp"
+#include "app/client/node_client.hpp"
 #include "cluster/facade/intent_resolver.hpp"
 #include "cluster/facade/shard_router.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/queries/row_lookup.hpp"
+#include "core/queries/unknown_outcome.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::committed_reads_test {
@@ -63,7 +65,7 @@ struct idle_loop final : process::event_loop {
   void stop() override {}
 };
 
-// "waits", or the count of a dish or of all dishes, followed by ", pending" if the result names the dishes' shard.
+// "waits", the count of a dish, or the first sentence of the rejection, which names the microservice that has not answered.
 using reading = std::shared_ptr<std::string>;
 
 // Each context is a microservice. Soup and tea have been sold once.
@@ -114,23 +116,27 @@ struct kitchen : testing::stepped_shards {
     pass(100ms);
   }
 
-  reading read(std::string_view how, const std::string& key) {
+  reading read(std::string_view how, const std::string& key, shard_mask missing = {}) {
     const auto told = std::make_shared<std::string>("waits");
-    const auto tell = [this, told](std::int64_t sum, shard_mask pending) {
+    const auto tell = [told](const result<std::int64_t>& sum) {
       CHECK(*told == "waits");
-      CHECK((pending.none() || pending == shard_mask().set(shards_of(router->system(), dishes, size()).first)));
-      *told = std::to_string(sum) + (pending.any() ? ", pending" : "");
+      CHECK((sum || sum.why().kind == rejection_kind::overloaded));
+      *told = sum ? std::to_string(*sum) : sum.why().detail.substr(0, sum.why().detail.find('.'));
     };
     if (how == "id") {
       router->fetch(dishes, id_of_key(*router, dishes, key).value(),
-                    [tell](const auto& row, shard_mask pending) { tell((*row)->row.template as<dish>()->count, pending); });
+                    [tell](const result<std::optional<stored_row>>& row, shard_mask silent) {
+                      CHECK(silent.any() == !row);
+                      row ? tell((*row)->row.as<dish>()->count) : tell(row.why());
+                    });
       return told;
     }
     const auto reads = how == "key" ? scope_of_key(router->system(), dishes, key) : how == "list" ? query_scope{dishes} : query_scope{};
-    router->await_committed_steps(reads, {}, [this, tell, key](shard_mask pending) {
+    router->await_committed_steps(reads, missing, [this, tell, key](shard_mask silent) {
+      if (silent.any()) return tell(unknown_transaction_outcome(*router, silent));
       std::int64_t sum = 0;
       for (const auto& [id, d] : rows<dish>("dish")) sum += d.name == key ? d.count : 0;
-      tell(sum, pending);
+      tell(sum);
     });
     return told;
   }
@@ -147,6 +153,8 @@ struct kitchen : testing::stepped_shards {
                            }};
   std::optional<cluster::shard_router> router;
 };
+
+constexpr auto without_order = "The microservice 'order' is unavailable", without_dish = "The microservice 'dish' is unavailable";
 
 const char* each_read() { return GENERATE("id", "key", "list", "all events"); }
 
@@ -207,24 +215,67 @@ TEST_CASE("committed reads: given a commit decision that is confirmed while the 
   CHECK(*soup == "2");
 }
 
-TEST_CASE("committed reads: given a step that is not recorded in time, or a silent coordinator, then the result names the shard") {
+TEST_CASE("committed reads: given a step that is not recorded in time, or a silent coordinator, then the rejection names that shard") {
   kitchen k;
   k.commit_order("soup");
-  if (GENERATE(false, true)) k.read_commit_decisions = [](const auto&, const auto&) {};
+  const bool is_coordinator_silent = GENERATE(false, true);
+  if (is_coordinator_silent) k.read_commit_decisions = [](const auto&, const auto&) {};
   const auto soup = k.read(each_read(), "soup");
   k.pass(intent_resolver::wait_max - 10ms);
   CHECK(*soup == "waits");
   k.pass(10ms);
-  CHECK(*soup == "1, pending");
-  k.deliver_commits();
-  CHECK(*soup == "1, pending");
+  CHECK(*soup == (is_coordinator_silent ? without_order : without_dish));
+  k.deliver_commits();  // the read must not be answered again
 }
 
-TEST_CASE("committed reads: given a coordinator's shard that cannot be read, then the result names the participant's shard at once") {
+TEST_CASE("committed reads: given a coordinator's shard that cannot be read, then a read of its participant is rejected at once") {
   kitchen k;
   k.place_order("soup");
   k.read_commit_decisions = [](const auto&, const auto& done) { done(rejection::overloaded("It is down.")); };
-  CHECK(*k.read(each_read(), "soup") == "1, pending");
+  CHECK(*k.read(each_read(), "soup") == without_order);
+  CHECK(*k.read(GENERATE("id", "key"), "tea") == "1");
+}
+
+TEST_CASE("committed reads: given a coordinator's shard that fails after the step is recorded, then the read shows the step") {
+  kitchen k;
+  k.commit_order("soup");
+  cluster::open_entries_handler answer;
+  k.read_commit_decisions = [&](const auto&, const auto& done) { answer = done; };
+  const auto soup = k.read(each_read(), "soup");
+  k.deliver_commits();
+  answer(rejection::overloaded("It is down."));
+  CHECK(*soup == "2");
+}
+
+TEST_CASE("committed reads: a read does not ask a coordinator's shard that it already treats as missing") {
+  kitchen k;
+  k.place_order("soup");
+  k.read_commit_decisions = [](const auto&, const auto&) { FAIL("it asks the coordinator's shard"); };
+  CHECK(*k.read("list", "soup", shard_mask().set(shards_of(k.router->system(), {false, 0}, k.size()).first)) == without_order);
+}
+
+TEST_CASE(
+    "committed reads: given a coordinator's shard that cannot be read, then the C++ client's reads of its participants are rejected") {
+  kitchen k;
+  k.place_order("soup");
+  k.place_order("cake");
+  k.read_commit_decisions = [](const auto&, const auto& done) { done(rejection::overloaded("It is down.")); };
+  std::shared_ptr<node_client> port;
+  const auto run_tasks = [&](const auto&) {
+    while (port->run_due()) {}
+  };
+  port = std::make_shared<node_client>(std::make_shared<node_link>([] { return 0; }, run_tasks), http::server_settings(), 1);
+  port->connect({.facade = *k.router, .feed = {}});
+  const auto read = [&](row_address at) {
+    const auto found = system_client(port).read<dish>(std::move(at)).get();
+    return found ? std::to_string(found->row.count) : found.why().detail;
+  };
+  CHECK(read("soup").starts_with(without_order));
+  CHECK(read(id_of_key(*k.router, dishes, "soup").value()).starts_with(without_order));
+  CHECK(read("cake").starts_with(without_order));
+  CHECK(read("tea") == "1");
+  CHECK(read("rice") == rejection::no_such("resource").detail);
+  port->disconnect();
 }
 
 }  // namespace crema::committed_reads_test

@@ -267,8 +267,9 @@ class outage_run {
     const auto& name = microservice_name(system_, victim);
     const auto check = [&](const client_operation& operation, microservice_position owner, bool may_fail) {
       const auto answer = ask(operation);
-      const bool is_right = owner.index == victim ? answer.status == 503 && answer.body.find("'" + name + "'") != std::string::npos
-                                                  : answer.status < 500 || may_fail;
+      const bool names_victim = answer.status == 503 && answer.body.find("'" + name + "'") != std::string::npos;
+      const bool meets_intent = names_victim && answer.body.find("its outcome is not known yet") != std::string::npos;
+      const bool is_right = owner.index == victim ? names_victim : answer.status < 500 || may_fail || meets_intent;
       found_.expect(is_right, "while '", name, "' is dead, ", http::name_of(operation.verb), " ", operation.path, " gets ", answer.status,
                     " ", answer.body);
     };

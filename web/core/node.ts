@@ -21,8 +21,8 @@ interface Options {
   readonly key?: Command["key"];
 }
 
-export const missingShardsOf = ({ headers }: Response): readonly number[] =>
-  headers.get("Crema-Missing-Shards")?.split(",").map(Number) ?? [];
+export const missingShardsOf = ({ headers }: Response, header = "Crema-Missing-Shards"): readonly number[] =>
+  headers.get(header)?.split(",").map(Number) ?? [];
 
 // The node reports the outcome "unknown" if it rejects a request before it has looked up the idempotency key, because an earlier request
 // with that key may have succeeded. A page uses each key for one request only, so any earlier copy (sent by a proxy, for example) was
@@ -121,7 +121,9 @@ export async function askFor(reader: AbortSignal | undefined, path: string, init
   const partial = reader && partialAnswers.get(reader);
   if (!partial) return ask(path, init);
   const answer = await ask(path, { ...init, headers: { ...init.headers, Prefer: "partial" } });
-  const missing = missingShardsOf(answer);
+  // After a read, the pending shards are those whose transactions may be missing.
+  const pending = (init.method ?? "GET") === "GET" ? missingShardsOf(answer, "Crema-Pending-Shards") : [];
+  const missing = [...missingShardsOf(answer), ...pending];
   if (missing.length > 0) ++partial.count;
   for (const shard of missing) partial.lacked.set(shard, partial.count);
   return answer;

@@ -162,6 +162,17 @@ test("while a shard is missing, the page says so, and reads again although its s
   await until(() => missingShards.value.length === 0);
 });
 
+test("while a read may lack a shard's transaction, the page names that shard", async t => {
+  const pass = clockOf(t);
+  let headers: HeadersInit = { "Crema-Pending-Shards": "2" };
+  globalThis.fetch = async () => Response.json(1, { headers });
+  reading(t, end => read("/accounts/1", end), true);
+  await until(() => String(missingShards.value) === "2");
+  headers = {};
+  pass(0.5);
+  await until(() => missingShards.value.length === 0);
+});
+
 test("data whose shard is down is named as missing, and is not taken for a lost connection", async t => {
   globalThis.fetch = async () => Response.json(1);
   const { shown, it } = reading(t, end => read("/drinks", end), true);

@@ -548,6 +548,13 @@ TEST_CASE("cli: events go on without a missing shard and say so, but JSON keeps 
   }
 }
 
+TEST_CASE("cli: events that may lack a transaction are reported as incomplete") {
+  canned_node node("200 OK\r\nCrema-Pending-Shards: 2", "");
+  const auto r = crema({"events", "--url", node.url()});
+  CHECK(r.code == 1);
+  CHECK_THAT(r.err, Contains("may be left out until these shards answer: 2") && Contains("The result is incomplete"));
+}
+
 TEST_CASE("cli: pending messages are grouped by reason, with advice for the first") {
   canned_node node("200 OK", R"({"more": 11900, "messages": [
     {"id": "1-1", "from": "payment/1", "to": "drink/1", "message": "make_drink",
