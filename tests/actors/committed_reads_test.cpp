@@ -258,7 +258,6 @@ TEST_CASE(
     "committed reads: given a coordinator's shard that cannot be read, then the C++ client's reads of its participants are rejected") {
   kitchen k;
   k.place_order("soup");
-  k.place_order("cake");
   k.read_commit_decisions = [](const auto&, const auto& done) { done(rejection::overloaded("It is down.")); };
   std::shared_ptr<node_client> port;
   const auto run_tasks = [&](const auto&) {
@@ -272,9 +271,10 @@ TEST_CASE(
   };
   CHECK(read("soup").starts_with(without_order));
   CHECK(read(id_of_key(*k.router, dishes, "soup").value()).starts_with(without_order));
-  CHECK(read("cake").starts_with(without_order));
   CHECK(read("tea") == "1");
-  CHECK(read("rice") == rejection::no_such("resource").detail);
+  CHECK(read("cake") == rejection::no_such("resource").detail);
+  k.place_order("cake");
+  CHECK(read("cake").starts_with(without_order));
   port->disconnect();
 }
 

@@ -182,7 +182,9 @@ def test_the_loss_of_a_process_with_a_coordinator_locks_its_participants_until_i
         return [(h["coordinator"], h["state"]) for h in locks(door) if h["aggregate"] == "foodCatalog/1"]
 
     wait_until(lambda: locked_stock() == [("order/1", "waiting for another shard")], "the recovered step")
-    assert stock(door) == STOCK
+    rejected = door.get("/foodCatalogs/1")
+    assert rejected.status_code == 503 and "microservice 'order'" in rejected.json()["detail"]
+    assert door.get("/foodCatalogs/1", headers={"Prefer": "partial"}).json()["stock"] == STOCK
     revive(system, "order")
     barrier(door)
     assert locks(door) == []
