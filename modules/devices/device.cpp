@@ -25,19 +25,23 @@ std::int64_t acting_device(const given& g) {
   return id;
 }
 
-// The lookup locks the devices. So an issuer's revocation is either seen here, or commits later and then finds this device.
-const device* find_device(const given& g, std::int64_t id) { return g.find<device>(static_cast<std::uint64_t>(id)); }
+// The ask locks the issuer. So its revocation is either seen by the asking rule, or commits later and then finds the asking device. A
+// lookup would not do that, because a change of a device does not wait for the copies in other shards.
+ask_builder<true> ask_issuer(std::int64_t id) { return ask(check_issuer{}).at(id); }
 
-result<issuers> issuers_of_new_link(const given& g) {
-  const auto id = acting_device(g);
-  if (id == 0) return issuers{};
-  const auto* const issuer = find_device(g, id);
-  if (issuer == nullptr) return rejection::conflict("This device has been revoked, so it cannot make a link.");
-  auto chain = issuer->issuers;
-  std::erase_if(chain, [&](std::int64_t earlier) { return find_device(g, earlier) == nullptr; });
+rejection revoked_issuer() { return rejection::conflict("This device has been revoked, so it cannot make a link."); }
+
+// `checked` has the answer of the acting device, and then the answer of each of its issuers.
+result<issuers> issuers_of_new_link(std::int64_t acting, const std::vector<issuer_checked>& checked) {
+  if (acting == 0) return issuers{};
+  if (!checked.front().exists) return revoked_issuer();
+  const auto& earlier = checked.front().issuers;
+  std::vector<std::int64_t> chain;
+  for (std::size_t n = 0; n < earlier.size(); ++n)
+    if (checked.at(n + 1).exists) chain.push_back(earlier[n]);
   if (chain.size() >= issuers::count_max)
     return rejection::conflict("This device was added through too many other devices. Make the link on an older device.");
-  chain.push_back(id);
+  chain.push_back(acting);
   return issuers{std::move(chain)};
 }
 
@@ -83,7 +87,13 @@ result<outcome> decide(const device&, const invite_device& c, const given& g) {
     return rejection::invalid("role", "Field 'role' must be one of " + g.setting<std::string>(roles_setting) + " (devices.roles).");
   if (const auto example = link_key::fields().front().example; c.link_digest == digest_of_key(example.substr(1, example.size() - 2)))
     return rejection::invalid("key", "Field 'key' is the published example; send random digits.");
-  const auto issued_by = issuers_of_new_link(g);
+  const auto acting = acting_device(g);
+  const auto checked = g.replies_of<issuer_checked>();
+  // The new device does not exist yet, and an aggregate cannot ask itself.
+  if (acting != 0 && acting == g.id) return revoked_issuer();
+  if (acting != 0 && checked.empty()) return ask_issuer(acting);
+  if (checked.size() == 1 && !checked.front().issuers.empty()) return ask_each(checked.front().issuers, ask_issuer);
+  const auto issued_by = issuers_of_new_link(acting, checked);
   if (!issued_by) return issued_by.why();
   const auto expiry_ms = g.setting<std::int64_t>(expiry_setting);
   return record_event<device_invited>(c, status{device_status::invited}, link_times{{g.now.ms + expiry_ms}}, last_seen_at{},
@@ -94,7 +104,11 @@ result<outcome> decide(const device&, const invite_device& c, const given& g) {
 result<outcome> decide(const device& s, const sign_in_device& c, const given& g) {
   const bool is_open = is_invited(s, g) && g.now.ms < s.link_expires_at.ms && s.timeline == c.timeline;
   if (!is_open || !equal_in_constant_time(s.key_digest, c.link_digest)) return rejection::no_such("link");
-  if (!s.issuers.empty() && find_device(g, s.issuers.back()) == nullptr) return rejection::no_such("link");
+  if (!s.issuers.empty()) {
+    const auto* const issuer = g.reply<issuer_checked>();
+    if (issuer == nullptr) return ask_issuer(s.issuers.back());
+    if (!issuer->exists) return rejection::no_such("link");
+  }
   auto signed_in = record_event<device_signed_in>(s, status{device_status::active}, link_times{s.link_expires_at, g.now},
                                                   last_seen_at{g.now}, key_digest{c.key_digest});
   return with_idle_timer(std::move(signed_in), g.now, g);
@@ -143,6 +157,10 @@ result<outcome> decide(const device& s, const revoke_restored_device& c, const g
   return g.exists && s.timeline != c.timeline ? revoked(s) : nothing();
 }
 
+result<outcome> decide(const device& s, const check_issuer&, const given& g) {
+  return nothing().answering<issuer_checked>(device_exists{g.exists}, g.exists ? issuers{s.issuers} : issuers{});
+}
+
 void declare(system_builder& system, const std::vector<std::string>& roles) {
   system.needs_module("devices");
   std::string listed;
@@ -154,7 +172,8 @@ void declare(system_builder& system, const std::vector<std::string>& roles) {
 
   system.context<device>("device", "device", "devices")
       .handles<invite_device, sign_in_device, revoke_device, expire_device_link, revoke_owner_link, revoke_restored_device>()
-      .handles<note_device_use, check_idle_device, expire_idle_device, revoke_issued_device>()
+      .handles<note_device_use, check_idle_device, expire_idle_device, revoke_issued_device, check_issuer>()
+      .asks<check_issuer>()
       .records<device_invited, device_signed_in, device_seen, device_revoked>()
       // Every microservice gets a copy of the devices, so it can check a session while the devices' own microservice is down.
       .is_reference_data()

@@ -99,6 +99,11 @@ struct ended_issuer {
   static field_list fields() { return {field<&ended_issuer::ended_issuer>("endedIssuer")}; }
 };
 
+struct device_exists {
+  bool exists = false;  ///< false if the device was never invited, or has ended
+  static field_list fields() { return {field<&device_exists::exists>("exists")}; }
+};
+
 using device_facts =
     facts<name_and_role, status<device_status>, link_times, last_seen_at, key_digest, data_timeline, is_owner_link, issuers>;
 
@@ -106,6 +111,9 @@ struct device_invited : event<"DeviceInvited", device_facts> {};
 struct device_signed_in : event<"DeviceSignedIn", device_facts> {};
 struct device_seen : event<"DeviceSeen", device_facts> {};
 struct device_revoked : event<"DeviceRevoked", device_facts> {};
+
+/// The answer to check_issuer. It is never recorded.
+struct issuer_checked : event<"IssuerChecked", device_exists, issuers> {};
 
 struct device : state<"device", device_facts> {};
 
@@ -127,6 +135,8 @@ struct check_idle_device : command<"check_idle_device"> {};
 struct expire_idle_device : command<"expire_idle_device"> {};
 struct revoke_owner_link : command<"revoke_owner_link"> {};
 struct revoke_restored_device : command<"revoke_restored_device", data_timeline> {};
+/// Asks a device whether the links that depend on it are still valid. It only reads.
+struct check_issuer : command<"check_issuer"> {};
 
 result<outcome> decide(const device&, const invite_device&, const given&);
 result<outcome> decide(const device&, const sign_in_device&, const given&);  // every rejection is not_found
@@ -138,5 +148,6 @@ result<outcome> decide(const device&, const check_idle_device&, const given&);
 result<outcome> decide(const device&, const expire_idle_device&, const given&);
 result<outcome> decide(const device&, const revoke_owner_link&, const given&);
 result<outcome> decide(const device&, const revoke_restored_device&, const given&);
+result<outcome> decide(const device&, const check_issuer&, const given&);
 
 }  // namespace crema::devices

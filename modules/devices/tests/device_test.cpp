@@ -49,13 +49,31 @@ TEST_CASE("device: an invitation needs a declared role and a node that has devic
 
 TEST_CASE("device: a link needs its issuer, both when it is made and when it is used") {
   const auto by_device_1 = none().as(principal(principal_kind::device, "1"));
-  by_device_1.when(invitation()).then_rejected(rejection_kind::conflict);
-  const auto link = after<device_invited>(by_device_1.with_reference(active().state), invitation()).state;
+  CHECK(only_ask(by_device_1.when(invitation())).to == 1);
+  const auto has_ended = only_answer<issuer_checked>(after<device_revoked>(active(), revoke_device{}).when(check_issuer{}));
+  const auto is_active = only_answer<issuer_checked>(active().when(check_issuer{}));
+  CHECK_FALSE(only_answer<issuer_checked>(none().when(check_issuer{})).exists);
+  by_device_1.with(has_ended).when(invitation()).then_rejected(rejection_kind::conflict);
+  by_device_1.with_id(1).when(invitation()).then_rejected(rejection_kind::conflict);
+  const auto link = after<device_invited>(by_device_1.with(is_active), invitation()).state;
   CHECK(link.issuers == std::vector<std::int64_t>{1});
 
-  const auto without_issuer = none().followed_by(compose<device_invited>(link));
-  without_issuer.when(use_of("link")).then_rejected(rejection_kind::not_found);
-  CHECK(after<device_signed_in>(without_issuer.with_reference(active().state), use_of("link")).state.status == device_status::active);
+  const auto unused = none().followed_by(compose<device_invited>(link));
+  CHECK(only_ask(unused.when(use_of("link"))).to == 1);
+  unused.with(has_ended).when(use_of("link")).then_rejected(rejection_kind::not_found);
+  CHECK(after<device_signed_in>(unused.with(is_active), use_of("link")).state.status == device_status::active);
+}
+
+TEST_CASE("device: a link lists the issuers of its issuer, except those that have ended") {
+  auto third = active();
+  third.state.issuers = {1, 2};
+  const auto asked = none().as(principal(principal_kind::device, "3")).with(only_answer<issuer_checked>(third.when(check_issuer{})));
+  const auto second_round = asked.when(invitation());
+  REQUIRE(second_round->asks.size() == 2);
+  CHECK((second_round->asks[0].to == 1 && second_round->asks[1].to == 2));
+  const auto answer = [](bool exists) { return compose<issuer_checked>(device_exists{exists}, issuers{}); };
+  const auto link = after<device_invited>(asked.with(answer(false)).with(answer(true)), invitation()).state;
+  CHECK(link.issuers == std::vector<std::int64_t>{2, 3});
 }
 
 TEST_CASE("device: when an issuer ends, its links end, and its devices end if somebody else has revoked it") {
