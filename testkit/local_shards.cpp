@@ -63,7 +63,10 @@ std::vector<virtual_node*> local_shards::all() {
 void local_shards::set_down(shard_range shards) {
   down_ = shards;
   for (auto& n : nodes_)
-    for (shard_id other = 0; n.requests() != nullptr && other < count(); ++other) n.set_down(other, down_.contains(other));
+    for (shard_id other = 0; n.requests() != nullptr && other < count(); ++other) {
+      n.set_down(other, down_.contains(other));
+      n.set_ended(other, down_.contains(other));  // a shard that is down does not run, and end_outage() restarts it
+    }
 }
 
 void local_shards::send(const shard_message& m) {

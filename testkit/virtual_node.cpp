@@ -52,6 +52,8 @@ void virtual_node::set_down(shard_id other, bool is_down) {
   requests_->route(other).set_availability(is_down ? actors::availability::down : actors::availability::up);
 }
 
+void virtual_node::set_ended(shard_id other, bool has_ended) { requests_->route(other).set_ended(has_ended); }
+
 void virtual_node::start() {
   if (settings_.place.shards > 1 && !requests_) connect([](const shard_message&) {});  // messages to the other shards are dropped
   failed_with.clear();

@@ -71,6 +71,9 @@ class virtual_node {
   void receive(const shard_message& m);
   /// Tells this node whether the shard `other` is known to be down.
   void set_down(shard_id other, bool is_down);
+  /// Tells this node whether the process of the shard `other` is proven to have ended (request_endpoint::has_ended()). Set it only while
+  /// `other` is stopped, and clear it before a message of its next start is delivered.
+  void set_ended(shard_id other, bool has_ended);
 
   void start();
   /// Starts the actors on the given store, environment and settings, as a cluster node does when it becomes a shard's leader.

@@ -26,7 +26,10 @@ shard_host::shard_host(host_dependencies parts)
   const auto transmit = [this](const std::string& node, const actors::request_envelope& e) {
     return send(node, channel_of(e.header.kind), e.encode());
   };
-  route_.connect({.send = transmit, .has_replica = &readers_.has_replica, .now_ms = [this] { return to_ms(env_.now()); }});
+  route_.connect({.send = transmit,
+                  .has_replica = &readers_.has_replica,
+                  .now_ms = [this] { return to_ms(env_.now()); },
+                  .has_ended = [this](const std::string& node) { return is_running_ && peer_connections_.port().has_ended(node); }});
   endpoint_.handle<read_index_request>([this](shard_id, const auto& request, const auto& respond) { serve_read_index(request, respond); });
   endpoint_.handle<shutdown_notice>([this](shard_id, const shutdown_notice& notice, const auto& respond) {
     post(input::leader_stopping{notice.term});  // queued before the disconnect, so the machine knows that the disconnect is planned
@@ -223,6 +226,7 @@ void shard_host::receive(input::message m) try {
   if (m.channel == relay_channel) {
     const auto r = decode<relayed_message>(m.bytes);
     if (r.to != parts_.node) return (void)peer_connections_.port().send(r.to, relay_channel, std::move(m.bytes));
+    peer_connections_.port().note_relayed_message(r.from);
     m = {r.from, r.channel, std::string(r.payload)};
   }
   if (m.channel == request_channel || m.channel == bulk_request_channel || m.channel == shard_request_channel)

@@ -25,6 +25,7 @@
 #include <utility>
 
 #include "cluster/transport/frame.hpp"
+#include "cluster/transport/peer_processes.hpp"
 #include "cluster/transport/peer_transport.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
@@ -133,6 +134,7 @@ struct engine {
   steady::time_point next_chunk_at = {};
   std::atomic<std::uint64_t> cluster_id{0};  ///< 0 until this node has a cluster
   const std::uint64_t incarnation = process::random_number();
+  peer_processes processes{incarnation};
   const steady::time_point started_at = steady::now();
   bool has_compatible_peer = false;  ///< whether this node has compared its settings with a peer, and allowed no more access than that peer
   mutable mutex stop_reason_mutex = {};

@@ -34,7 +34,8 @@ using namespace std::chrono_literals;
 constexpr std::chrono::milliseconds wait_min = 50ms, wait_max = 1s;  // the range of the backoff between two attempts to dial
 constexpr std::size_t unauthenticated_max = 64;
 constexpr std::string_view cut_on_purpose = "an injected fault has cut the connection";
-// A node that stops on purpose ends its connections with this reason, so that its peers log no warning. FROZEN
+// A node that stops on purpose ends its connections with this reason, so that its peers log no warning. The reason also proves to them
+// that the node's actors have ended (peer_processes.hpp), so it must not be sent before the transport is destroyed. FROZEN
 constexpr std::string_view stops_on_purpose = "it is stopping";
 constexpr std::chrono::milliseconds shutdown_wait_max = 250ms;  // how long a stopping node waits for its peers to read that reason
 constexpr std::chrono::seconds planned_absence_max = 30s;       // peers log a warning if a stopped node is not back within this time
@@ -167,6 +168,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
 
   void on_closed(const std::string& why) override {
     connection_.reset();
+    if (incarnation_ && why.ends_with(stops_on_purpose)) engine_.processes.record_stop(process_name_, *incarnation_);
     incarnation_.reset();
     is_ping_due_ = false;
     bool was_up = false, has_changed = false;
@@ -194,7 +196,9 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   void dial(const std::string& to) {
     redial_.cancel();
     if (injected().cut) return dial_later();
-    if (!stopped_ && connection_.expired()) connection_ = engine_.dial(to, node_, connection_purpose::messages, shared_from_this());
+    if (stopped_ || !connection_.expired()) return;
+    dialled_at_ = steady::now();
+    connection_ = engine_.dial(to, node_, connection_purpose::messages, shared_from_this());
   }
 
   void come_up(connection& c, const welcome& w) {
@@ -204,6 +208,8 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
     failed_dials_ = 0;
     expected_until_.reset();
     incarnation_ = w.incarnation;
+    process_name_ = w.node;
+    engine_.processes.add_successor(w.node, w.incarnation, dialled_at_);
     {
       const lock_guard lock(mutex_);
       state_.reported_name = w.node;
@@ -274,6 +280,8 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   const std::string node_;
   std::weak_ptr<connection> connection_;      // expired while this peer waits to dial again
   std::optional<std::uint64_t> incarnation_;  // the random id of the process at the other end of the connection
+  std::string process_name_;                  // the node name of that process; `node_` may be only an address
+  steady::time_point dialled_at_;
   net::steady_timer redial_;
   std::uint32_t failed_dials_ = 0;
   bool stopped_ = false, is_ping_due_ = false;
@@ -411,6 +419,7 @@ class listener {
       if (const auto reason = listener_.name_rejection_reason(h); !reason.empty()) return c.reject(std::string(reason));
       e.compare_settings(h.node, h.settings);
       if (const auto stop_reason = e.stop_reason(); !stop_reason.empty()) return c.reject(stop_reason);
+      e.processes.add(h.node, h.incarnation);
       if (h.purpose == connection_purpose::messages) listener_.on_welcome_(h.node, from_);
       auto user = h.purpose == connection_purpose::messages ? std::make_shared<message_receiver>(e, h.node) : make_file_receiver(e, h.node);
       c.set_connection_handler(std::move(user),
@@ -511,6 +520,8 @@ class tcp_transport final : public peer_transport {
   }
   void set_cluster(std::uint64_t id) override { engine_.cluster_id = id; }
   rejections rejected() const override { return listener_.rejected(); }
+  bool has_ended(const std::string& node) const override { return engine_.processes.have_ended(node); }
+  void note_relayed_message(const std::string& node) override { engine_.processes.add(node, peer_processes::unknown_incarnation); }
 
   void set_peer(const std::string& node, const std::string& address) override {
     const lock_guard lock(mutex_);
@@ -655,6 +666,8 @@ class shared_transport::port final : public peer_transport {
     return all;
   }
   rejections rejected() const override { return peer_connections().rejected(); }
+  bool has_ended(const std::string& node) const override { return peer_connections().has_ended(node); }
+  void note_relayed_message(const std::string& node) override { peer_connections().note_relayed_message(node); }
 
  private:
   peer_transport& peer_connections() const noexcept { return *all_->peer_connections_; }

@@ -107,6 +107,13 @@ class peer_transport {
   /// Reloads the certificates for new connections. If they are invalid, throws std::invalid_argument and keeps the old certificates.
   virtual void reload_certificates() = 0;
 
+  /// Whether this node has known a process of `node`, and all such processes are proven to have ended (peer_processes.hpp). It becomes
+  /// false before an event handler gets a message of a new process.
+  virtual bool has_ended(const std::string& /*node*/) const { return false; }
+  /// Call this before handling a message of `node` that a third node has relayed. This node may not know the process that has sent it, so
+  /// has_ended() is false until a new connection to `node` is up.
+  virtual void note_relayed_message(const std::string& /*node*/) {}
+
   virtual std::vector<peer_status> state() const = 0;
   virtual rejections rejected() const = 0;
 };

@@ -16,8 +16,8 @@ stepped_shards::stepped_shards(system_declaration system, actors::runtime_settin
 }
 
 bool stepped_shards::step() {
-  for (auto& n : nodes_)
-    if (n->step()) return true;
+  for (shard_id shard = 0; shard < size(); ++shard)
+    if (!killed_.contains(shard) && nodes_[shard]->step()) return true;
   if (message_route_.empty()) return false;
   const auto next = std::move(message_route_.front());
   message_route_.pop_front();
@@ -43,6 +43,18 @@ void stepped_shards::crash(std::chrono::milliseconds time) {
     n->clock().advance(time);
     n->start();
   }
+}
+
+void stepped_shards::kill(shard_id shard) {
+  nodes_.at(shard)->stop();
+  killed_.insert(shard);
+  for (auto& n : nodes_) n->set_ended(shard, true);
+}
+
+void stepped_shards::restart(shard_id shard) {
+  for (auto& n : nodes_) n->set_ended(shard, false);
+  killed_.erase(shard);
+  nodes_.at(shard)->start();
 }
 
 storage::restore_report stepped_shards::restore(shard_id shards, const storage::restore_target& upto,

@@ -4,6 +4,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "recovery/restore/restore.hpp"
@@ -42,6 +43,10 @@ class stepped_shards {
   /// All nodes lose their uncommitted changes, and are down for `time`.
   void crash(std::chrono::milliseconds time = {});
 
+  /// Kills the process of one shard. The other shards have the proof that it has ended, until restart().
+  void kill(shard_id shard);
+  void restart(shard_id shard);
+
   /// Restores the committed data. They are verified and served, but no actor has run yet.
   storage::restore_report restore(shard_id shards, const storage::restore_target& upto = {}, const std::vector<std::string>& forget = {});
 
@@ -77,6 +82,7 @@ class stepped_shards {
   std::unique_ptr<storage::shard_map> shard_map_;
   std::deque<shard_message> message_route_;
   std::vector<std::unique_ptr<stepped_node>> nodes_;
+  std::set<shard_id> killed_;
   std::uint64_t restores_ = 0;
 };
 

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "actors/network/requests/copy_holders.hpp"
 #include "actors/network/requests/request_envelope.hpp"
 #include "core/base/process/lifetime_guard.hpp"
 
@@ -97,6 +98,7 @@ struct endpoint_state {
   const shard_id shard;
   const stamp_guard guard;
   process::lifetime_guard gate;
+  copy_holders holders;
 };
 
 /// The base class of the typed requests in request_endpoint. Once the request is open, the mutex of its shard_route protects its fields.

@@ -100,6 +100,20 @@ class request_endpoint {
   std::vector<request_wait> waits() const;
   bool is_down(shard_id shard) const { return layer_.route(shard).is_down(); }
   bool is_restarting(shard_id shard) const { return layer_.route(shard).is_restarting(); }
+  /// Whether it is proven that no process of `shard` can still answer lookups from its copy of this shard's reference data. A shard that is
+  /// only unreachable, paused or slow has not ended. Ask again whenever the answer matters: it is computed at each call, without blocking.
+  ///
+  /// The endpoint must belong to one leadership of this shard. The proof relies on the rule that a new leader of `shard` answers no lookup
+  /// until a leader of this shard has responded to it (grants_lookups()). The proof has three steps:
+  ///
+  /// 1. `shard` has responded to this endpoint. The responder has confirmed its leadership after this leadership began. So the earlier
+  ///    leaders of `shard` can commit nothing more, and its later leaders are too late for a response from an earlier leader of this shard.
+  ///    Without such a response there is no proof, because an earlier leader may have responded to a process that this node has never seen.
+  /// 2. So only the responder, and the processes that have sent their requests to this endpoint, can answer lookups. The endpoint records
+  ///    their nodes before it passes on their messages. Other replicas do not matter until they lead.
+  /// 3. The peer transport proves that every known process of these nodes, and of the known leader's node, has ended. The transport knows a
+  ///    restarted process before it passes on any message of that process (cluster/transport/peer_processes.hpp).
+  bool has_ended(shard_id shard) const { return layer_.route(shard).has_ended(*state_); }
 
  private:
   template <class Message, class Done>

@@ -80,7 +80,7 @@ void shard_route::receive(const std::string& node, const request_envelope& envel
   if (envelope.header.to != shard_) throw decode_error("the message is addressed to another shard");
   switch (envelope.is) {
     case request_envelope::type::request: return serve(node, envelope);
-    case request_envelope::type::response: return handle_response(envelope.header, envelope.stamp, nullptr, envelope.payload);
+    case request_envelope::type::response: return handle_response(node, envelope.header, envelope.stamp, nullptr, envelope.payload);
     case request_envelope::type::decline: return handle_decline(envelope.header, envelope.progress);
   }
 } catch (const decode_error& e) {
@@ -319,6 +319,7 @@ void shard_route::execute(action&& a) {
   auto stamp = stamp_of(*r->sender, shard_, r->kind);
   if (!stamp) return handle_unsent(origin, false);
   if (local.what) {
+    if (grants_lookups(r->kind)) local.what->owner->holders.add(origin.from, node_, false);
     if (admits(*local.what->owner, origin.from, r->kind, *stamp)) local.what->handle(r->message(), std::move(origin));
   } else if (!link_.send(*origin.node, {.header = origin, .stamp = std::move(*stamp), .payload = r->encode()})) {
     handle_unsent(origin, true);
@@ -339,7 +340,8 @@ void shard_route::handle_unsent(const request_header& copy, bool is_unreachable)
 }
 
 // A response from this process is passed in `response`. For a response from another node, `response` is null, and `encoded` has the bytes.
-void shard_route::handle_response(const request_header& h, std::string_view stamp, void* response, std::string_view encoded) {
+void shard_route::handle_response(const std::string& node, const request_header& h, std::string_view stamp, void* response,
+                                  std::string_view encoded) {
   const auto counts = [&h](const request_ptr& r) { return r && (!changes_state(r->repeats) || r->latest.number == h.attempt); };
   std::shared_ptr<void> inside, decoded;
   unique_lock lock(mutex_);
@@ -358,6 +360,7 @@ void shard_route::handle_response(const request_header& h, std::string_view stam
   l.open.erase(h.number);
   const bool ends_batch = h.number == l.batch_end && !l.batch.empty();
   lock.unlock();
+  if (grants_lookups(h.kind)) r->sender->holders.add(shard_, node, true);
   r->complete(decoded ? decoded.get() : response);
   if (ends_batch) release_batch(h.kind);
 }
@@ -407,6 +410,15 @@ void shard_route::release_batch(message_kind kind) {
   for (auto& a : copies) execute(std::move(a));
 }
 
+bool shard_route::has_ended(const endpoint_state& asker) const {
+  if (is_declared_ended_) return true;
+  const auto has_node_ended = [this](const std::string& node) { return node != node_ && link_.has_ended(node); };
+  const auto holders = asker.holders.of(shard_);
+  if (holders.empty() || !std::ranges::all_of(holders, has_node_ended)) return false;
+  if (const auto leading = leader().node; !leading.empty() && !has_node_ended(leading)) return false;
+  return asker.holders.of(shard_) == holders;  // another node may have sent a request meanwhile
+}
+
 // Serving requests
 
 void shard_route::set_handler(message_kind kind, std::shared_ptr<const handler> h) {
@@ -445,6 +457,7 @@ void shard_route::serve(const std::string& node, const request_envelope& request
     if (!seen.is_new) return;
   }
   if (!here.what || !is_addressed) return decline(origin, completion::not_done);
+  if (grants_lookups(origin.kind)) here.what->owner->holders.add(origin.from, node, false);
   here.what->handle(message.get(), std::move(origin));
 }
 
@@ -452,7 +465,7 @@ void shard_route::respond(const endpoint_state& server, const request_origin& to
   if (to.number == 0) return;
   auto stamp = stamp_of(server, to.from, to.kind);
   if (!stamp) return;
-  if (!to.node) return handle_response(to, *stamp, response, {});
+  if (!to.node) return handle_response(node_, to, *stamp, response, {});
   reply(*to.node, {.is = request_envelope::type::response, .header = to, .stamp = std::move(*stamp), .payload = encode(response)});
 }
 

@@ -54,6 +54,8 @@ struct shard_link {
   /// The clock with which the host also times Raft and reads. The route uses it to decide when a message to another node counts as lost. If
   /// it is not set, the route uses the clock of the request layer.
   std::function<std::int64_t()> now_ms = {};
+  /// Whether all processes of the node from which a message has ever arrived are proven to have ended (cluster::peer_transport::has_ended).
+  std::function<bool(const std::string& node)> has_ended = [](const auto&) { return false; };
 };
 
 /// Describes a request that has no response yet, for reports.
@@ -81,6 +83,8 @@ class shard_route {
   /// Sends the waiting requests to a new leader at once.
   void set_leader(shard_leader now);
   void set_availability(availability now) noexcept { availability_ = now; }
+  /// For virtual nodes, whose test knows which shards run: makes request_endpoint::has_ended() true without any other proof.
+  void set_ended(bool has_ended) noexcept { is_declared_ended_ = has_ended; }
   /// Call this when the connection to `node` has failed, so that requests to that node and its replies may be lost.
   void on_connection_lost(const std::string& node);
   /// Handles an envelope from another node. If its content cannot be decoded, the envelope is logged and dropped.
@@ -142,6 +146,7 @@ class shard_route {
   void cancel(message_kind kind, std::uint64_t number);
   std::int64_t waited_ms(message_kind kind, std::uint64_t number) const;
   void add_waits(const endpoint_state& sender, std::vector<request_wait>& all) const;
+  bool has_ended(const endpoint_state& asker) const;
   void set_handler(message_kind kind, std::shared_ptr<const handler> h);
   void respond(const endpoint_state& server, const request_origin& to, void* response, encode_function encode);
   void decline(const request_origin& to, completion progress);
@@ -164,7 +169,7 @@ class shard_route {
   request_ptr find(const request_header& replied_to) REQUIRES(mutex_);
   void execute(action&& a);
   void handle_unsent(const request_header& copy, bool is_unreachable);
-  void handle_response(const request_header& h, std::string_view stamp, void* response, std::string_view encoded);
+  void handle_response(const std::string& node, const request_header& h, std::string_view stamp, void* response, std::string_view encoded);
   void handle_decline(const request_header& h, completion progress);
   void note_reply(const open_request& r) REQUIRES(mutex_);
   void release_batch(message_kind kind);
@@ -181,6 +186,7 @@ class shard_route {
   const bool loops_back_;
   shard_link link_;
   std::atomic<availability> availability_{availability::up};
+  std::atomic<bool> is_declared_ended_{false};
 
   mutable mutex mutex_;
   shard_leader leader_ GUARDED_BY(mutex_);

@@ -1,5 +1,6 @@
 #include "testkit/sim/cluster/network.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/transport/name_guard.hpp"
@@ -34,6 +35,13 @@ class network::port final : public cluster::peer_transport {
   }  // the simulated network injects the faults, so there is nothing to do here
   void reload_certificates() override {}
   cluster::rejections rejected() const override { return {0, {}, guard_.duplicates(time())}; }
+
+  // All simulated nodes count as processes of one kernel, so the end of a process is proven at once, even across a cut link.
+  bool has_ended(const std::string& node) const override {
+    for (std::size_t other = 0; other < all_.ports_.size(); ++other)
+      if (all_.names_[other] == node && all_.ports_[other] != nullptr) return false;
+    return std::ranges::count(all_.names_, node) > 0;
+  }
 
   bool send(const std::string& node, std::uint32_t channel, std::string message) override {
     const auto p = peers_.find(node);
