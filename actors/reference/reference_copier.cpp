@@ -1,10 +1,12 @@
 #include "actors/reference/reference_copier.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <list>
 #include <map>
 #include <set>
 #include <utility>
+#include <variant>
 
 #include "actors/network/shard_requests.hpp"
 #include "actors/reference/reference_message.hpp"
@@ -20,6 +22,9 @@ namespace {
 // this shard needs fresh responses from the other shards. The copier sends requests to each other shard until that shard has answered a
 // request of the latest round, and has the current rows of every shard. The copier then sends nothing until something changes. Rows are
 // sent only once they are durable in this shard.
+//
+// A message has only a piece of a large delta, and the receiver asks for the next piece (reference_piece.hpp). The receiver joins the
+// pieces in memory, so `parts_` always has whole versions. It then stores the delta in several commits; see append_queued().
 class reference_copier : public base_actor {
  public:
   reference_copier(caf::actor_config& cfg, const reference_copier_dependencies& shared) : base_actor(cfg), shared_(shared) {}
@@ -32,8 +37,9 @@ class reference_copier : public base_actor {
                   [this](response_to<reference_message>& answer) { handle_response(answer); },
                   [this](reference_data::wake_copier) { accept_requests(); },
                   [](durable_answer& a) { a.question.respond(std::move(a.content)); },
-                  [this](part_is_durable) {
-                    --parts_unwritten_;
+                  [this](part_is_durable written) {
+                    bytes_unwritten_ -= written.bytes;
+                    append_queued();
                     proceed();
                   },
                   [this](tick) {
@@ -60,12 +66,19 @@ class reference_copier : public base_actor {
   static constexpr milliseconds majority_suffices_after{200};
 
   struct may_load {};
-  struct part_is_durable {};
+  struct part_is_durable {
+    std::size_t bytes = 0;
+  };
   struct tick {};
   struct durable_answer {
     incoming<reference_message> question;
     reference_message content;
   };
+  struct changed_copy {
+    shard_id owner = 0;
+    storage::reference_delta changed;
+  };
+  using write_set = std::string;
   struct peer {
     shard_id shard = 0;
     versions has;                           // by owning shard: the version of the rows that the peer last reported having
@@ -74,6 +87,9 @@ class reference_copier : public base_actor {
     std::set<shard_id> diverged{};          // the shards whose rows the peer needs in full, as it last reported
     bool has_reported = false;              // until the peer has reported, it is sent no rows, because `has` is unknown
     bool is_unreadable = false;
+    std::map<shard_id, storage::reference_position> wanted{};    // by owning shard: where the next piece for the peer begins
+    std::map<shard_id, storage::reference_transfer> arriving{};  // by owning shard: the pieces that the peer has sent so far
+    bool is_owed_receipt = false;                                // the peer has sent a piece since the last request to it
   };
   struct waiter {
     reference_data::sync_request request;
@@ -84,6 +100,7 @@ class reference_copier : public base_actor {
   void load() {
     for (shard_id shard = 0; shard < shards_; ++shard) {
       parts_.push_back(part::read(*shared_.store.read(), shard));
+      write(part::cleanup_sets(*shared_.store.read(), shard));
       if (shard == own_) continue;
       peers_.push_back({shard, versions(shards_)});
       shared_.references.set_copy(shard, parts_.back().changes_since(0));
@@ -112,7 +129,7 @@ class reference_copier : public base_actor {
     const auto before = parts_[own_].version();
     const auto changed = parts_[own_].revise(std::move(rows.entries), rows.is_whole(), seen);
     if (!changed) return;
-    write(own_, *changed);
+    write(part::write_sets(own_, *changed));
     ++round_;
     if (seen <= before) return;
     // A sync request (reference_data::sync()) completes once the other shards have at least the version `w.own` of this shard's rows. But
@@ -121,25 +138,66 @@ class reference_copier : public base_actor {
     for (auto& w : waiting_) w.own = parts_[own_].version();
   }
 
+  // Adds a piece to those that the peer has sent before, and applies the delta once it is complete.
+  void receive_piece(peer& from, shard_id owner, storage::reference_piece piece) {
+    if (!piece.from && !piece.next) return update_copy(owner, std::move(piece.delta));
+    auto& transfer = from.arriving[owner];
+    if (!transfer.add(std::move(piece))) return;
+    if (!transfer.next())
+      update_copy(owner, std::move(transfer).join());
+    else if (!transfer.is_useful_to(parts_[owner].version(), diverged_.contains(owner)))
+      return;
+    from.is_owed_receipt = true;
+  }
+
+  // Forgets the transfers that are complete, and those that another peer has overtaken.
+  void drop_useless_transfers() {
+    for (auto& p : peers_)
+      std::erase_if(p.arriving,
+                    [this](const auto& t) { return !t.second.is_useful_to(parts_[t.first].version(), diverged_.contains(t.first)); });
+  }
+
   // Applies changes to this shard's copy of the rows that the shard `owner` owns. This fails if the copy has changes that the owner has
   // since lost. The copy is then marked as diverged, so that it is replaced in full.
   void update_copy(shard_id owner, storage::reference_delta delta) {
     auto& copy = parts_[owner];
     if (delta.version <= copy.version() || delta.since > copy.version().number) return;
-    const auto changed = copy.accept(std::move(delta));
+    auto changed = copy.accept(std::move(delta));
     if (!changed) return void(diverged_.insert(owner));
     diverged_.erase(owner);
-    write(owner, *changed);
-    // Let rules read the changed rows now, without waiting until the copy is durable. This is safe because the owning shard has already
-    // committed the change. Also, a decision that uses these rows is recorded in the journal after the write above.
-    shared_.references.set_copy(owner, *changed);
+    write(part::write_sets(owner, *changed));
+    queued_.emplace_back(changed_copy{owner, std::move(*changed)});
+    append_queued();
   }
 
-  void write(shard_id owner, const storage::reference_delta& changed) {
-    append_request request;
-    part::write(request.derived.changes, owner, changed);
-    ++parts_unwritten_;
-    shared_.journal.append_and_notify(std::move(request), this, part_is_durable{});
+  void write(std::vector<write_set> sets) {
+    for (auto& changes : sets) queued_.emplace_back(std::move(changes));
+    append_queued();
+  }
+
+  // Passes the queued writes to the journal. The journal commits all that it has at once, so it gets more only while it has less than one
+  // piece. Whatever must follow a write waits in the same queue. Unless a delta is large, the queue is empty when this function returns.
+  void append_queued() {
+    for (; !queued_.empty(); queued_.pop_front()) {
+      if (const auto* const changes = std::get_if<write_set>(&queued_.front())) {
+        if (bytes_unwritten_ >= storage::reference_piece_bytes) return;
+        append_request request;
+        request.derived.changes.raw(*changes);
+        bytes_unwritten_ += changes->size();
+        shared_.journal.append_and_notify(std::move(request), this, part_is_durable{changes->size()});
+      } else if (const auto* const copy = std::get_if<changed_copy>(&queued_.front())) {
+        // Let rules read the changed rows now, without waiting until the copy is durable. This is safe because the owning shard has already
+        // committed the change. Also, a decision that uses these rows is recorded in the journal after the writes of the copy.
+        shared_.references.set_copy(copy->owner, copy->changed);
+      } else {
+        shared_.journal.after_durable(this, std::get<durable_answer>(std::move(queued_.front())));
+      }
+    }
+  }
+
+  // Whether rules read the versions in `parts_`. They read an older version while the writes of a large delta wait.
+  bool has_published_copies() const {
+    return std::ranges::none_of(queued_, [](const auto& next) { return std::holds_alternative<changed_copy>(next); });
   }
 
   // Answers a peer's request once all earlier appends are durable. That wait also confirms the leadership, so a former leader cannot answer
@@ -154,14 +212,15 @@ class reference_copier : public base_actor {
       questions_.cancel(from->shard);
       from->asked = 0;
     }
-    if (merge_message(*from, std::move(question.what))) shared_.journal.after_durable(this, durable_answer{question, message_for(*from)});
+    if (merge_message(*from, std::move(question.what))) queued_.emplace_back(durable_answer{question, message_for(*from)});
+    append_queued();
     proceed();
   }
 
   void handle_response(response_to<reference_message>& answer) {
     if (!questions_.accept(answer)) return;
     auto& from = *std::ranges::find(peers_, answer.from, &peer::shard);
-    if (merge_message(from, std::move(answer.what)) && has_all_parts_of(from)) from.answered = from.asked;
+    if (merge_message(from, std::move(answer.what)) && has_all_parts_of(from) && has_published_copies()) from.answered = from.asked;
     proceed();
   }
 
@@ -169,8 +228,10 @@ class reference_copier : public base_actor {
   bool merge_message(peer& from, reference_message m) {
     if (!is_readable(from, m)) return false;
     update_own_part(m.versions[own_]);
-    for (auto& [owner, delta] : m.changes)
-      if (owner != own_) update_copy(owner, std::move(delta));
+    for (auto& [owner, piece] : m.changes)
+      if (owner != own_) receive_piece(from, owner, std::move(piece));
+    drop_useless_transfers();
+    from.wanted = std::move(m.wanted);
     if (m.diverged != from.diverged) from.offered.clear();
     from.diverged = std::move(m.diverged);
     from.has = std::move(m.versions);
@@ -182,7 +243,8 @@ class reference_copier : public base_actor {
   // decision that looks them up would fail.
   bool is_readable(peer& from, const reference_message& m) const try {
     if (m.versions.size() != shards_) throw decode_error("the sender is configured with a different number of shards");
-    for (const auto& [owner, delta] : m.changes) {
+    for (const auto& [owner, piece] : m.changes) {
+      const auto& delta = piece.delta;
       if (delta.version <= parts_[owner].version()) continue;
       for (const auto& e : delta.entries)
         if (const auto* const context = storage::reference_context(shared_.system, e.context); context != nullptr && !e.row.empty())
@@ -198,22 +260,29 @@ class reference_copier : public base_actor {
 
   reference_message message_for(const peer& to) const {
     reference_message m{.diverged = diverged_};
+    std::vector<shard_id> lacked;
     for (shard_id owner = 0; owner < shards_; ++owner) {
       m.versions.push_back(parts_[owner].version());
-      if (to.has_reported && owner != to.shard && to.has[owner] < parts_[owner].version())
-        m.changes.emplace(owner, parts_[owner].changes_since(to.diverged.contains(owner) ? 0 : to.has[owner].number));
+      if (to.has_reported && owner != to.shard && to.has[owner] < parts_[owner].version()) lacked.push_back(owner);
     }
+    for (const auto owner : lacked) {
+      const auto since = to.diverged.contains(owner) ? 0 : to.has[owner].number;
+      const auto from = to.wanted.contains(owner) ? std::optional(to.wanted.at(owner)) : std::nullopt;
+      m.changes.emplace(owner, parts_[owner].piece_since(since, from, storage::reference_piece_bytes / lacked.size()));
+    }
+    for (const auto& [owner, transfer] : to.arriving) m.wanted.emplace(owner, transfer.next().value());
     return m;
   }
 
   bool lacks_part(const peer& p) const { return !std::ranges::equal(p.has, parts_, std::greater_equal(), {}, &part::version); }
   bool has_all_parts_of(const peer& p) const { return std::ranges::equal(p.has, parts_, std::less_equal(), {}, &part::version); }
-  bool is_behind(const peer& p) const { return p.answered < round_ || lacks_part(p); }
+  bool is_sending(const peer& p) const { return p.is_owed_receipt || (!p.arriving.empty() && !has_all_parts_of(p)); }
+  bool is_behind(const peer& p) const { return p.answered < round_ || lacks_part(p) || is_sending(p); }
 
   void proceed() {
     if (!shared_.references.has_caught_up() && has_enough_responses()) shared_.references.set_caught_up();
     std::erase_if(waiting_, [this](const waiter& w) { return try_complete(w); });
-    if (parts_unwritten_ == 0) ask_peers();
+    if (bytes_unwritten_ == 0) ask_peers();
     if ((!waiting_.empty() || !shared_.references.has_caught_up()) && !std::exchange(has_timer_, true))
       send_after(this, tick_interval, tick{});
   }
@@ -252,10 +321,11 @@ class reference_copier : public base_actor {
         continue;
       }
       const bool has_new_rows = p.has_reported && lacks_part(p) && !std::ranges::equal(p.offered, parts_, {}, {}, &part::version);
-      const bool has_updates = p.asked < round_ || has_new_rows;
+      const bool has_updates = p.asked < round_ || has_new_rows || p.is_owed_receipt;
       if (questions_.is_open(p.shard) && !(has_updates && questions_.is_poll(p.shard))) continue;
       auto question = message_for(p);
       p.asked = round_;
+      p.is_owed_receipt = false;
       if (has_new_rows) p.offered = question.versions;
       has_updates ? questions_.send(p.shard, std::move(question)) : questions_.poll(p.shard, std::move(question));
     }
@@ -265,14 +335,15 @@ class reference_copier : public base_actor {
   const shard_id own_ = shared_.settings.place.shard, shards_ = shared_.settings.place.shards;
   shard_requests<reference_message> questions_{&shared_.network, address()};
   std::map<shard_id, incoming<reference_message>> early_questions_;  // requests that arrived before load()
-  // The reference data that has been appended to the journal, by owning shard. `parts_` and `peers_` are empty until load().
+  // The reference data that has been queued for the journal, by owning shard. `parts_` and `peers_` are empty until load().
   std::vector<part> parts_;
   std::vector<peer> peers_;
   std::set<shard_id> diverged_;          // the shards whose rows must be fetched in full, because the local copy has diverged
   std::uint64_t own_changes_taken_ = 0;  // see reference_data::own_changes_since()
   std::list<waiter> waiting_;
   std::uint64_t round_ = 0;
-  std::size_t parts_unwritten_ = 0;
+  std::deque<std::variant<write_set, changed_copy, durable_answer>> queued_;  // see append_queued()
+  std::size_t bytes_unwritten_ = 0;  // appended, but not durable yet; never 0 while `queued_` has an element
   std::int64_t loaded_ms_ = 0;
   bool has_timer_ = false;
 };

@@ -4,13 +4,35 @@
 
 namespace crema::actors {
 
+namespace {
+
+void write_position(wire::writer& out, const std::optional<storage::reference_position>& position) {
+  out.varint(position ? position->changed_in : 0);
+  if (!position) return;
+  out.varint(to_number(position->context));
+  out.varint(position->id);
+}
+
+std::optional<storage::reference_position> read_position(wire::reader& in) {
+  const auto changed_in = in.varint();
+  if (changed_in == 0) return std::nullopt;
+  return storage::reference_position{changed_in, static_cast<stored_id>(in.varint()), in.varint()};
+}
+
+}  // namespace
+
 std::string reference_message::encode() const {
   wire::writer out;
   for (shard_id owner = 0; owner < versions.size(); ++owner) {
     out.varint(versions[owner].number);
     out.fixed64(versions[owner].hash);
     out.byte(diverged.contains(owner));
-    out.bytes(changes.contains(owner) ? changes.at(owner).encode() : std::string());
+    write_position(out, wanted.contains(owner) ? std::optional(wanted.at(owner)) : std::nullopt);
+    const auto piece = changes.find(owner);
+    out.bytes(piece != changes.end() ? piece->second.delta.encode() : std::string());
+    if (piece == changes.end()) continue;
+    write_position(out, piece->second.from);
+    write_position(out, piece->second.next);
   }
   return out.str();
 }
@@ -21,7 +43,9 @@ reference_message reference_message::decode(std::string_view bytes) {
   for (shard_id owner = 0; !in.done(); ++owner) {
     m.versions.push_back({in.varint(), in.fixed64()});
     if (in.byte() != 0) m.diverged.insert(owner);
-    if (const auto delta = in.bytes(); !delta.empty()) m.changes.emplace(owner, storage::reference_delta::decode(delta));
+    if (const auto position = read_position(in)) m.wanted.emplace(owner, *position);
+    if (const auto delta = in.bytes(); !delta.empty())
+      m.changes.emplace(owner, storage::reference_piece{storage::reference_delta::decode(delta), read_position(in), read_position(in)});
   }
   return m;
 }

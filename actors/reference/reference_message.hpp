@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "actors/network/requests/message_kind.hpp"
-#include "storage/tables/reference_delta.hpp"
+#include "storage/tables/reference_piece.hpp"
 
 namespace crema::actors {
 
@@ -19,10 +19,12 @@ struct reference_message {
 
   /// By owning shard: the version of that shard's rows that is durable at the sender.
   std::vector<storage::reference_version> versions = {};
-  /// By owning shard: the changes up to `versions` that the receiver lacks.
-  std::map<shard_id, storage::reference_delta> changes = {};
+  /// By owning shard: the next piece of the changes up to `versions` that the receiver lacks.
+  std::map<shard_id, storage::reference_piece> changes = {};
   /// The shards whose rows the sender needs in full, because its copy has diverged.
   std::set<shard_id> diverged = {};
+  /// By owning shard: where the receiver's next piece must begin, if the sender has some pieces from the receiver, but not the last piece.
+  std::map<shard_id, storage::reference_position> wanted = {};
 
   std::string encode() const;
   /// Throws decode_error.

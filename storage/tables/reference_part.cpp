@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <limits>
 
 #include "core/encoding/codec.hpp"
 #include "storage/layout/layout.hpp"
@@ -16,6 +17,66 @@ constexpr std::string_view reference_prefix = "reference/";
 
 std::string part_key(shard_id owner) { return std::string(reference_prefix) + std::to_string(owner); }
 std::string part_rows_prefix(shard_id owner) { return part_key(owner) + '/'; }
+std::string staged_rows_prefix(shard_id owner) { return part_key(owner) + '+'; }
+
+// An upper bound of the bytes that a row takes in a message or a write set.
+std::size_t encoded_size_of(const reference_delta::entry& e) {
+  constexpr std::size_t overhead = 48;
+  return overhead + e.key.size() + e.row.size();
+}
+
+// Divides a series of changes into write sets of about `bytes_max` each.
+struct write_set_series {
+  std::size_t bytes_max = reference_piece_bytes;
+  std::vector<std::string> sets = {};
+
+  void add(std::string_view key, std::optional<std::string_view> value) {
+    if (sets.empty() || sets.back().size() >= bytes_max) sets.emplace_back();
+    append_change(sets.back(), {table::meta, key, value});
+  }
+};
+
+std::string stored_version(std::uint64_t number, bool includes_staged_rows) {
+  wire::writer bytes;
+  bytes.varint(number);
+  if (includes_staged_rows) bytes.byte(1);
+  return bytes.str();
+}
+
+bool includes_staged_rows(const snapshot& now, shard_id owner) {
+  const auto bytes = now.get(table::meta, part_key(owner));
+  if (!bytes) return false;
+  wire::reader in(*bytes);
+  in.varint();
+  return !in.done();
+}
+
+std::string stored_name_of(const reference_delta::entry& e) { return row_key({false, e.context}, e.id); }
+
+std::string stored_value_of(const reference_delta::entry& e) {
+  wire::writer bytes;
+  bytes.varint(e.changed_in);
+  bytes.bytes(e.key);
+  bytes.raw(e.row);
+  return bytes.str();
+}
+
+// Calls visit(name, value) for each entry of the table `meta` whose key is `prefix` and a name that begins with `within`.
+template <class Visit>
+void visit_entries_under(const snapshot& now, const std::string& prefix, std::string_view within, Visit visit) {
+  const auto first = prefix + std::string(within);
+  const auto at = now.open(table::meta);
+  for (bool there = at->seek(first); there && at->key().starts_with(first); there = at->next())
+    visit(at->key().substr(prefix.size()), at->value());
+}
+
+void commit_each(store& to, const std::vector<std::string>& write_sets) {
+  for (const auto& changes : write_sets) {
+    const auto tx = to.write();
+    visit_changes(changes, [&](const change& c) { apply_change(*tx, c); });
+    tx->commit();
+  }
+}
 
 // The hash of one row of reference data. A removed (empty) row has the hash 0, so the sum of all hashes does not depend on which removed
 // rows a copy still remembers.
@@ -26,16 +87,15 @@ std::uint64_t reference_hash(stored_id context, std::uint64_t id, std::string_vi
 }
 
 // Visits the rows in this shard's copy of the reference data that `owner` owns. Only rows whose key in the table `state` begins with
-// `within` are visited.
+// `within` are visited. If a row is visited twice, the second visit has its current content.
 template <class Visit>
 void visit_copied_rows(const snapshot& now, shard_id owner, std::string_view within, Visit visit) {
-  const auto of_part = part_rows_prefix(owner), prefix = of_part + std::string(within);
-  const auto at = now.open(table::meta);
-  for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next()) {
-    const auto name = at->key().substr(of_part.size());
-    wire::reader in(at->value());
+  const auto decode = [&](std::string_view name, std::string_view value) {
+    wire::reader in(value);
     visit(reference_delta::entry{collection_of_row(name), tail_number(name), in.varint(), std::string(in.bytes()), std::string(in.rest())});
-  }
+  };
+  visit_entries_under(now, part_rows_prefix(owner), within, decode);
+  if (includes_staged_rows(now, owner)) visit_entries_under(now, staged_rows_prefix(owner), within, decode);
 }
 
 }  // namespace
@@ -53,25 +113,46 @@ std::uint64_t reference_part::read_version_number(const snapshot& now, shard_id 
 }
 
 std::vector<stored_row> reference_part::read_rows(const snapshot& now, shard_id owner, const context_declaration& context) {
+  std::map<std::uint64_t, std::string> by_id;
+  visit_copied_rows(now, owner, collection_prefix({false, context.id}), [&](reference_delta::entry e) { by_id[e.id] = std::move(e.row); });
   std::vector<stored_row> all;
-  visit_copied_rows(now, owner, collection_prefix({false, context.id}), [&](const reference_delta::entry& e) {
-    if (!e.row.empty()) all.push_back(decode_row(*context.state, e.id, e.row));
-  });
+  for (const auto& [id, row] : by_id)
+    if (!row.empty()) all.push_back(decode_row(*context.state, id, row));
   return all;
 }
 
 void reference_part::write(wire::writer& changes, shard_id owner, const reference_delta& changed) {
-  wire::writer bytes;
-  bytes.varint(changed.version.number);
-  append_change(changes, {table::meta, part_key(owner), bytes.view()});
-  const auto prefix = part_rows_prefix(owner);
-  for (const auto& e : changed.entries) {
-    bytes.clear();
-    bytes.varint(e.changed_in);
-    bytes.bytes(e.key);
-    bytes.raw(e.row);
-    append_change(changes, {table::meta, prefix + row_key({false, e.context}, e.id), bytes.view()});
+  changes.raw(write_sets(owner, changed, std::numeric_limits<std::size_t>::max()).front());
+}
+
+std::vector<std::string> reference_part::write_sets(shard_id owner, const reference_delta& changed, std::size_t bytes_max) {
+  std::size_t bytes = 0;
+  for (const auto& e : changed.entries) bytes += encoded_size_of(e);
+  const bool is_staged = bytes > bytes_max;
+  write_set_series out{is_staged ? bytes_max : std::numeric_limits<std::size_t>::max()};
+  const auto placed = part_rows_prefix(owner), staged = staged_rows_prefix(owner);
+  if (is_staged) {
+    for (const auto& e : changed.entries) out.add(staged + stored_name_of(e), stored_value_of(e));
+    out.add(part_key(owner), stored_version(changed.version.number, true));
   }
+  for (const auto& e : changed.entries) {
+    out.add(placed + stored_name_of(e), stored_value_of(e));
+    if (is_staged) out.add(staged + stored_name_of(e), std::nullopt);
+  }
+  out.add(part_key(owner), stored_version(changed.version.number, false));
+  return std::move(out.sets);
+}
+
+std::vector<std::string> reference_part::cleanup_sets(const snapshot& now, shard_id owner, std::size_t bytes_max) {
+  write_set_series out{bytes_max};
+  const bool has_switched = includes_staged_rows(now, owner);
+  const auto placed = part_rows_prefix(owner), staged = staged_rows_prefix(owner);
+  visit_entries_under(now, staged, {}, [&](std::string_view name, std::string_view value) {
+    if (has_switched) out.add(placed + std::string(name), value);
+    out.add(staged + std::string(name), std::nullopt);
+  });
+  if (has_switched) out.add(part_key(owner), stored_version(read_version_number(now, owner), false));
+  return std::move(out.sets);
 }
 
 reference_delta reference_part::changes_since(std::uint64_t number, std::optional<stored_id> only) const {
@@ -83,6 +164,23 @@ reference_delta reference_part::changes_since(std::uint64_t number, std::optiona
     delta.entries.push_back({context, id, c.changed_in, c.key, c.row});
   }
   return delta;
+}
+
+reference_piece reference_part::piece_since(std::uint64_t number, std::optional<reference_position> from, std::size_t bytes_max) const {
+  reference_piece piece{{number, version_}, from};
+  const auto first = from.value_or(reference_position{number + 1});
+  std::size_t bytes = 0;
+  for (auto at = by_version_.lower_bound({first.changed_in, {first.context, first.id}}); at != by_version_.end(); ++at) {
+    const auto& [context, id] = at->second;
+    const auto& c = rows_.at(at->second);
+    if (bytes >= bytes_max && bytes > 0) {
+      piece.next = {c.changed_in, context, id};
+      break;
+    }
+    piece.delta.entries.push_back({context, id, c.changed_in, c.key, c.row});
+    bytes += encoded_size_of(piece.delta.entries.back());
+  }
+  return piece;
 }
 
 std::optional<reference_delta> reference_part::revise(std::vector<reference_delta::entry> rows, bool is_whole, reference_version seen) {
@@ -151,20 +249,16 @@ void reference_part::put(reference_delta::entry e) {
 
 void copy_reference_parts(std::span<store* const> shards, const system_declaration& system) {
   const auto types = system.catalog();
-  wire::writer parts;
-  for (shard_id owner = 0; owner < shards.size(); ++owner)
-    if (const auto rows = reference_part().revise(read_reference_rows(*shards[owner]->read(), system, types), true))
-      reference_part::write(parts, owner, *rows);
   for (auto* const s : shards) {
-    const auto tx = s->write();
-    bool has_changes = !parts.empty();
-    const auto at = tx->open(table::meta);
-    for (bool there = at->seek(reference_prefix); there && at->key().starts_with(reference_prefix); there = at->next()) {
-      tx->erase(table::meta, std::string(at->key()));
-      has_changes = true;
-    }
-    visit_changes(parts.view(), [&](const change& c) { apply_change(*tx, c); });
-    if (has_changes) tx->commit();
+    write_set_series erasures;
+    visit_entries_under(*s->read(), {}, reference_prefix, [&](std::string_view key, std::string_view) { erasures.add(key, std::nullopt); });
+    commit_each(*s, erasures.sets);
+  }
+  for (shard_id owner = 0; owner < shards.size(); ++owner) {
+    const auto rows = reference_part().revise(read_reference_rows(*shards[owner]->read(), system, types), true);
+    if (!rows) continue;
+    const auto write_sets = reference_part::write_sets(owner, *rows);
+    for (auto* const s : shards) commit_each(*s, write_sets);
   }
 }
 

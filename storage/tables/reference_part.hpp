@@ -4,6 +4,10 @@
 // Each row carries the number of the version in which it last changed, and a removed row is kept as an empty row (a tombstone). So any
 // shard that has a copy can list the changes since any older version, in time proportional to the number of those changes (ADR 167).
 //
+// A delta that is too large for one commit is first stored as *staged* rows, which readers ignore. One small write then switches to the new
+// version, and makes the staged rows count. Finally the staged rows are moved to their places. So the stored copy is a whole version after
+// every commit.
+//
 // Not thread-safe. Format: docs/formats/tables.md. FROZEN.
 #pragma once
 
@@ -20,7 +24,7 @@
 #include "core/encoding/wire.hpp"
 #include "core/queries/stored.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/reference_delta.hpp"
+#include "storage/tables/reference_piece.hpp"
 
 namespace crema::storage {
 
@@ -35,10 +39,17 @@ class reference_part {
   static std::vector<stored_row> read_rows(const snapshot& now, shard_id owner, const context_declaration& context);
   /// Appends to the write set `changes` the writes that store a result of revise() or accept().
   static void write(wire::writer& changes, shard_id owner, const reference_delta& changed);
+  /// Like write(), but returns write sets of about `bytes_max` each, which must be committed in their order.
+  static std::vector<std::string> write_sets(shard_id owner, const reference_delta& changed, std::size_t bytes_max = reference_piece_bytes);
+  /// Returns the write sets that clean up if only some of the results of write_sets() were committed. They must be committed before any
+  /// other write of this part. They do not change what read() returns.
+  static std::vector<std::string> cleanup_sets(const snapshot& now, shard_id owner, std::size_t bytes_max = reference_piece_bytes);
 
   const reference_version& version() const noexcept { return version_; }
   /// Returns the rows that have changed since the version with this number. If `only` is set, rows of other contexts are left out.
   reference_delta changes_since(std::uint64_t number, std::optional<stored_id> only = {}) const;
+  /// Returns about `bytes_max` of changes_since(number), but at least one row if any is left. The piece begins at `from`, if that is set.
+  reference_piece piece_since(std::uint64_t number, std::optional<reference_position> from, std::size_t bytes_max) const;
 
   /// Called by the shard that owns these reference data. Creates a new version if `rows` differ from the current rows, or if another shard
   /// has reported a higher version (`seen`). `is_whole` says that `rows` are all rows of the shard. Returns the changes, or nullopt if no

@@ -364,7 +364,7 @@ TEST_CASE("reference data: rows that cannot be read do not replace the copy") {
   auto question = *std::ranges::find_if(all.held, &testing::shard_message::is<actors::reference_message>);
   const auto unreadable =
       storage::reference_part().revise({{all[0].system().context_named("menu").id, all.latte, 0, {}, "\xff"}}, true, {9, 9});
-  question.envelope.payload = actors::reference_message{{unreadable->version, {}}, {{0, *unreadable}}}.encode();
+  question.envelope.payload = actors::reference_message{{unreadable->version, {}}, {{0, {*unreadable}}}}.encode();
   all.deliver(question);
   all.run_until_idle();
   CHECK(all.sells_at(1, 100));
