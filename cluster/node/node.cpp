@@ -107,7 +107,10 @@ node::node(const node_dependencies& p)
     parts.runtime.place = {shard, shards};
     parts.store = share_of_shard(of_node.store, replicas_here, parts.shards_led);
     if (is_shared_shard(system, {shard, shards})) {
+      // This shard keeps the size limit of its data file, because it stores a copy of all reference data.
+      const auto map_bytes_max = parts.store.state.map_bytes_max;
       parts.store = share_of_shard(of_node.store, no_share, 1);
+      parts.store.state.map_bytes_max = map_bytes_max;
       parts.store.filter_bytes = 0;
     } else if (!placement_of(system, {shard, shards}, p.cluster.replicas).admits({.address = {}, .microservice = p.cluster.microservice})) {
       parts.store.state.preallocate_bytes = 0;
