@@ -314,8 +314,10 @@ void shard::serve_partners() {
 bool shard::end_transactions(bool aborts) {
   if (!runs() || !shared_->partners) return true;
   if (has_sent_aborts_) return *has_sent_aborts_;
-  if (aborts) shared_->transactions.repeat_transactions_across_shards();
-  const auto waiting = shared_->transactions.wind_down();
+  const auto waiting = shared_->transactions.with([aborts](kernel::protocol& shard) {
+    if (aborts) shard.coordinator.abort_distributed();
+    return shard.coordinator.wind_down();
+  });
   const auto& network = shared_->partners->network();
   for (shard_id other = 0; other < settings_.place.shards; ++other)
     if ((waiting >> other & 1U) != 0 && !network.is_down(other) && !network.is_restarting(other)) return false;
@@ -459,7 +461,7 @@ response_handler shard::after_copying(response_handler on_answer, milliseconds t
           pending->answer({});
         };
         if (const auto running = answers_.enter())
-          shared_->references->sync(sync_goal::all_shards, answers_.guard(copied), milliseconds(deadline_ms - given_.time->steady_ms()));
+          shared_->references->sync(answers_.guard(copied), milliseconds(deadline_ms - given_.time->steady_ms()));
       };
 }
 
@@ -760,7 +762,7 @@ void shard::probe_barrier(const barrier_probe& probe, std::function<void(result<
     if (!found.missing.empty()) report->pending.insert({"reference data", {}, "behind"});
     pending->answer({});
   };
-  shared_->references->sync(sync_goal::all_shards, answers_.guard(copied), milliseconds(500));
+  shared_->references->sync(answers_.guard(copied), milliseconds(500));
 }
 
 void shard::forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) {

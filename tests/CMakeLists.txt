@@ -20,6 +20,7 @@ target_compile_definitions(test_support PRIVATE CREMA_SOURCE_DIRECTORY="${CMAKE_
 # The Catch2 cases of these binaries that have the tag get it as their label.
 set(actors_tests_tag nightly)
 set(sim_tests_tag nightly)
+set(kernel_tests_tag nightly)
 set(flow_tests_tag slow)
 set(testkit_tests_tag slow)
 set(default_binaries behaviors_tests flow_tests actors_tests actors_threads_tests testkit_tests)
@@ -93,6 +94,12 @@ set(client_tests ${CMAKE_SOURCE_DIR}/modules/notifications/tests/webhook_test.cp
 list(REMOVE_ITEM module_tests ${client_tests})  # they are part of outbound_tests, which a sanitizer runs
 crema_test_binary(modules_tests modules "${module_libraries};actors;testkit_rules" ${module_tests})
 crema_tests(storage LINKS storage faulty_disk WITH kv/directory/*_test.cpp)
+# The rig is a library so that it is optimized: it runs tens of thousands of schedules.
+file(GLOB rig_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/kernel/rig/*.cpp)
+add_library(kernel_rig STATIC ${rig_sources})
+target_link_libraries(kernel_rig PUBLIC crema_flags kernel)
+set_target_properties(kernel_rig PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+crema_tests(kernel LINKS kernel kernel_rig)
 crema_tests(config LINKS app_module behaviors)
 _crema_link_modules(config_tests ${modules})
 crema_tests(core/base/process LINKS core_base_process)
@@ -150,6 +157,10 @@ add_test(NAME "simulation: 4 more seeds of payments" COMMAND crema-sim --payment
 add_test(NAME "simulation: 20 seeds of clusters without placements" COMMAND crema-sim --nodes 3 --shards 3 --unplaced --seeds 20)
 add_test(NAME "simulation: 20 seeds of microservices" COMMAND crema-sim --microservices --seeds 20)
 add_test(NAME "simulation: 2 seeds of microservices on nodes of their own" COMMAND crema-sim --microservices --nodes 3 --seeds 5-6)
+add_test(NAME "simulation: 100 seeds of wrong overlaps" COMMAND crema-sim --system market --seeds 100)
+add_test(NAME "simulation: 40 seeds of wrong overlaps in shards" COMMAND crema-sim --system market --shards 3 --unplaced --seeds 40)
+add_test(NAME "simulation: 20 seeds of wrong overlaps in microservices" COMMAND crema-sim --system market --microservices --seeds 20)
+add_test(NAME "simulation: 10 seeds of wrong overlaps in clusters" COMMAND crema-sim --system market --nodes 3 --shards 3 --unplaced --seeds 10)
 add_test(NAME "simulation: 6 seeds of backups" COMMAND crema-sim --backup --seeds 6)
 add_test(NAME "simulation: 12 seeds of recoveries" COMMAND crema-sim --recovery --seeds 12)
 add_test(NAME "simulation: two processes come to the same hashes"
@@ -187,6 +198,7 @@ crema_simulation("compared layouts" 4-8 sim_tests "compared: *")
 crema_simulation("senders" 2-8 sim_tests "senders: *")
 crema_simulation("reverted disks" 1-25 sim_tests "reverted: *")
 crema_simulation("restored twins" 1-30 sim_tests "restored: *")
+crema_nightly("simulation: each probe of the kernel is reached" crema-sim --probes)
 crema_nightly("model: the commit protocol of transactions" ${CMAKE_SOURCE_DIR}/tests/model/check.sh)
 
 add_test(NAME "layering: every include is allowed" COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/tests/layering_test.py)

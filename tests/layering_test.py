@@ -101,8 +101,10 @@ RULES = {
     # Each component's settings struct is filled where the settings are declared.
     "config": Rule([*CORE, "core/base/calendar", "config"], ["nlohmann/json"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
     "app/cli": Rule([*CORE, "config", "app/outbound", "app/cli", "app/module/module_command.hpp"], ["nlohmann/json", "CLI11"]),
+    # Pure state machines: no CAF, no clock, no mutex and no store.
+    "kernel": Rule(["kernel", "core/base/process/assertion.hpp", "core/encoding/codec.hpp", "storage/layout/record.hpp"], ["hash tables"], posix=False),
     # Ports only: the composition root chooses the store.
-    "actors": Rule([*CORE, "core/base/calendar", "core/base/process", "storage", "core/base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
+    "actors": Rule([*CORE, "core/base/calendar", "core/base/process", "storage", "core/base/telemetry", "actors", "kernel"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
     "cluster": Rule([*CORE, "core/base", "storage", "actors", "cluster"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
                     only={"Boost": lambda path: path.startswith("cluster/transport/")}, not_folders=STORES),
     "http": Rule([*CORE, "core/base", "core/feed", "http"], ["Boost", "nlohmann/json", "xxHash"],
@@ -129,7 +131,7 @@ RULES = {
 FREE = ("tests", "bench")
 PROGRAM = ("app/main.cpp", "app/cafeteria_main.cpp", "app/systems.hpp")  # the programs, which name their systems
 
-ENGINE = re.compile(r"(actors|app(?!/drill/)|cluster|config|core|http|include|recovery|storage|testkit|web)/")
+ENGINE = re.compile(r"(actors|app(?!/drill/)|cluster|config|core|http|include|kernel|recovery|storage|testkit|web)/")
 MODULE_HEADERS = {"/".join(path.relative_to(ROOT).parts[3:]) for path in ROOT.glob("modules/*/include/**/*.hpp")}
 UNCHECKED_LOCK = re.compile(r"\bstd::(\w*mutex|lock_guard|(scoped|unique|shared)_lock)\b")
 # Snapshots and transactions own these locks, and the thread safety analysis follows a lock only within a function.

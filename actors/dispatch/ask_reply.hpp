@@ -8,6 +8,7 @@
 
 #include "actors/execution/base_actor.hpp"
 #include "core/ports/command_port.hpp"
+#include "kernel/tentative_reply.hpp"
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {
@@ -28,6 +29,7 @@ struct ask_reply {
   bool uses_stored_data = false;
   /// Set if the ask was a batch of asks. The results are then in the entries of the batch.
   std::shared_ptr<ask_batch> batch = {};
+  kernel::tentative_reply tentative = {};
 };
 using ask_reply_ptr = std::shared_ptr<ask_reply>;
 inline void send_reply(const caf::actor& to, ask_reply&& reply) { send_to(to, std::make_shared<ask_reply>(std::move(reply))); }

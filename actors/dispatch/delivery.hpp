@@ -5,7 +5,6 @@
 #include <array>
 #include <atomic>
 #include <caf/actor.hpp>
-#include <compare>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -18,23 +17,22 @@
 #include "core/base/process/assertion.hpp"
 #include "core/messages/completion.hpp"
 #include "core/ports/command_port.hpp"
+#include "kernel/retry_rule.hpp"
+#include "kernel/transaction_age.hpp"
 #include "storage/layout/record.hpp"
+
+namespace crema::kernel {
+struct transaction;
+struct decision_path;
+}  // namespace crema::kernel
 
 namespace crema::actors {
 
 class message_dispatcher;
 struct ask_batch;
-struct transaction;
-struct decision_path;
-
-/// The moment when a command first began a transaction, or first had to wait. In a conflict, the older command goes first. A transaction
-/// keeps its age when it runs again, so it cannot starve.
-struct transaction_age {
-  std::int64_t began_ms = 0;  ///< wall clock
-  std::uint64_t number = 0;   ///< a counter that breaks ties; 0 if no age has been assigned yet
-  shard_id shard = 0;
-  friend auto operator<=>(const transaction_age&, const transaction_age&) = default;
-};
+using kernel::decision_path;
+using kernel::is_operational_error;
+using kernel::transaction;
 
 struct delivery {
   /// A command from a client, which arrives through the system facade.
@@ -75,6 +73,7 @@ struct delivery {
     bool has_asked = false;
     /// Set if the delivery carries a batch of asks. `to` and `payload` are then copied from one entry of the batch.
     std::shared_ptr<ask_batch> batch = {};
+    std::uint64_t token = 0;  ///< set by the receiver if its reply is tentative (see kernel::tentative_reply)
   };
   /// A durable message. It stays in the outbox until a record of the receiver consumes it.
   struct message {
@@ -165,9 +164,9 @@ struct delivery {
   /// The journal records on which the replies of the participants depend. The record that this delivery produces lists these records as its
   /// causes.
   std::vector<storage::record_ref> causes;
-  transaction_age age;
-  /// If true, the rule and the rules of its participants lock the reference data that they look up, instead of reading a snapshot.
-  bool locks_lookups = false;
+  kernel::transaction_age age;
+  /// If true, no step of the transaction overlaps, because a tentative step of an earlier attempt has not held.
+  bool forbids_overlap = false;
   /// True if the rule has looked up reference data. Running the rule again on the same state could then give a different result.
   bool has_looked_up = false;
   std::array<std::uint8_t, 8> span_id{};  ///< the id of the span in which the delivery is handled
@@ -206,11 +205,6 @@ void copy_message(To& copy, const From& original) {
 /// Builds the dead letter for a delivery. `where` is the receiver's outbox queue.
 storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::uint32_t attempts, storage::outbox_queue where,
                                     timestamp at);
-/// Whether a rejection is an operational failure, such as a timeout or overload, rather than the decision of a business rule.
-constexpr bool is_operational_error(rejection_kind k) noexcept {
-  return k == rejection_kind::failed || k == rejection_kind::timed_out || k == rejection_kind::stopped || k == rejection_kind::overloaded ||
-         k == rejection_kind::fenced;
-}
 
 /// The bytes under which an idempotency key is stored in the table `idempotency`.
 inline std::string_view stored_key(const idempotency_key& k) noexcept {

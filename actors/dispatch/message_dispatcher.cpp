@@ -6,6 +6,7 @@
 #include "core/base/process/assertion.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/messages/customer_principal.hpp"
+#include "core/messages/transaction_commands.hpp"
 #include "storage/layout/layout.hpp"
 
 namespace crema::actors {
@@ -130,6 +131,12 @@ void message_dispatcher::deliver(delivery_ptr d) {
   hand_over(std::move(d));
 }
 
+// A preparation continues work that the bulkhead has already admitted, and other transactions wait for it.
+void message_dispatcher::deliver_ask(delivery_ptr ask) {
+  const auto bulkhead = ask->payload.as<prepare_step>() == nullptr ? shared_.directory.bulkhead(ask->to.context).get() : nullptr;
+  bulkhead ? send_to(bulkhead, std::move(ask)) : deliver(std::move(ask));
+}
+
 // Returns true if an injected fault has rejected the delivery, or if the delivery was sent to the fault injector. Faults of routes do not
 // apply to requests, because a request does not travel between contexts.
 bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
@@ -222,7 +229,8 @@ void message_dispatcher::reject(delivery& d, rejection why) {
   // The trace span for the rejection of an ask is recorded by the asking entity, not here, because only that entity also sees the timeouts.
   if (d.is<delivery::ask>()) {
     const auto& ask = d.as<delivery::ask>();
-    return send_reply(ask.reply_to, {.ask = ask.number, .rejected = std::move(why), .depends_on = d.depends_on});
+    return send_reply(ask.reply_to,
+                      {.ask = ask.number, .rejected = std::move(why), .depends_on = d.depends_on, .tentative = tentative_reply_of(d)});
   }
   const auto& request = d.as<delivery::request>();
   if (d.payload && request.progress == completion::not_done && is_operational_error(why.kind))
@@ -256,8 +264,15 @@ void message_dispatcher::reply(delivery& d, value answer) {
   if (d.acknowledged) return;
   acknowledge(d);
   auto& ask = d.as<delivery::ask>();
-  send_reply(ask.reply_to,
-             {ask.number, {}, std::move(answer), d.depends_on, d.marked, std::move(d.causes), d.uses_stored_data, std::move(ask.batch)});
+  send_reply(ask.reply_to, {ask.number,
+                            {},
+                            std::move(answer),
+                            d.depends_on,
+                            d.marked,
+                            std::move(d.causes),
+                            d.uses_stored_data,
+                            std::move(ask.batch),
+                            tentative_reply_of(d)});
 }
 
 void message_dispatcher::redeliver(delivery&& d) {

@@ -72,6 +72,8 @@ class message_dispatcher {
   /// Sends a delivery to the receiver's partition, or rejects it if the partition is not running. While a route has an injected fault, the
   /// delivery goes through the fault injector first.
   void deliver(delivery_ptr d);
+  /// Sends an ask to the bulkhead of its context, or else delivers it.
+  void deliver_ask(delivery_ptr ask);
   /// Like deliver(), bypassing fault injection.
   void hand_over(delivery_ptr d);
   /// Delivers a batch of asks to the entity that is to decide it.
@@ -89,6 +91,11 @@ class message_dispatcher {
 
   void reject(delivery& d, rejection why);
   void reply(delivery& d, value answer);
+  /// What the reply to this ask must say about being tentative.
+  kernel::tentative_reply tentative_reply_of(const delivery& ask) const {
+    const auto token = ask.as<delivery::ask>().token;
+    return token != 0 ? kernel::tentative_reply{token, shared_.settings.place.shard, ask.to} : kernel::tentative_reply{};
+  }
   void acknowledge(delivery& d) noexcept;
   /// Turns a waiting message into a dead letter at an operator's request, and responds to the operator. The caller must ensure that nothing
   /// else consumes the message. Returns false if the message was not dropped.

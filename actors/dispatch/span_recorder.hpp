@@ -70,6 +70,10 @@ class span_recorder {
 
   /// Records the span if the ring buffer wants it, which depends on the sampling, the duration and the outcome.
   void record(const ended_span& ended);
+  /// False if record() would discard a span that has not failed. Most spans are discarded, so this saves building them.
+  bool may_keep(const trace_context& own, bool marked, std::int64_t took_us) const noexcept {
+    return marked || traces_.wants(own.sampled, false, took_us);
+  }
   /// Like record(), for a span in `context` that was caused by the record `r` and ends now. The span is named after the record's first
   /// event.
   void record_after(const storage::journal_record& r, std::string_view kind, std::uint16_t context, std::int64_t began_us,

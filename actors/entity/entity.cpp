@@ -1,13 +1,14 @@
 // The entity's message loop: it handles deliveries one at a time, and loads the aggregate's state.
 #include "actors/entity/entity.hpp"
 
+#include "actors/entity/step_recorder.hpp"
 #include "core/base/process/assertion.hpp"
 
 namespace crema::actors {
 
-entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, identity initial, caf::actor supervisor)
-    : base_actor(cfg), shared_(shared), identity_(std::move(initial)), supervisor_(std::move(supervisor)) {
-  run_in_context(identity_.guard.where.context);
+entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, entity_identity initial, caf::actor supervisor)
+    : base_actor(cfg), shared_(shared), e_(*this, shared, std::move(initial), std::move(supervisor)) {
+  run_in_context(e_.identity.guard.where.context);
 }
 
 entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, std::uint16_t context)
@@ -16,8 +17,8 @@ entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, std::u
 caf::behavior entity::make_behavior() {
   return handle(
       [this](become_aggregate& m) {
-        identity_.id = m.id;
-        identity_.key = std::move(m.key);
+        e_.identity.id = m.id;
+        e_.identity.key = std::move(m.key);
         receive(std::move(m.first));
       },
       [this](delivery_ptr& d) { d->is_batch() ? decide_batch(std::move(d)) : receive(std::move(d)); },
@@ -46,10 +47,7 @@ caf::behavior entity::make_behavior() {
         reconsider_waiting();
         run_ready_work();
       },
-      [this](retire) {
-        ending_ = true;
-        quit();
-      });
+      [this](retire) { e_.end(); });
 }
 
 // Destroying the unfinished deliveries returns them to the supervisor, so an interrupted transaction runs again.
@@ -57,31 +55,32 @@ void entity::on_exit() {
   for (auto* const d : {open_ ? open_->cause.get() : nullptr, blocked_ ? blocked_->delayed.get() : nullptr})
     if (d != nullptr) shared_.spans.mark(mark_kind::crash, *d, "the aggregate's actor was terminated before it finished this message");
   if (open_) {
-    enter(*open_->cause);
-    record_handled(*open_->cause, true, "restarted");
+    e_.enter(*open_->cause);
+    e_.record_handled(*open_->cause, true, "restarted");
     open_->abort();
   }
-  if (blocked_ && blocked_->is_published) shared_.transactions.await(*lock_, nullptr, {}, {});
+  if (blocked_ && blocked_->is_published)
+    shared_.transactions.with([this](kernel::protocol&) { return std::exchange(e_.lock->waiting, {}); });
   open_.reset();
   blocked_.reset();
-  release_latch();
-  if (!ending_) send_to(supervisor_, entity_ended{identity_.id, identity_.incarnation});
+  e_.release_latch();
+  if (!e_.is_ending) send_to(e_.supervisor, entity_ended{e_.identity.id, e_.identity.incarnation});
 }
 
 // Called when the watchdog has given up on a step that does not return. The step may still be running on its thread, so the command and the
 // replies that it reads must not be freed.
 void entity::on_abandoned(const std::string& report) {
-  auto d = std::make_shared<delivery>(std::move(*current_));
-  current_->payload = d->payload;
-  current_->acknowledged = true;
+  auto d = std::make_shared<delivery>(std::move(*e_.current));
+  e_.current->payload = d->payload;
+  e_.current->acknowledged = true;
   thread_share_.release();
-  if (deciding_ != nullptr) deciding_->abort();
-  record_handled(*d, true, "the handler did not return");
-  report_failure(std::move(d), report, handler_failed::cause::fatal);
+  if (deciding_ != nullptr && *deciding_) (*deciding_)->abort();
+  e_.record_handled(*d, true, "the handler did not return");
+  e_.report_failure(std::move(d), report, handler_failed::cause::fatal);
 }
 
 void entity::receive(delivery_ptr d) {
-  if (ending_) return;  // the delivery's destructor returns it to the supervisor
+  if (e_.is_ending) return;  // the delivery's destructor returns it to the supervisor
   ++taken_;
   if (busy_) return make_blocked_state().backlog.push_back(std::move(d));
   begin(std::move(d));
@@ -92,7 +91,7 @@ void entity::receive(delivery_ptr d) {
 void entity::run_ready_work() {
   if (blocked_) {
     serve_waiting();
-    while (!busy_ && !ending_ && !blocked_->backlog.empty()) {
+    while (!busy_ && !e_.is_ending && !blocked_->backlog.empty()) {
       publish_progress();
       auto next = std::move(blocked_->backlog.front());
       blocked_->backlog.pop_front();
@@ -102,7 +101,7 @@ void entity::run_ready_work() {
         begin(std::move(next));
       serve_waiting();
     }
-    if (!busy_ && !ending_ && !has_waiting()) blocked_.reset();
+    if (!busy_ && !e_.is_ending && !has_waiting()) blocked_.reset();
   }
   publish_progress();
 }
@@ -110,61 +109,37 @@ void entity::run_ready_work() {
 // Once the entity has published that it is idle, it must not access its aggregate, because the supervisor may passivate the aggregate at
 // any time.
 void entity::publish_progress() {
-  auto& gauge = *identity_.gauge;
-  if (ending_ || busy_) return;
-  if (!open_ && !blocked_) release_latch();
+  auto& gauge = *e_.identity.gauge;
+  if (e_.is_ending || busy_) return;
+  if (!open_ && !blocked_) e_.release_latch();
   const auto waiting = blocked_ ? blocked_->backlog.size() + blocked_->waiting.size() : 0;
   if (open_)
     gauge.step_began_us.store(open_->cause->began_us, std::memory_order_relaxed);
   else if (gauge.step_began_us.exchange(0, std::memory_order_relaxed) != 0 && !was_late_ && gauge.is_timed.load(std::memory_order_relaxed))
-    gauge.last_step_us.store(shared_.time.steady_us() - began_us_, std::memory_order_relaxed);
+    gauge.last_step_us.store(shared_.time.steady_us() - e_.began_us, std::memory_order_relaxed);
   gauge.finished.store(taken_ - waiting - (open_ ? 1 : 0), std::memory_order_release);
 }
 
 void entity::begin(delivery_ptr d) {
   assert_that(!busy_, "an aggregate delays one delivery at a time");
-  assert_that(d->to.id == identity_.id && d->epoch == identity_.guard.epoch, "a delivery reaches its own aggregate, through its partition");
+  assert_that(d->to.id == e_.identity.id && d->epoch == e_.identity.guard.epoch,
+              "a delivery reaches its own aggregate, through its partition");
   // The shard is stopping, so the step could not be recorded, and running it might delay the stop.
-  if (shared_.dispatcher.is_closing()) {
-    ending_ = true;
-    return quit();
-  }
-  // The ask was redelivered after it had made asks of its own. Handling it again would make those participants take their steps twice, so
-  // the whole transaction runs again.
+  if (shared_.dispatcher.is_closing()) return e_.end();
+  // The ask was redelivered after it had made asks of its own. Handling it again would make those participants take their steps twice.
   if (d->is<delivery::ask>() && d->as<delivery::ask>().has_asked) {
-    d->transaction()->must_repeat = true;
-    return reject(d, transaction_has_ended());
+    d->transaction()->note(kernel::setback::lost_work);
+    return step_recorder(e_).reject(d, transaction_has_ended());
   }
-  d->span_id = new_span_id(random_);
+  d->span_id = new_span_id(e_.random);
   d->began_us = shared_.time.steady_us();
-  enter(*d);
-  identity_.gauge->step_began_us.store(began_us_, std::memory_order_relaxed);
-  was_late_ = d->deadline_ms != 0 && began_us_ / 1000 >= d->deadline_ms;
-  if (!was_late_) d->start_own_time(began_us_);
+  e_.enter(*d);
+  e_.identity.gauge->step_began_us.store(e_.began_us, std::memory_order_relaxed);
+  was_late_ = d->deadline_ms != 0 && e_.began_us / 1000 >= d->deadline_ms;
+  if (!was_late_) d->start_own_time(e_.began_us);
   d->causes.clear();  // drops the causes of an earlier attempt
-  // The command that led to this message may also have changed reference data, and this shard's copy of that data may not have the change
-  // yet. So the rule's lookups must lock and read the current rows, instead of reading the copy.
-  if (d->is_durable() && shared_.references->may_be_changed_from(d->correlation.context)) d->locks_lookups = true;
-  record_wait(*d);
+  e_.record_wait(*d);
   load_and_decide(std::move(d));
-}
-
-// Makes `d` the current delivery, to which spans and failures are attributed.
-void entity::enter(delivery& d) {
-  current_ = &d;
-  deciding_ = nullptr;
-  own_span_ = d.trace;
-  own_span_.span_id = d.span_id;
-  began_us_ = d.began_us;
-  step_ = {command_name(d.payload), declaration().name, identity_.id, d.identity(), d.sender};
-  if (d.uses_stored_data || state_.version > 0) note_stored_data(d);
-}
-
-// Notes that the step depends on stored data, which another client may have written. The client that sent the command is then not blamed
-// for a crash in this step, or in the asks and messages that the step causes.
-void entity::note_stored_data(delivery& d) {
-  d.uses_stored_data = true;
-  step_.sender = {};
 }
 
 // Loads the aggregate's state. Returns false while an outdated state is still being rebuilt from its events; each call does one step of the
@@ -172,29 +147,29 @@ void entity::note_stored_data(delivery& d) {
 bool entity::load() {
   auto outdated = blocked_ ? std::move(blocked_->outdated) : nullptr;
   auto& transactions = shared_.transactions;
-  if (!lock_ && transactions.is_asked(declaration().index))
-    // make_lock() returns null only if this entity has been replaced by a successor. The entity then cannot record anything, so it needs no
+  if (!e_.lock && transactions.locks.is_asked(e_.declaration().index))
+    // make() returns null only if this entity has been replaced by a successor. The entity then cannot record anything, so it needs no
     // lock.
-    lock_ = transactions.make_lock(self(), {}, identity_.guard);
-  else if (!lock_ && shared_.contexts[declaration().index].recorded.may_contain(identity_.id))
-    lock_ = transactions.find_lock(self());
-  if (!lock_ || !lock_->is_loaded) {
-    state_loader first(shared_, declaration(), identity_.id);
-    auto state = (outdated ? *outdated : first).advance(identity_.guard);
+    e_.lock = transactions.locks.make(e_.self(), {}, e_.identity.guard);
+  else if (!e_.lock && shared_.contexts[e_.declaration().index].recorded.may_contain(e_.identity.id))
+    e_.lock = transactions.locks.find(e_.self());
+  if (!e_.lock || !e_.lock->is_loaded) {
+    state_loader first(shared_, e_.declaration(), e_.identity.id);
+    auto state = (outdated ? *outdated : first).advance(e_.identity.guard);
     if (!state) {
       make_blocked_state().outdated = outdated ? std::move(outdated) : std::make_unique<state_loader>(std::move(first));
       return false;
     }
-    state_ = std::move(*state);
-    if (lock_) transactions.set_loaded_state(*lock_, state_);
+    e_.state = std::move(*state);
+    if (e_.lock) transactions.set_loaded_state(*e_.lock, e_.state);
   }
-  if (lock_) transactions.snapshot(*lock_, nullptr, state_);
-  identity_.gauge->aggregate.was_reactivated = state_.version > 0;
+  if (e_.lock) transactions.snapshot(*e_.lock, nullptr, e_.state);
+  e_.identity.gauge->aggregate.was_reactivated = e_.state.version > 0;
   return true;
 }
 
 void entity::load_and_decide(delivery_ptr d) {
-  if (!state_.fields) {
+  if (!e_.state.fields) {
     try {
       if (!load()) {
         stash_delivery(std::move(d));
@@ -202,13 +177,14 @@ void entity::load_and_decide(delivery_ptr d) {
         return send_after(this, milliseconds(1), load_more{});
       }
     } catch (const std::exception& e) {
-      record_handled(*d, true, "its state cannot be read");
-      return report_failure(std::move(d), std::string("the aggregate's stored state cannot be read: ") + e.what());
+      e_.record_handled(*d, true, "its state cannot be read");
+      return e_.report_failure(std::move(d), std::string("the aggregate's stored state cannot be read: ") + e.what());
     }
   }
-  if (was_late_) return decide(std::move(d));
+  // Injected faults and simulated delays have already acted on the ask that is now prepared.
+  if (was_late_ || d->payload.as<prepare_step>() != nullptr) return decide(std::move(d));
   if (shared_.faults.watching() && intercept_by_fault(d)) return;
-  const auto& s = shared_.contexts[declaration().index].settings;
+  const auto& s = shared_.contexts[e_.declaration().index].settings;
   if (d->is_durable() || s.slow_max.count() <= 0) return decide(std::move(d));
   stash_delivery(std::move(d));
   send_after(this, milliseconds(shared_.random.between(s.slow_min.count(), s.slow_max.count())), delay_ended{});

@@ -5,6 +5,7 @@
 #include "actors/messaging/admission_policy.hpp"
 #include "actors/transactions/steps/step_dependencies.hpp"
 #include "actors/transactions/transaction_manager.hpp"
+#include "recovery/protocol/partner_shards.hpp"
 
 namespace crema::actors {
 
@@ -14,6 +15,7 @@ struct entity_dependencies : step_dependencies {
   random_source& random;
   transaction_manager& transactions;
   const admission_policy& admission;
+  std::optional<partner_shards>& partners;  ///< empty if the system has only one shard
 };
 
 }  // namespace crema::actors

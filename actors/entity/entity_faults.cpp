@@ -16,9 +16,9 @@ void entity::resume_delayed() {
 
 // Returns true if an injected fault took over the delivery.
 bool entity::intercept_by_fault(delivery_ptr& d) {
-  const auto hit = shared_.faults.at_handler(declaration().index, identity_.id, shared_.time.steady_ms());
+  const auto hit = shared_.faults.at_handler(e_.declaration().index, e_.identity.id, shared_.time.steady_ms());
   if (!hit) return false;
-  if (state_.version > 0) note_stored_data(*d);  // repeats the check in enter(), which may have run before the state was loaded
+  if (e_.state.version > 0) e_.note_stored_data(*d);  // repeats the check in e_.enter(), which may have run before the state was loaded
   shared_.spans.mark(hit->kind == fault_kind::crash ? mark_kind::crash : mark_kind::fault, *d, note_of(*hit));
   // With real threads, a fault such as an endless loop or a segfault really happens. A test in virtual time has no thread to block and no
   // process to crash, so the switch below imitates the fault.
@@ -26,17 +26,17 @@ bool entity::intercept_by_fault(delivery_ptr& d) {
   switch (hit->kind) {
     case fault_kind::throws: {
       const auto error = "the injected fault " + std::to_string(hit->fault) + " threw";
-      process::quarantine::record_exception(step_);
-      record_handled(*d, true, error);
-      report_failure(std::move(d), error);
+      process::quarantine::record_exception(e_.step);
+      e_.record_handled(*d, true, error);
+      e_.report_failure(std::move(d), error);
       break;
     }
     case fault_kind::segfault:
     case fault_kind::crash:
       // Destroying the delivery sends it back to the supervisor. The supervisor must know by then that this entity has terminated, so tell
       // the supervisor first.
-      ending_ = true;
-      send_to(supervisor_, entity_ended{identity_.id, identity_.incarnation});
+      e_.is_ending = true;
+      send_to(e_.supervisor, entity_ended{e_.identity.id, e_.identity.incarnation});
       quit(caf::exit_reason::kill);
       d.reset();
       break;
@@ -51,10 +51,10 @@ bool entity::intercept_by_fault(delivery_ptr& d) {
 // Makes the fault happen inside a real step, for example as an endless loop. Returns true if the step was not run because it is quarantined
 // after an earlier crash or hang.
 bool entity::misbehave_in_step(const fired_fault& f, delivery_ptr& d) try {
-  steps().run([&f, now_ms = shared_.time.steady_ms()] { simulate_bug(f, now_ms); });
+  e_.steps().run([&f, now_ms = shared_.time.steady_ms()] { simulate_bug(f, now_ms); });
   return false;
 } catch (const process::quarantined& e) {
-  report_failure(std::move(d), e.what(), handler_failed::cause::fatal);
+  e_.report_failure(std::move(d), e.what(), handler_failed::cause::fatal);
   return true;
 }
 

@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "actors/dispatch/delivery.hpp"
-#include "actors/transactions/transaction.hpp"
+#include "actors/transactions/transaction_manager.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/messages/admission_control.hpp"
 

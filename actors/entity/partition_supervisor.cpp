@@ -85,7 +85,7 @@ class active_entities {
     // Look for the key among the locks first, and in the index second. A new aggregate keeps its lock until the index contains its key, or
     // until its transaction aborts. In the opposite order, the key could move from the locks to the index between the two checks, and be
     // missed.
-    if (const auto lock = shared_.entities.transactions.find_lock(to)) return ids_by_key_[to.key] = lock->subject.id;
+    if (const auto lock = shared_.entities.transactions.locks.find(to)) return ids_by_key_[to.key] = lock->subject.id;
     if (const auto stored = stored_id_of_key(shared_.store, context_, to.key)) return *stored;
     return ids_by_key_[to.key] = shared_.contexts[context_.index].allocate_id(context_, shared_.settings, to.key);
   }
@@ -174,7 +174,7 @@ class active_entities {
       if (const auto at = slots_.find(id); at != slots_.end()) passivate_or_requeue(at->second);
       if (contains(id)) return false;
     }
-    return shared_.entities.transactions.evict(suspended.aggregates, guard_.where);
+    return shared_.entities.transactions.locks.evict(suspended.aggregates, guard_.where);
   }
   bool empty() const noexcept { return by_use_.empty(); }
   void clear_cached_keys() {
@@ -202,7 +202,7 @@ class active_entities {
       passivate_or_requeue(longest_unused);
     }
     count_active();
-    if (guard_.where.partition == 0) shared_.entities.transactions.drop_idle_cache();
+    if (guard_.where.partition == 0) shared_.entities.transactions.locks.drop_idle_cache();
   }
 
  private:
@@ -262,7 +262,7 @@ class active_entities {
     if (pooled_.empty()) {
       s.by = {nullptr, ++incarnations_, std::make_shared<entity_gauge>(), 0, true};
       s.by.handle = owner_.home_system().spawn<entity, caf::lazy_init + caf::hidden>(
-          shared_.entities, entity::identity{s.id, s.key, s.by.incarnation, guard_, s.by.gauge}, caf::actor_cast<caf::actor>(&owner_));
+          shared_.entities, entity_identity{s.id, s.key, s.by.incarnation, guard_, s.by.gauge}, caf::actor_cast<caf::actor>(&owner_));
     } else {
       s.by = std::move(pooled_.back());
       pooled_.pop_back();
@@ -349,8 +349,8 @@ class active_entities {
     // probably be needed again, so its state is cached with its lock.
     if (auto [state, lock, was_reactivated] = std::exchange(p->by.gauge->aggregate, {}); was_reactivated) {
       auto& transactions = shared_.entities.transactions;
-      if (!lock) lock = transactions.make_lock({context_.index, p->id, p->key}, state, guard_);
-      if (lock) transactions.keep(lock, state);
+      if (!lock) lock = transactions.locks.make({context_.index, p->id, p->key}, state, guard_);
+      if (lock) transactions.locks.keep(lock, state);
     }
     p->by.gauge->last_step_us.store(-1, std::memory_order_relaxed);
     if (pooled_.size() < pooled_max)
@@ -389,7 +389,7 @@ class partition_supervisor : public base_actor {
     shared_.directory.partition(guard_.where).set(caf::actor_cast<caf::actor>(this));
     suspension_ = shared_.directory.suspension.get();
     // An erasure may have changed the cached aggregates while the partition had no supervisor that could evict them.
-    shared_.entities.transactions.evict_all(guard_.where);
+    shared_.entities.transactions.locks.evict_all(guard_.where);
     open_queue();
     schedule_passivation(passivation_interval);
     return handle(

@@ -1,9 +1,12 @@
 #include "actors/reference/reference_data.hpp"
 
 #include <algorithm>
+#include <bit>
 
 #include "actors/execution/base_actor.hpp"
 #include "core/base/process/step.hpp"
+#include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/build_state.hpp"
@@ -24,33 +27,26 @@ rejection not_rebuilt(const context_declaration& context) {
                                std::to_string(context.version) + " yet, because they are being rebuilt. Send the request again later.");
 }
 
-bool has_rows(const storage::snapshot& now, const context_declaration& c) {
-  return storage::read_number(now, storage::table::meta, storage::row_count_key({false, c.id})).value_or(0) > 0;
-}
-
-std::vector<bool> contexts_with_path_to_reference_data(const system_declaration& system) {
-  std::vector<bool> has_path;
-  for (const auto& c : system.contexts) has_path.push_back(c.is_reference_data);
-  const auto leads_to_change = [&](const context_declaration& c) {
-    const auto is_asked = [&](const record_type* command) {
-      const auto* const receiver = system.receiver_of(*command);
-      return receiver != nullptr && has_path[receiver->index];
-    };
-    const auto is_told = [&](const auto& policy) { return has_path[policy.receiver] && c.evolver_of(*policy.event) != nullptr; };
-    return std::ranges::any_of(c.asks, is_asked) || std::ranges::any_of(system.policies, is_told) ||
-           std::ranges::any_of(system.fan_outs, is_told);
-  };
-  for (bool has_grown = true; std::exchange(has_grown, false);)
-    for (const auto& c : system.contexts)
-      if (!has_path[c.index] && leads_to_change(c)) has_path[c.index] = has_grown = true;
-  return has_path;
-}
-
 }  // namespace
 
-lookup_results::collection& lookup_results::of(std::uint16_t context) {
-  const auto found = std::ranges::find(collections, context, &collection::context);
-  return found != collections.end() ? *found : collections.emplace_back(collection{context});
+std::uint64_t owners_of(const context_declaration& context, shard_id shards) noexcept {
+  const auto range = context.microservice.shards(shards);
+  return (~std::uint64_t{0} >> (64 - range.count)) << range.first;
+}
+
+kernel::row_name row_name_of(const context_declaration& context, const storage::address& aggregate) noexcept {
+  const auto by_id = kernel::tag_of_id(context.id, aggregate.id);
+  return {by_id, aggregate.key.empty() ? by_id : kernel::tag_of_key(context.id, aggregate.key), kernel::tag_of_all(context.id)};
+}
+
+rejection copy_is_not_current(const system_declaration& system, shard_position owner) {
+  return rejection::overloaded(capitalized(describe_shard(system, owner)) +
+                               " has not confirmed that the copy of its reference data is current. Nothing was changed; try again later.");
+}
+
+locked_collections::collection& locked_collections::of(std::uint16_t context) {
+  const auto found = std::ranges::find(all, context, &collection::context);
+  return found != all.end() ? *found : all.emplace_back(collection{context});
 }
 
 reference_data::reference_data(const system_declaration& system, const runtime_settings& settings, const clock& time,
@@ -61,8 +57,6 @@ reference_data::reference_data(const system_declaration& system, const runtime_s
       time_(time),
       own_(own),
       copier_(copier),
-      has_path_to_change_(contexts_with_path_to_reference_data(system)),
-      has_caught_up_(settings.place.shards == 1 || std::ranges::none_of(system.contexts, &context_declaration::is_reference_data)),
       snapshot_(std::make_shared<const reference_snapshot>(system, settings.place.shards)) {}
 
 bool reference_data::is_owner(shard_id shard) const noexcept {
@@ -71,17 +65,8 @@ bool reference_data::is_owner(shard_id shard) const noexcept {
   });
 }
 
-// The version of the requester's copy is identified by the hash of its rows. Version numbers cannot be used, because the reference copier
-// and this class number versions differently.
-collection_contents reference_data::contents_of(const context_declaration& context, const lock_collection& asked) {
-  collection_contents contents{has_rows(*own_.read(), context), settings_.place.shard};
-  if (!context.is_reference_data) return contents;
-  const lock_guard lock(mutex_);
-  // Refresh even if the snapshot is not marked as stale, because a commit is durable before its callbacks run.
-  refresh();
-  const auto known = std::ranges::find(own_versions_, static_cast<std::uint64_t>(asked.copy_hash), &storage::reference_version::hash);
-  contents.changes = own_part_.changes_since(known != own_versions_.end() ? known->number : 0, context.id).encode();
-  return contents;
+bool reference_data::has_rows(const context_declaration& context) const {
+  return storage::read_number(*own_.read(), storage::table::meta, storage::row_count_key({false, context.id})).value_or(0) > 0;
 }
 
 std::shared_ptr<const void> reference_data::announce_change(storage::reference_address aggregate) {
@@ -94,8 +79,10 @@ std::shared_ptr<const void> reference_data::announce_change(storage::reference_a
 
 void reference_data::note_commit() {
   is_stale_ = true;
-  send_to(copier_.get(), wake_copier{});
+  wake_copier();
 }
+
+void reference_data::wake_copier() { send_to(copier_.get(), wakeup{}); }
 
 void reference_data::note_erasure() {
   must_read_all_ = true;
@@ -109,9 +96,9 @@ void reference_data::refresh_if_stale() {
   } catch (const std::exception&) {}  // ignored: the current command may need no other row, and the next lookup reports the error
 }
 
-void reference_data::sync(sync_goal goal, std::function<void(const sync_result&)> done, milliseconds time_limit) {
-  add_request({goal, time_.steady_ms() + std::min(time_limit, sync_time_limit).count(), std::move(done)});
-  send_to(copier_.get(), wake_copier{});
+void reference_data::sync(std::function<void(const sync_result&)> done, milliseconds time_limit) {
+  add_request({time_.steady_ms() + std::min(time_limit, sync_time_limit).count(), std::move(done)});
+  wake_copier();
 }
 
 void reference_data::add_request(sync_request request) {
@@ -145,10 +132,7 @@ void reference_data::refresh() {
   is_stale_ = false;  // cleared first, so that a concurrent commit sets it again
   try {
     const auto changed = revise_own_part(must_read_all_.exchange(false));
-    if (!changed) return;
-    publish(settings_.place.shard, *changed);
-    own_versions_.push_front(changed->version);
-    if (own_versions_.size() > remembered_versions_max) own_versions_.pop_back();
+    if (changed) publish(settings_.place.shard, *changed);
   } catch (...) {
     must_read_all_ = true;  // the announcements were already removed, so the next refresh must read all rows
     is_stale_ = true;
@@ -188,46 +172,6 @@ void reference_data::publish(shard_id owner, const storage::reference_delta& cha
   snapshot_ = std::move(next);
 }
 
-const reference_snapshot& reference_data::reading::snapshot() {
-  // Check whether this shard's copy of the reference data has caught up before taking the snapshot. In the opposite order, the copy could
-  // catch up between the two actions, and an outdated snapshot would be accepted.
-  if (!needs_ && !results_.snapshot && !all_.has_caught_up()) needs_ = need{};
-  auto& rows = needs_ && !results_.snapshot ? provisional_ : results_.snapshot;
-  if (!rows) rows = all_.current();
-  return *rows;
-}
-
-// Returns the rows of a collection that is locked in all of its shards. Only the rows of this context are up to date in the result.
-const reference_snapshot& reference_data::reading::locked_rows(const context_declaration& context) {
-  auto& locked = results_.of(context.index);
-  if (!locked.current) {
-    auto rows = *locked.copy;
-    for (const auto& reply : locked.replies)
-      rows.apply(static_cast<shard_id>(reply.shard), storage::reference_delta::decode(reply.changes));
-    locked.current = std::move(rows);
-  }
-  return *locked.current;
-}
-
-void reference_data::reading::require_lock(const context_declaration& context, shard_id shard) {
-  if (needs_) return;
-  auto& copy = results_.of(context.index).copy;
-  if (context.is_reference_data && !copy) copy = all_.current();
-  needs_ = {context.index, shard, {copy ? static_cast<std::int64_t>(copy->hash_of(shard)) : 0}};
-}
-
-// The shards are locked in ascending order, so two lookups of one collection cannot deadlock.
-bool reference_data::reading::locks_all_shards(const context_declaration& context) {
-  const auto locked = results_.of(context.index).locked_shards;
-  const auto owners = context.microservice.shards(all_.settings_.place.shards);
-  for (auto shard = owners.first; shard < owners.end(); ++shard)
-    if ((locked >> shard & 1U) == 0) {
-      require_lock(context, shard);
-      return false;
-    }
-  return true;
-}
-
 // Notes that the rule has used a lookup. The rule now depends on stored data, which another client may have written. The client that sent
 // the command must therefore not be blamed if the step crashes, so that client is removed from the description of the running step. The
 // watchdog thread also reads that description, but never during a lookup (an engine_call), so there is no data race.
@@ -241,20 +185,40 @@ const reference_snapshot::collection& reference_data::reading::collection_of(con
   if (!context.is_reference_data)
     throw std::logic_error("a rule looks up the rows of '" + context.name +
                            "', which is not declared as reference data; add .is_reference_data() to its declaration");
-  const auto& rows = (locks_rows_ && locks_all_shards(context) ? locked_rows(context) : snapshot()).of(context);
+  if (!context.allows_lookups)
+    throw std::logic_error("a rule looks up the rows of '" + context.name +
+                           "', which is declared without_lookups(); remove that call, or ask the aggregate");
+  if (!snapshot_) {
+    if (copies_ != nullptr) reads_.refreshes = copies_->refreshes();  // first, so that no later refresh goes unnoticed
+    snapshot_ = all_.current();
+  }
+  const auto& rows = snapshot_->of(context);
   rows.require_readable();
   if (rows.has_outdated_rows()) failure_ = not_rebuilt(context);
   return rows;
 }
 
+// A row that exists stays with its owner. One that was not found could appear in any shard of its context.
+const reference_row* reference_data::reading::note_read(const context_declaration& context, kernel::row_tag tag,
+                                                        const reference_snapshot::collection::listed_row* found) {
+  if (reads_.rows.empty()) reads_.rows.reserve(16);
+  if (reads_.rows.empty() || reads_.rows.back() != tag) reads_.rows.push_back(tag);
+  reads_.owners |= found != nullptr ? kernel::bit_of(found->owner) : owners_of(context, all_.settings_.place.shards);
+  reads_.context = context.index;
+  return found != nullptr ? &found->row : nullptr;
+}
+
 reference_rows reference_data::reading::rows_of(const record_type& state) {
   const process::engine_call from_step;
-  return collection_of(context_with(all_.system_, state)).rows();
+  const auto& context = context_with(all_.system_, state);
+  note_read(context, kernel::tag_of_all(context.id), nullptr);
+  return collection_of(context).rows();
 }
 
 const reference_row* reference_data::reading::row_with_id(const record_type& state, std::uint64_t id) {
   const process::engine_call from_step;
-  return collection_of(context_with(all_.system_, state)).with_id(id);
+  const auto& context = context_with(all_.system_, state);
+  return note_read(context, kernel::tag_of_id(context.id, id), collection_of(context).with_id(id));
 }
 
 const reference_row* reference_data::reading::row_with_key(const record_type& state, std::string_view key) {
@@ -262,7 +226,7 @@ const reference_row* reference_data::reading::row_with_key(const record_type& st
   const auto& context = context_with(all_.system_, state);
   if (!context.key_of)
     throw std::logic_error("a rule looks up '" + context.name + "' by a key, but it has none; use its id, or declare .keyed_by()");
-  return collection_of(context).with_key(key);
+  return note_read(context, kernel::tag_of_key(context.id, key), collection_of(context).with_key(key));
 }
 
 std::string reference_data::reading::random_token() {
@@ -281,14 +245,15 @@ bool reference_data::reading::has_any(const record_type& state) {
   note_use();
   const auto& context = context_with(all_.system_, state);
   if (context.archived && storage::is_rebuilding_states(*all_.own_.read(), context)) failure_ = not_rebuilt(context);
-  const auto& known = results_.of(context.index);
+  const auto known = locked_ != nullptr ? locked_->of(context.index) : locked_collections::collection{};
   if (known.has_rows) return true;
-  if (const auto here = all_.settings_.place.shard; (known.locked_shards >> here & 1U) == 0 && has_rows(*all_.own_.read(), context)) {
-    if (context.archived) require_lock(context, here);
-    return true;
-  }
-  locks_all_shards(context);
-  return false;
+  const auto here = all_.settings_.place.shard;
+  const bool has_own_rows = (known.locked_shards & kernel::bit_of(here)) == 0 && all_.has_rows(context);
+  const auto wanted = has_own_rows ? (context.archived ? kernel::bit_of(here) : 0) : owners_of(context, all_.settings_.place.shards);
+  // The shards are locked in ascending order, so two lookups of one collection cannot deadlock.
+  if (const auto missing = wanted & ~known.locked_shards; missing != 0 && !needs_)
+    needs_ = {context.index, static_cast<shard_id>(std::countr_zero(missing))};
+  return has_own_rows;
 }
 
 }  // namespace crema::actors

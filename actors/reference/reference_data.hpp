@@ -4,14 +4,13 @@
 // Before a step is appended, it announces the row that it changes. When the step commits, the snapshot is marked as stale before the
 // response is sent. The next reader then reads the announced rows from the store (ADR 167).
 //
-// The rows of other shards are copies, which the reference copier keeps up to date (reference_copier.hpp). Requests to the copier are
+// The rows of other shards are copies, which the reference copier keeps up to date (background/reference_copier.hpp). Requests to the copier are
 // queued in this class, so that they survive a restart of the copier.
 //
 // Thread-safe.
 #pragma once
 
 #include <atomic>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -26,32 +25,28 @@
 #include "actors/settings.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/messages/transaction_commands.hpp"
+#include "kernel/copy_locks.hpp"
 #include "storage/layout/step_seed.hpp"
 #include "storage/tables/reference_part.hpp"
 
 namespace crema::actors {
 
-/// The results of the lookups of one decision. A rule may run several times for one decision, and these results are kept for all runs, so
-/// that a lookup returns the same answer each time.
-struct lookup_results {
-  /// What the decision has locked and read of one context's aggregates (a collection).
+/// Whether rules may look up the context's aggregates. A change of such an aggregate must invalidate its copies (kernel/copy_locks.hpp).
+inline bool is_looked_up(const context_declaration& context) noexcept { return context.is_reference_data && context.allows_lookups; }
+/// One bit for each shard that can own aggregates of the context.
+std::uint64_t owners_of(const context_declaration& context, shard_id shards) noexcept;
+kernel::row_name row_name_of(const context_declaration& context, const storage::address& aggregate) noexcept;
+/// The rejection for a lookup of a row that only the shard `owner` could make valid.
+rejection copy_is_not_current(const system_declaration& system, shard_position owner);
+
+/// The collections that a decision has locked for `g.any`. A rule may run several times for one decision, and finds them in each run.
+struct locked_collections {
   struct collection {
     std::uint16_t context = 0;
     std::uint64_t locked_shards = 0;  ///< a bit mask, with one bit for each shard
     bool has_rows = false;
-    // The following members are used only for reference data.
-    std::shared_ptr<const reference_snapshot> copy = {};  ///< this shard's copy of the reference data, as of before the first lock
-    std::vector<collection_contents> replies = {};        ///< from each locked shard, the changes that `copy` lacks
-    std::optional<reference_snapshot> current = {};       ///< `copy` with `replies` applied, once all shards are locked
-
-    void add(const collection_contents& of_shard) {
-      has_rows = has_rows || of_shard.has_rows;
-      if (copy) replies.push_back(of_shard);
-    }
   };
-
-  std::shared_ptr<const reference_snapshot> snapshot;  ///< set if the decision has read reference data without a lock
-  std::vector<collection> collections;
+  std::vector<collection> all;
 
   collection& of(std::uint16_t context);
 };
@@ -60,16 +55,12 @@ class reference_data {
  public:
   /// The longest wait of sync(). It is longer than an election, and longer than a leader without a majority keeps its leadership.
   static constexpr milliseconds sync_time_limit{2000};
-  /// How many recent versions of this shard's reference data are remembered. Another shard that locks the data receives only the changes,
-  /// if its copy has one of these versions. Otherwise it receives all rows.
-  static constexpr std::size_t remembered_versions_max = 1024;
 
   struct sync_request {
-    sync_goal goal = sync_goal::catch_up;
     std::int64_t deadline_ms = 0;  ///< on the steady clock
     std::function<void(const sync_result&)> done;
   };
-  struct wake_copier {};
+  struct wakeup {};
 
   /// `own` is the store of this shard.
   reference_data(const system_declaration& system, const runtime_settings& settings, const clock& time, const storage::store& own,
@@ -85,9 +76,11 @@ class reference_data {
   /// Brings the in-memory rows up to date. Call this before a rule of a reference data context runs. With one shard, nothing else refreshes
   /// the rows in the background, so the first lookup after many changes would have to read them all.
   void refresh_if_stale();
-  /// Exchanges reference data with the other shards until `goal` is reached. Use it only with several shards. `done` is called once, on any
-  /// thread, unless the node stops first.
-  void sync(sync_goal goal, std::function<void(const sync_result&)> done, milliseconds time_limit = sync_time_limit);
+  /// Makes the copier look for work.
+  void wake_copier();
+  /// Waits until each other shard has stored this shard's rows, and can look them up. Use it only with several shards. `done` is called
+  /// once, on any thread, unless the node stops first.
+  void sync(std::function<void(const sync_result&)> done, milliseconds time_limit = sync_time_limit);
 
   // The following functions are for the reference copier.
   std::vector<sync_request> take_requests();
@@ -96,29 +89,24 @@ class reference_data {
   /// Returns the changes of this shard's rows since the version `number`, which is 0 or the version number of an earlier result. Version
   /// numbers are valid only for the lifetime of this object. Propagates the store's exceptions.
   storage::reference_delta own_changes_since(std::uint64_t number);
-  bool has_caught_up() const noexcept { return has_caught_up_; }
-  void set_caught_up() noexcept { has_caught_up_ = true; }
   /// Whether the shard can own aggregates of a reference data context.
   bool is_owner(shard_id shard) const noexcept;
 
-  /// Whether a command to this context can lead to a change of reference data, directly or through any chain of commands to other contexts.
-  bool may_be_changed_from(std::uint16_t context) const { return has_path_to_change_[context]; }
-  /// Returns the durable aggregates of `context` that this shard owns, as the reply to a lock request. Propagates the store's exceptions.
-  collection_contents contents_of(const context_declaration& context, const lock_collection& asked);
+  /// Whether this shard has a durable aggregate of `context`. Propagates the store's exceptions.
+  bool has_rows(const context_declaration& context) const;
 
   /// Implements the lookups for one run of a rule. Propagates the store's exceptions.
   class reading final : public lookups {
    public:
-    /// What a rule's lookup needs before it can answer. If `lock_in` is set, it needs a lock on a context's aggregates in that shard.
-    /// Otherwise this shard's copy of the reference data must first catch up with the other shards.
+    /// The lock on a context's collection in one shard, which `g.any` needs before it can answer.
     struct need {
       std::uint16_t context = 0;
-      std::optional<shard_id> lock_in = {};
-      lock_collection request = {};
+      shard_id lock_in = 0;
     };
 
-    /// If `locks_rows` is true, reference data is read from locked collections instead of a snapshot.
-    reading(reference_data& all, lookup_results& results, bool locks_rows) : all_(all), results_(results), locks_rows_(locks_rows) {}
+    /// `copies` may be null if the caller discards each decision that has used a lookup. `locked` is null until the decision has asked.
+    explicit reading(reference_data& all, const kernel::copy_locks* copies = nullptr, locked_collections* locked = nullptr)
+        : all_(all), copies_(copies), locked_(locked) {}
     reference_rows rows_of(const record_type& state) override;
     const reference_row* row_with_id(const record_type& state, std::uint64_t id) override;
     const reference_row* row_with_key(const record_type& state, std::string_view key) override;
@@ -128,26 +116,26 @@ class reference_data {
     /// Makes random_token() derive its tokens from `seed`, if there is one. Each round of a decision needs a seed of its own.
     void derive_tokens_from(const storage::step_seed& seed) noexcept { token_seed_ = seed; }
     bool was_used() const noexcept { return was_used_; }
-    /// What a lookup still needs, such as a lock. If this is set, discard the rule's result, and run the rule again once the need has been
-    /// satisfied.
+    /// The rows that the rule has looked up. Its result counts only once these are locked.
+    kernel::lookup_set& reads() noexcept { return reads_; }
+    /// If this is set, discard the rule's result, and run the rule again once the collection is locked.
     const std::optional<need>& needs() const noexcept { return needs_; }
     /// If this is set, the decision must be discarded, because it depends on states that are being rebuilt.
     const std::optional<rejection>& failure() const noexcept { return failure_; }
 
    private:
     void note_use();
-    bool locks_all_shards(const context_declaration& context);
-    void require_lock(const context_declaration& context, shard_id shard);
-    const reference_snapshot& snapshot();
-    const reference_snapshot& locked_rows(const context_declaration& context);
     const reference_snapshot::collection& collection_of(const context_declaration& context);
+    const reference_row* note_read(const context_declaration& context, kernel::row_tag tag,
+                                   const reference_snapshot::collection::listed_row* found);
 
     reference_data& all_;
-    lookup_results& results_;
-    const bool locks_rows_;
+    const kernel::copy_locks* const copies_;
+    locked_collections* const locked_;
+    std::shared_ptr<const reference_snapshot> snapshot_;
+    kernel::lookup_set reads_;
     bool was_used_ = false;
     storage::step_seed token_seed_;
-    std::shared_ptr<const reference_snapshot> provisional_;  // the snapshot for a run whose decision will be discarded
     std::optional<need> needs_;
     std::optional<rejection> failure_;
   };
@@ -164,8 +152,6 @@ class reference_data {
   const clock& time_;
   const storage::store& own_;
   handle_slot& copier_;
-  std::vector<bool> has_path_to_change_;  // by context
-  std::atomic<bool> has_caught_up_;
   std::atomic<bool> is_stale_{true};       // the store may have changes that `snapshot_` lacks
   std::atomic<bool> must_read_all_{true};  // the store may have changes that were not announced
   // Lock order: lock this after `mutex_`. It is never held for long, because actors lock it to announce a change while they hold other
@@ -174,7 +160,6 @@ class reference_data {
   std::map<storage::reference_address, std::weak_ptr<const void>> announced_ GUARDED_BY(announced_mutex_);
   mutex mutex_;
   storage::reference_part own_part_ GUARDED_BY(mutex_);
-  std::deque<storage::reference_version> own_versions_ GUARDED_BY(mutex_);  // the latest versions of this shard's part, newest first
   std::uint64_t read_until_ GUARDED_BY(mutex_) = 0;                         // the store's next sequence when `own_part_` was read
   std::shared_ptr<const reference_snapshot> snapshot_ GUARDED_BY(mutex_);
   std::vector<sync_request> requests_ GUARDED_BY(mutex_);

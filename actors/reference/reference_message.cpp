@@ -23,6 +23,12 @@ std::optional<storage::reference_position> read_position(wire::reader& in) {
 
 std::string reference_message::encode() const {
   wire::writer out;
+  out.varint(valid_up_to);
+  out.varint(in_flight.size());
+  for (const auto& [transaction, row] : in_flight) {
+    storage::put_transaction_id(out, transaction);
+    for (const auto tag : {row.by_id, row.by_key, row.among_all}) out.fixed64(tag);
+  }
   for (shard_id owner = 0; owner < versions.size(); ++owner) {
     out.varint(versions[owner].number);
     out.fixed64(versions[owner].hash);
@@ -39,7 +45,9 @@ std::string reference_message::encode() const {
 
 reference_message reference_message::decode(std::string_view bytes) {
   wire::reader in(bytes);
-  reference_message m;
+  reference_message m{.valid_up_to = in.varint()};
+  for (auto left = in.varint(); left > 0; --left)
+    m.in_flight.push_back({storage::read_transaction_id(in), {in.fixed64(), in.fixed64(), in.fixed64()}});
   for (shard_id owner = 0; !in.done(); ++owner) {
     m.versions.push_back({in.varint(), in.fixed64()});
     if (in.byte() != 0) m.diverged.insert(owner);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/network/requests/message_kind.hpp"
+#include "kernel/copy_locks.hpp"
 #include "storage/tables/reference_piece.hpp"
 
 namespace crema::actors {
@@ -25,6 +26,10 @@ struct reference_message {
   std::set<shard_id> diverged = {};
   /// By owning shard: where the receiver's next piece must begin, if the sender has some pieces from the receiver, but not the last piece.
   std::map<shard_id, storage::reference_position> wanted = {};
+  /// The number of the latest version of the receiver's rows whose changes the sender's rules can look up.
+  std::uint64_t valid_up_to = 0;
+  /// Only in a response: the changes of the sender's rows that had not ended before `versions` was read.
+  std::vector<kernel::change_in_flight> in_flight = {};
 
   std::string encode() const;
   /// Throws decode_error.

@@ -13,12 +13,7 @@ reference_rows reference_snapshot::collection::rows() const noexcept {
   return {by_id_.contents(), row_at, by_id_.size()};
 }
 
-const reference_row* reference_snapshot::collection::with_id(std::uint64_t id) const {
-  const auto* const found = by_id_.find(id);
-  return found != nullptr ? &found->row : nullptr;
-}
-
-const reference_row* reference_snapshot::collection::with_key(std::string_view key) const {
+const reference_snapshot::collection::listed_row* reference_snapshot::collection::with_key(std::string_view key) const {
   const auto* const id = ids_by_key_.find(key);
   return id != nullptr ? with_id(*id) : nullptr;
 }

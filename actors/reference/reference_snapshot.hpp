@@ -1,5 +1,5 @@
 // The decoded reference data of all shards, in the form in which rules read it. A copy of a snapshot shares its rows with the original. So
-// a decision can keep its snapshot while a change creates the next snapshot, and the cost of that change depends only on the changed rows
+// a rule can keep its snapshot while a change creates the next snapshot, and the cost of that change depends only on the changed rows
 // (ADR 167).
 //
 // Different copies may be used on different threads. One object must not be changed while another thread reads or copies it.
@@ -21,10 +21,17 @@ class reference_snapshot {
   /// The rows of one context.
   class collection {
    public:
+    struct listed_row {
+      reference_row row;  ///< has no state if the row could not be decoded
+      std::string key;
+      shard_id owner = 0;
+      bool is_outdated = false;
+    };
+
     /// The results of these three functions stay valid for as long as any snapshot has the same rows.
     reference_rows rows() const noexcept;
-    const reference_row* with_id(std::uint64_t id) const;
-    const reference_row* with_key(std::string_view key) const;
+    const listed_row* with_id(std::uint64_t id) const { return by_id_.find(id); }
+    const listed_row* with_key(std::string_view key) const;
 
     /// Whether any row was produced by another version of the context, and has not been rebuilt yet.
     bool has_outdated_rows() const noexcept { return outdated_ > 0; }
@@ -33,12 +40,6 @@ class reference_snapshot {
 
    private:
     friend class reference_snapshot;
-    struct listed_row {
-      reference_row row;  // has no state if the row could not be decoded
-      std::string key;
-      shard_id owner = 0;
-      bool is_outdated = false;
-    };
     using rows_by_id = persistent_map<std::uint64_t, listed_row>;
 
     void put(const map_edit& edit, const context_declaration& context, shard_id owner, const storage::reference_delta::entry& e);
@@ -60,8 +61,6 @@ class reference_snapshot {
   void apply(shard_id owner, const storage::reference_delta& delta);
 
   const collection& of(const context_declaration& context) const { return collections_[context.index]; }
-  /// Returns the hash of the version that this snapshot has of the rows of the shard `owner`.
-  std::uint64_t hash_of(shard_id owner) const { return hashes_[owner]; }
 
  private:
   const system_declaration* system_;

@@ -16,7 +16,7 @@
 #include "actors/messaging/circuit_breaker.hpp"
 #include "actors/messaging/fair_queue.hpp"
 #include "actors/supervision/supervisor.hpp"
-#include "actors/transactions/transaction.hpp"
+#include "actors/transactions/transaction_manager.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/messages/admission_control.hpp"
 

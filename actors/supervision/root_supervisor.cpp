@@ -10,12 +10,12 @@
 #include "actors/background/fault_injector.hpp"
 #include "actors/background/housekeeper.hpp"
 #include "actors/background/invariant_checker.hpp"
+#include "actors/background/reference_copier.hpp"
 #include "actors/background/scheduler.hpp"
 #include "actors/background/timers.hpp"
 #include "actors/messaging/admission.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/journal_server.hpp"
-#include "actors/reference/reference_copier.hpp"
 #include "actors/supervision/supervisor.hpp"
 #include "actors/transactions/remote/ask_client.hpp"
 #include "actors/transactions/remote/ask_server.hpp"
@@ -112,7 +112,8 @@ class root_supervisor : public supervisor {
       return spawn_shard_recovery(
           *this, {s, s.records, s.contexts, s.dispatcher, s.transactions, s.directory, *s.partners, s.open_items, *network, notify});
     }
-    if (which == "references") return spawn_reference_copier(*this, {s, *s.references, *network, s.directory.reference_copier});
+    if (which == "references")
+      return spawn_reference_copier(*this, {s, *s.references, s.transactions, *network, s.directory.reference_copier});
     if (which == "faults") return spawn_fault_injector(*this, {s.system, s.time, s.faults, s.spans, s.contexts, s.dispatcher, s.directory});
     const eraser_dependencies for_eraser{s, s.records, *s.references, s.directory, network, s.unpurged_copy, s.dispatcher, s.locations};
     return spawn_housekeeper(*this, {s, s.ages, s.scrub, for_eraser, s.jobs});

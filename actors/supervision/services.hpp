@@ -103,7 +103,8 @@ struct services : shard_dependencies {
       faults,
       random,
       transactions,
-      admission};
+      admission,
+      partners};
   transaction_manager transactions{for_entities, requests, metrics};
 };
 

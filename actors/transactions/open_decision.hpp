@@ -1,66 +1,51 @@
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <memory>
-#include <optional>
-#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "actors/transactions/transaction_manager.hpp"
 
 namespace crema::actors {
 
-/// A command in progress whose rule has asked other aggregates (participants), and is waiting for their replies. The command holds the
-/// update lock of its aggregate, so the aggregate's state cannot change meanwhile. If the aggregate is the transaction's coordinator,
-/// destroying this object aborts the transaction, unless the transaction has committed. Only the aggregate's entity uses this object.
-struct open_decision {
-  /// A command makes its asks in rounds: it sends a group of asks, and waits for their replies before it sends the next group. This enum
-  /// says why the asks of a round are made.
-  enum class round : std::uint8_t {
-    rule,        ///< the application's rule made the asks, and gets their replies
-    lookup,      ///< one ask that locks and reads a collection, because the rule has looked something up in it
-    validation,  ///< asks that confirm the transaction's read locks in other shards; always the last round before the commit
-  };
-  struct pending_ask {
-    std::uint64_t ask = 0;  ///< the ask's number; reset to 0 when the reply arrives
-    std::array<std::uint8_t, 8> span_id{};
-    std::string_view what;
-    std::uint16_t context = 0;
-    std::uint64_t id = 0;  ///< the participant's id; 0 if it is not known yet
-    std::int64_t began_us = 0;
+/// A decision of the kernel, with what its entity needs to continue it. If the aggregate is the transaction's coordinator, destroying this
+/// object aborts the transaction, unless the transaction has committed. Only the aggregate's entity uses this object.
+struct open_decision final : kernel::decision {
+  /// What a participant's rule has decided on, and its reply. It is kept if the decision has used a tentative reply.
+  struct basis {
+    std::uint64_t token = 0;
+    aggregate_state state = {};
+    value command = {}, answer = {};
+    storage::step_seed seed = {};
   };
 
-  open_decision(transaction_ptr of, transaction_manager* if_coordinator, decision_path at)
-      : transaction(std::move(of)), coordinator_of(if_coordinator), path(std::make_shared<const decision_path>(std::move(at))) {}
+  open_decision(transaction_ptr in, transaction_manager* if_coordinator, decision_path at)
+      : decision(std::move(in), if_coordinator != nullptr, std::move(at)), coordinator_of(if_coordinator) {}
   open_decision(const open_decision&) = delete;
   open_decision& operator=(const open_decision&) = delete;
-  ~open_decision() { abort(); }
+  ~open_decision() override { abort(); }
 
+  static open_decision& of(kernel::decision& d) noexcept { return static_cast<open_decision&>(d); }  // NOLINT(*-static-cast-downcast)
   void abort() const {
     if (coordinator_of != nullptr) coordinator_of->abort(*transaction);
   }
-  /// Whether the transaction is in the shrinking phase of two-phase locking: it may have released shared locks, and must therefore take no
-  /// further lock.
-  bool is_shrinking() const noexcept { return present == round::validation; }
 
-  const transaction_ptr transaction;
+  /// Aborts a coordinator's transaction, and returns a decision in a new one that records `if_rejected`, and then rejects the command.
+  std::unique_ptr<open_decision> abort_to_record(rejection why, kernel::watcher_ptr entity) {
+    abort();
+    auto next = std::make_unique<open_decision>(coordinator_of->begin(transaction->coordinator, transaction->age, std::move(entity)),
+                                                coordinator_of, *path);
+    next->if_rejected = std::move(if_rejected);
+    next->rejected = std::move(why);
+    return next;
+  }
+
   transaction_manager* const coordinator_of;
-  const std::shared_ptr<const decision_path> path;
   delivery_ptr cause;
-  round present = round::rule;
-  lookup_results lookups;
-  std::vector<value> if_rejected;
-  std::vector<value> replies;  ///< the replies from all rounds of the rule
-  /// The asks of the current round. If the application's rule made these asks (round::rule), their replies are stored in the last elements
-  /// of `replies`.
-  std::vector<pending_ask> pending_asks;
-  /// The number of the first ask of the current round. The asks of a round have consecutive numbers.
-  std::uint64_t first_ask = 0;
-  std::size_t answered = 0;  ///< all of pending_asks before this index have their replies
-  /// The earliest rejection so far by a participant's rule. `pending_asks` is cut off before the rejected ask, because the replies to later
-  /// asks no longer matter.
-  std::optional<rejection> rejected;
+  locked_collections collections;
+  basis ended_on;
 };
+using decision_ptr = std::unique_ptr<open_decision>;
 
 }  // namespace crema::actors

@@ -278,7 +278,7 @@ type_catalog system_declaration::catalog(newer_data newer) const {
   type_catalog types;
   types.newer = newer;
   for (const auto* t : {&type_of<person_forgotten>(), &type_of<announce_erasure>(), &type_of<lock_collection>(),
-                        &type_of<collection_contents>(), &type_of<validate_reads>()})
+                        &type_of<collection_contents>(), &type_of<prepare_step>(), &type_of<invalidate_row>(), &type_of<validate_reads>()})
     types.by_stored_name.emplace(t->stored_name, t);
   for (const auto* t : all_types()) types.by_stored_name.emplace(t->stored_name, t);
   for (const auto& t : removed_types) types.by_stored_name.emplace(t->stored_name, t.get());

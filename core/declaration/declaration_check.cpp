@@ -229,6 +229,7 @@ class declaration_check {
     for (const auto& v : c.resource->verbs) check_verb(c, v);
     check_addressing(c);
     if (c.time_zone_field) check_time_zone(c, *c.time_zone_field);
+    if (!c.allows_lookups && !c.is_reference_data) report("'" + c.name + "' is declared without_lookups(); add is_reference_data()");
     for (const auto& h : c.rejections) check_rejection_handler(c, h);
     if (c.parent) check_child(c);
     for (const auto* const command : c.asks) require_address(*command, "which '" + c.name + "' asks for");

@@ -63,8 +63,6 @@ constexpr auto all = std::to_array<condition_kind>({
      "A manager has to resolve the open items. See the differences: crema invariants"},
     {states_differ, "StatesDiffer", "states", critical, system, "States of {} differ from their events",
      "If the function evolve has changed, raise the context's version, so that the states are rebuilt from their events."},
-    {overlap_violated, "OverlapViolated", "states", critical, node, "{} has rejected an overlapping step at its commit",
-     "The log names the aggregate. Check its state, and correct the `overlaps` declaration."},
     {background_job_overdue, "BackgroundJobOverdue", "backgroundJobs", critical, system, "The background job '{}' is overdue", "Remove the cause of the failure. The background job then catches up by itself."},
     {requests_failing, "RequestsFailing", "requests", critical, system, "Requests fail", "The detail of each error response has the cause."},
     {crash_loop, "CrashLoop", "cluster", warning, system, "The process of {} fails repeatedly",

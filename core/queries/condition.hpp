@@ -50,7 +50,6 @@ enum class condition_type : std::uint8_t {
   invariant_violated,
   invariant_differs,
   states_differ,
-  overlap_violated,
   background_job_overdue,
   requests_failing,
   crash_loop,

@@ -24,8 +24,7 @@ struct counter_rule {
   condition_type type;
   const char* counts;
 };
-constexpr std::array<counter_rule, 4> counter_rules{{{"crema_restarts_total", "context", 5, condition_type::context_restarting, "restart"},
-                                                     {"crema_overlap_violations_total", {}, 0, condition_type::overlap_violated, "step"},
+constexpr std::array<counter_rule, 3> counter_rules{{{"crema_restarts_total", "context", 5, condition_type::context_restarting, "restart"},
                                                      {"crema_webhooks_total", "service", 0, condition_type::webhooks_unreadable, "webhook"},
                                                      {"crema_cluster_rebuilds_total", {}, 0, condition_type::replica_rebuilt, "replica"}}};
 

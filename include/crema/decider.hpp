@@ -82,12 +82,8 @@ struct given {
 
   /// Returns all aggregates of this type, ordered by id. Their context must be declared with is_reference_data().
   ///
-  /// The rows include every change that was acknowledged before this command arrived. There is one exception. Each shard has its own copy
-  /// of the reference data, and a change waits only briefly for the copies. If the response to a change listed this shard as pending (in
-  /// the header Crema-Pending-Shards), the rows may still lack that change. See ADR 105.
-  ///
-  /// Every call of decide() for one command sees the same rows. If the transaction also changes reference data, the rows are the latest,
-  /// and stay locked until the transaction ends (docs/transactions.md#lookups).
+  /// A lookup is a read of the transaction: the rows are current, and no other transaction changes them, or adds a row, until this
+  /// transaction has ended (docs/transactions.md#lookups). The rows lack the steps of this transaction itself.
   template <record State>
   reference_rows all() const {
     return look_up->rows_of(type_of<State>());

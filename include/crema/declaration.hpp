@@ -194,6 +194,7 @@ struct context_declaration {
   state_predicate archived;
   std::string bulkhead;  ///< the name of the context's bulkhead in the settings; by default the context's name
   bool is_reference_data = false;
+  bool allows_lookups = true;  ///< see context_builder::without_lookups()
   bool keeps_timers_after_erasure = false;
   /// The position of the state's field that sets the time zone (context_builder::sets_time_zone).
   std::optional<std::size_t> time_zone_field;

@@ -355,10 +355,10 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   ///
   /// A command that a transaction has run but not yet committed is an uncommitted step (an intent). Normally, other commands wait until
   /// that step is committed or aborted. A command that is listed here does not wait for the uncommitted steps of commands that are also
-  /// listed here. decide() may run again for each step when the step commits. You must guarantee that:
-  /// - the steps commute, so their order does not matter;
-  /// - if several steps were accepted together and some of them are aborted, decide() still accepts the remaining steps;
-  /// - no asking aggregate depends on a running total in the replies.
+  /// listed here. Its step is decided again before its transaction commits, on the state that precedes it in the serial order.
+  ///
+  /// This is only a hint about speed, and never changes a result. If the second decision invalidates what the transaction has done, the
+  /// transaction runs again without overlap.
   ///
   /// See docs/transactions.md.
   template <record... Command>
@@ -377,6 +377,11 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// them in memory.
   context_builder& is_reference_data() {
     self().is_reference_data = true;
+    return *this;
+  }
+  /// Forbids rules to look up this context's reference data. The copies then serve only reads, and no other shard can block a change.
+  context_builder& without_lookups() {
+    self().allows_lookups = false;
     return *this;
   }
   /// Makes this member the time zone that is used for filters and CSV files. The context must be declared with is_reference_data(), and the

@@ -177,6 +177,7 @@ void declare(system_builder& system, const std::vector<std::string>& roles) {
       .records<device_invited, device_signed_in, device_seen, device_revoked>()
       // Every microservice gets a copy of the devices, so it can check a session while the devices' own microservice is down.
       .is_reference_data()
+      .without_lookups()  // so that a revocation needs no other shard
       .on_create<invite_device>()
       .on_remove<revoke_device>()
       .finder_among(status_finder, &device::status, {"Invited", "Active"})

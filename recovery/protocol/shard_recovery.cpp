@@ -299,8 +299,10 @@ class shard_recovery : public base_actor {
 
   // Returns false if the journal rejects the record.
   bool apply_decision(const recovered_commit_decision& v) const {
-    const auto coordinator = v.coordinator != 0 ? std::optional(storage::record_ref{v.transaction.shard, v.coordinator}) : std::nullopt;
-    return shared_.transactions.apply_commit_decision(v.transaction, coordinator, v.participants).has_value();
+    if (v.coordinator == 0) shared_.transactions.with([&](kernel::protocol& shard) { shard.participant.on_abort(v.transaction); });
+    return v.coordinator == 0 ||
+           shared_.transactions.apply_commit_decision(v.transaction, {v.transaction.shard, v.coordinator}, v.participants,
+                                                      transaction_manager::predecessors::have_committed);
   }
 
   // The last step of a recovery: commits or drops this shard's intents (provisional changes of transactions across shards). This step comes
@@ -333,7 +335,7 @@ class shard_recovery : public base_actor {
     if (own && own->forks.empty()) return;
     // Restart the running transactions that span shards. Otherwise one of them could commit after this shard's journal has been searched,
     // although the recovering shard has lost one of its steps.
-    if (m.what.is_first) shared_.transactions.repeat_transactions_across_shards();
+    if (m.what.is_first) shared_.transactions.with([](kernel::protocol& shard) { shard.coordinator.abort_distributed(); });
     append_request fences;
     shared_.open_items.change(m.what.entries, fences);
     shared_.journal.append(std::move(fences));

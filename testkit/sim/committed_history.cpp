@@ -66,9 +66,7 @@ void committed_history::add(const storage::journal_record& r, const decision_log
   const auto transaction = transaction_of_[own] = coordinator->second;
 
   auto& h = aggregates_.try_emplace({context, r.subject.id}, never_changed_[context]).first->second;
-  const bool may_overlap = end_.system.contexts[context].may_overlap(decision->command.type()) && decision->decided->asks.empty() &&
-                           decision->replies.empty() && decision->looked_up.empty();
-  const auto& step = steps_.emplace_back(committed_step{r, *decision, h.states.back(), may_overlap});
+  const auto& step = steps_.emplace_back(committed_step{r, *decision, h.states.back()});
   transactions_[transaction].push_back(&step);
   if (step.only_reads()) return;
   if (h.changes.empty() && !r.subject.key.empty()) ids_by_key_[{context, r.subject.key}].push_back(r.subject.id);
@@ -77,7 +75,6 @@ void committed_history::add(const storage::journal_record& r, const decision_log
     h.states.emplace_back();
   }
   h.changes.back().steps.push_back(&step);
-  h.changes.back().may_overlap = h.changes.back().may_overlap && may_overlap;
   h.states.back() = folded(context, step.before, r.events);
 }
 
@@ -86,13 +83,17 @@ std::vector<const aggregate_history*> committed_history::aggregates_of(const log
   const auto& context = end_.system.contexts[d.context];
   std::vector<const aggregate_history*> all;
   if (d.version == 0 && std::ranges::count(context.keyed_commands, &d.command.type()) > 0) {
-    if (const auto ids = ids_by_key_.find({d.context, address_key(context, d.command)}); ids != ids_by_key_.end())
-      for (const auto id : ids->second) all.push_back(&aggregates_.at({d.context, id}));
+    for (const auto id : ids_with_key(d.context, address_key(context, d.command))) all.push_back(&aggregates_.at({d.context, id}));
   } else if (const auto at = aggregates_.find({d.context, d.aggregate_id()}); at != aggregates_.end()) {
     all.push_back(&at->second);
   }
   if (all.empty()) all.push_back(&never_changed_[d.context]);
   return all;
+}
+
+std::vector<std::uint64_t> committed_history::ids_with_key(std::uint16_t context, const std::string& key) const {
+  const auto ids = ids_by_key_.find({context, key});
+  return ids != ids_by_key_.end() ? ids->second : std::vector<std::uint64_t>();
 }
 
 std::optional<transaction_index> committed_history::cause_of(const storage::journal_record& r) const {
@@ -128,14 +129,9 @@ result<outcome> committed_history::decide_again(const logged_decision& d, const 
   return d.repeat(end_.system, end_.settings, state.fields, exists(d.context, state), replies);
 } catch (const std::exception& e) { return rejection::failed(e.what()); }
 
-result<versioned_state> committed_history::apply_again(std::span<const committed_step* const> steps, versioned_state state,
-                                                       const logged_decision* at_time_of) const {
+result<versioned_state> committed_history::apply_again(std::span<const committed_step* const> steps, versioned_state state) const {
   for (const auto* const s : steps) {
-    auto d = s->decision;
-    if (at_time_of != nullptr) {
-      d.inputs.now = at_time_of->inputs.now;
-      d.inputs.local = at_time_of->inputs.local;
-    }
+    const auto& d = s->decision;
     const auto o = decide_again(d, state, d.replies);
     if (!o) return o.why();
     if (!o->asks.empty()) return rejection::conflict("It asks other aggregates.");

@@ -30,7 +30,6 @@ struct committed_step {
   const storage::journal_record& record;
   const logged_decision& decision;  ///< the rule's final decision, after the replies to all its asks had arrived
   versioned_state before;
-  bool may_overlap = false;
 
   /// Whether the step has no event, timer or call. Only a coordinator writes a record for such a step, in order to consume a message, store
   /// an idempotency key, or commit the participants' steps.
@@ -43,7 +42,6 @@ struct committed_step {
 struct aggregate_change {
   transaction_index transaction = 0;
   std::vector<const committed_step*> steps;
-  bool may_overlap = true;
 };
 
 struct aggregate_history {
@@ -66,6 +64,8 @@ class committed_history {
   /// The aggregates that a decision may belong to. There is always at least one. There are several only if an erasure has freed a key, and
   /// a new aggregate has reused the key.
   std::vector<const aggregate_history*> aggregates_of(const logged_decision& d) const;
+  /// The ids of the aggregates that have had this key.
+  std::vector<std::uint64_t> ids_with_key(std::uint16_t context, const std::string& key) const;
   /// The transaction whose policy, timer or call has sent the message that the record consumes.
   std::optional<transaction_index> cause_of(const storage::journal_record& r) const;
 
@@ -74,9 +74,8 @@ class committed_history {
   /// Runs the rule of a logged decision again, on the given state. An exception from the rule counts as a rejection.
   result<outcome> decide_again(const logged_decision& d, const versioned_state& state, const std::vector<value>& replies) const;
   /// Decides the steps again in order, starting from `state`, and returns the resulting state. Fails if a rule now rejects its command or
-  /// sends an ask. If `at_time_of` is set, all rules receive the time of that decision instead of their original time.
-  result<versioned_state> apply_again(std::span<const committed_step* const> steps, versioned_state state,
-                                      const logged_decision* at_time_of = nullptr) const;
+  /// sends an ask.
+  result<versioned_state> apply_again(std::span<const committed_step* const> steps, versioned_state state) const;
 
   /// The aggregate's name for a violation message, such as "account/1".
   std::string name_of(std::uint16_t context, std::uint64_t id) const;

@@ -1,7 +1,9 @@
 #include "testkit/sim/conflicts.hpp"
 
 #include <algorithm>
-#include <functional>
+#include <boost/range/iterator_range_core.hpp>
+#include <map>
+#include <ranges>
 #include <span>
 #include <utility>
 
@@ -10,16 +12,6 @@
 namespace crema::sim {
 
 namespace {
-
-// A read or an overlapping change is compared with at most this many changes on each side, which keeps the checks linear. Anomalies are
-// between transactions that run at about the same time, and a simulation has only eight clients.
-constexpr std::size_t neighbors_max = 16;
-
-bool are_same_outcomes(const result<outcome>& a, const result<outcome>& b) {
-  if (!a || !b) return !a && !b;
-  return are_same_asks(a->asks, b->asks) && are_same_events(a->events, b->events) && a->has_effects() == b->has_effects() &&
-         is_same_or_both_empty(a->answer, b->answer);
-}
 
 // One possible position of a read in the aggregate's history: the read saw `aggregate.states[at]`, plus the earlier steps (`own_steps`) of
 // its own transaction.
@@ -41,38 +33,17 @@ struct placed_read {
   }
   bool holds_on(const versioned_state& committed) const { return are_same_outcomes(outcome_on(committed), rounds.back()->decided); }
 
-  void add_earlier_changes(std::set<precedence>& to) const {
-    bool has_differed = false;
-    auto after = rounds.back()->decided;
-    for (auto i = at; i > 0 && at - i < neighbors_max; --i) {
-      const auto& change = aggregate.changes[i - 1];
-      auto before = outcome_on(aggregate.states[i - 1]);
-      const bool differs = !are_same_outcomes(before, after);
-      if (differs) to.insert({change.transaction, reader, precedence::reason::read_saw, &change, rounds.back()});
-      has_differed = has_differed || differs;
-      // The changes are ordered among themselves, so earlier changes need no edge to the read.
-      if (has_differed && !change.may_overlap) return;
-      after = std::move(before);
-    }
-  }
-
-  void add_later_changes(std::set<precedence>& to) const {
-    const auto end = std::min(aggregate.changes.size(), at + neighbors_max);
-    auto last = at;  // the last state on which the answer holds
-    while (last < end && aggregate.changes[last].transaction != reader && holds_on(aggregate.states[last + 1])) ++last;
-    const auto valid_states = std::span(aggregate.states).subspan(at, last - at + 1);
-    for (auto i = last; i < end; ++i) {
-      const auto& change = aggregate.changes[i];
-      // Changes that run concurrently may be in the journal in another order than their serial order. So such a change is ordered after the
-      // read only if it alone alters the read's answer, in every state that the read may have seen.
-      const auto alters_answer = [&](const versioned_state& state) {
-        const auto after = history.apply_again(change.steps, state);
-        return after && !holds_on(*after);
-      };
-      if (change.transaction != reader && (!change.may_overlap || std::ranges::all_of(valid_states, alters_answer)))
-        to.insert({reader, change.transaction, precedence::reason::read_missed, &change, rounds.back()});
-      if (!change.may_overlap) return;
-    }
+  // The changes are ordered among themselves, so only the nearest change on each side that alters the answer needs an edge.
+  std::set<precedence> order() const {
+    const auto& changes = aggregate.changes;
+    auto first = at, last = at;
+    while (first > 0 && holds_on(aggregate.states[first - 1])) --first;
+    while (last < changes.size() && changes[last].transaction != reader && holds_on(aggregate.states[last + 1])) ++last;
+    std::set<precedence> edges;
+    if (first > 0) edges.insert({changes[first - 1].transaction, reader, precedence::reason::read_saw, &changes[first - 1], rounds.back()});
+    if (last < changes.size() && changes[last].transaction != reader)
+      edges.insert({reader, changes[last].transaction, precedence::reason::read_missed, &changes[last], rounds.back()});
+    return edges;
   }
 };
 
@@ -95,105 +66,96 @@ std::vector<placed_read> places_of_read(const committed_history& history, const 
   }
 }
 
+// Orders the lookups of one decision. Each of the add_*() functions returns false if no committed state explains a lookup.
 class lookup_order {
  public:
-  lookup_order(const committed_history& history, const system_declaration& system, const std::vector<decision_rounds>& rounds,
-               precedence_graph& graph)
-      : history_(history), system_(system), graph_(graph), locks_reference_data_(rounds.size()) {
-    const auto reads_rows = [](const logged_decision* d) { return !d->looked_up.rows.empty() || !d->looked_up.single_rows.empty(); };
-    const auto changes_rows = [&](const committed_step* s) {
-      return system.contexts[s->record.subject.context].is_reference_data && !s->record.events.empty();
-    };
-    for (transaction_index t = 0; t < history.transactions().size(); ++t)
-      locks_reference_data_[t] = std::ranges::any_of(rounds[t], reads_rows) && std::ranges::any_of(history.transactions()[t], changes_rows);
-  }
+  lookup_order(const committed_history& history, transaction_index reader, const logged_decision& d, precedence_graph& graph)
+      : history_(history), reader_(reader), d_(d), graph_(graph) {}
 
-  void add(transaction_index reader, const logged_decision& d) const {
-    if (d.looked_up.empty()) return;
-    for (const auto& context : system_.contexts) {
-      const auto any = d.looked_up.has_any.find(context.state);
-      const auto rows = d.looked_up.rows.find(context.state);
-      const bool found_none = any != d.looked_up.has_any.end() && !any->second;
-      const bool has_locked = rows != d.looked_up.rows.end() && locks_reference_data_[reader];
-      const auto& all = history_.aggregates();
-      for (auto at = all.lower_bound({context.index, 0}); (found_none || has_locked) && at != all.end() && at->first.first == context.index;
-           ++at) {
-        if (found_none) add_absence(reader, d, context.index, at->second);
-        if (!has_locked) continue;
-        const auto row = std::ranges::find(rows->second, at->first.second, &reference_row::id);
-        add_row(reader, d, context.index, at->second, row == rows->second.end() ? value() : row->state);
-      }
-      for (const auto& [name, row] : d.looked_up.single_rows)
-        if (const auto at = all.find({context.index, row.id});
-            name.first == context.state && locks_reference_data_[reader] && at != all.end())
-          add_row(reader, d, context.index, at->second, row.state);
+  bool add_lookups_of(const context_declaration& context) const {
+    const auto& looked_up = d_.looked_up;
+    bool is_explained = true;
+    if (const auto rows = looked_up.rows.find(context.state); rows != looked_up.rows.end())
+      is_explained &= add_all(context.index, rows->second, precedence::reason::lookup_missed);
+    if (const auto any = looked_up.has_any.find(context.state); any != looked_up.has_any.end())
+      is_explained &= any->second ? add_some(context.index) : add_all(context.index, {}, precedence::reason::found_none);
+    for (const auto& [name, row] : looked_up.single_rows) {
+      if (name.first != context.state) continue;
+      const auto* const key = std::get_if<std::string>(&name.second);
+      for (const auto id : key != nullptr && !row.state ? history_.ids_with_key(context.index, *key) : std::vector{row.id})
+        is_explained &= add_row(context.index, id, row.state, precedence::reason::lookup_missed);
     }
+    return is_explained;
   }
 
  private:
-  // The indexes of the first and the last state for which a lookup would return `row`. An empty `row` stands for a missing aggregate.
-  std::optional<std::pair<std::size_t, std::size_t>> states_showing(std::uint16_t context, const aggregate_history& aggregate,
-                                                                    const value& row) const {
-    std::optional<std::pair<std::size_t, std::size_t>> range;
-    for (std::size_t i = 0; i < aggregate.states.size(); ++i)
-      if (const auto& state = aggregate.states[i]; is_same_or_both_empty(row, history_.exists(context, state) ? state.fields : value()))
-        range = std::pair(range ? range->first : i, i);
-    return range;
+  auto aggregates_of(std::uint16_t context) const {
+    const auto& all = history_.aggregates();
+    return boost::make_iterator_range(all.lower_bound({context, 0}), all.upper_bound({context, ~std::uint64_t{0}}));
   }
 
-  void add_absence(transaction_index reader, const logged_decision& d, std::uint16_t context, const aggregate_history& aggregate) const {
-    if (const auto range = states_showing(context, aggregate, {}); range && range->second < aggregate.changes.size()) {
-      const auto& creation = aggregate.changes[range->second];
-      graph_.add({reader, creation.transaction, precedence::reason::found_none, &creation, &d});
+  bool add_all(std::uint16_t context, const std::vector<reference_row>& rows, precedence::reason if_missed) const {
+    std::map<std::uint64_t, value> seen;
+    for (const auto& [who, aggregate] : aggregates_of(context)) seen[who.second];
+    for (const auto& row : rows) seen[row.id] = row.state;
+    return std::ranges::all_of(seen, [&](const auto& row) { return add_row(context, row.first, row.second, if_missed); });
+  }
+
+  bool add_some(std::uint16_t context) const {
+    std::vector<precedence_graph::window> windows;
+    const auto exists = [&](const versioned_state& state) { return history_.exists(context, state); };
+    for (const auto& [who, aggregate] : aggregates_of(context)) add_windows(aggregate, exists, precedence::reason::lookup_missed, windows);
+    return add_choice(std::move(windows));
+  }
+
+  // An empty `row` stands for an aggregate that the lookup has not found.
+  bool add_row(std::uint16_t context, std::uint64_t id, const value& row, precedence::reason if_missed) const {
+    const auto aggregate = history_.aggregates().find({context, id});
+    if (aggregate == history_.aggregates().end()) return !row;
+    const auto shows_row = [&](const versioned_state& state) {
+      return is_same_or_both_empty(row, history_.exists(context, state) ? state.fields : value());
+    };
+    std::vector<precedence_graph::window> windows;
+    add_windows(aggregate->second, shows_row, if_missed, windows);
+    // Whichever window the lookup was in, it follows the start of the first, and precedes the end of the last.
+    if (windows.size() > 1) graph_.add_choice(reader_, {{windows.front().opened, windows.back().closed}});
+    return add_choice(std::move(windows));
+  }
+
+  // Adds a window for each run of successive states that match. A lookup never sees a step of its own transaction.
+  template <class Predicate>
+  void add_windows(const aggregate_history& aggregate, const Predicate& matches, precedence::reason if_missed,
+                   std::vector<precedence_graph::window>& to) const {
+    const auto& changes = aggregate.changes;
+    const auto own = static_cast<std::size_t>(std::ranges::find(changes, reader_, &aggregate_change::transaction) - changes.begin());
+    for (std::size_t i = 0; i <= own; ++i) {
+      if (!matches(aggregate.states[i])) continue;
+      auto& window = to.emplace_back();
+      if (i > 0) window.opened = {changes[i - 1].transaction, reader_, precedence::reason::lookup_saw, &changes[i - 1], &d_};
+      while (i < own && matches(aggregate.states[i + 1])) ++i;
+      if (i < own) window.closed = {reader_, changes[i].transaction, if_missed, &changes[i], &d_};
     }
   }
 
-  // A rule's lookup may miss a concurrent change of reference data (aggregates that every rule may read). The exception is a change by a
-  // transaction that has itself looked up reference data (docs/transactions.md).
-  void add_row(transaction_index reader, const logged_decision& d, std::uint16_t context, const aggregate_history& aggregate,
-               const value& row) const {
-    const auto range = states_showing(context, aggregate, row);
-    if (!range) return;
-    if (range->first > 0) {
-      const auto& seen = aggregate.changes[range->first - 1];
-      graph_.add({seen.transaction, reader, precedence::reason::lookup_saw, &seen, &d});
-    }
-    const auto later = std::span(aggregate.changes).subspan(range->second);
-    const auto missed = std::ranges::find_if(later, [&](const auto& change) { return locks_reference_data_[change.transaction]; });
-    if (missed != later.end()) graph_.add({reader, missed->transaction, precedence::reason::lookup_missed, &*missed, &d});
+  bool add_choice(std::vector<precedence_graph::window> windows) const {
+    if (windows.empty()) return false;
+    graph_.add_choice(reader_, std::move(windows));
+    return true;
   }
 
   const committed_history& history_;
-  const system_declaration& system_;
+  const transaction_index reader_;
+  const logged_decision& d_;
   precedence_graph& graph_;
-  std::vector<bool> locks_reference_data_;  // by transaction: whether it both reads and changes reference data
 };
 
-std::string commands_of(const aggregate_change& change) {
-  std::vector<value> commands;
-  commands.reserve(change.steps.size());
-  for (const auto* const s : change.steps) commands.push_back(s->decision.command);
-  return listed(commands);
-}
-
-// Applies the two changes in both orders, and describes how the results differ. Returns an empty string if the results are equal, or if the
-// runtime would not let `second` overlap `first` in this state. Both changes get the same time, as if they had been pending together.
-std::string difference_of_orders(const committed_history& history, const versioned_state& before, const aggregate_change& first,
-                                 const aggregate_change& second) {
-  const auto apply = [&](const aggregate_change& change, const result<versioned_state>& state) {
-    return state ? history.apply_again(change.steps, *state, &first.steps.front()->decision) : state;
-  };
-  const auto only_first = apply(first, before), only_second = apply(second, before), in_order = apply(second, only_first);
-  if (!in_order || !only_second || only_second->version == before.version || in_order->version == only_first->version) return {};
-  const auto reversed = apply(first, only_second);
-  if (!reversed)
-    return "Both are accepted in this order, but in the opposite order the command that came first is rejected: " + reversed.why().detail;
-  if (testing::same(in_order->fields, reversed->fields)) return {};
-  return "This order leaves " + testing::to_string(in_order->fields) + ", and the opposite order leaves " +
-         testing::to_string(reversed->fields) + ".";
-}
-
 }  // namespace
+
+bool are_same_outcomes(const result<outcome>& a, const result<outcome>& b) {
+  if (!a || !b) return !a && !b;
+  return are_same_asks(a->asks, b->asks) && are_same_events(a->events, b->events) && a->has_effects() == b->has_effects() &&
+         is_same_or_both_empty(a->answer, b->answer);
+}
 
 bool are_same_asks(const std::vector<ask_request>& a, const std::vector<ask_request>& b) {
   return std::ranges::equal(
@@ -201,55 +163,31 @@ bool are_same_asks(const std::vector<ask_request>& a, const std::vector<ask_requ
 }
 
 void order_changes(const committed_history& history, precedence_graph& graph) {
-  const auto order = [&](const aggregate_change* first, const aggregate_change& then) {
-    if (first != nullptr) graph.add({first->transaction, then.transaction, precedence::reason::changed_first, first});
-  };
-  for (const auto& [who, aggregate] : history.aggregates()) {
-    const aggregate_change* exclusive = nullptr;
-    std::vector<const aggregate_change*> overlapping;  // since the exclusive change
-    for (const auto& change : aggregate.changes) {
-      order(exclusive, change);
-      if (change.may_overlap) {
-        overlapping.push_back(&change);
-        continue;
-      }
-      for (const auto* const earlier : std::exchange(overlapping, {})) order(earlier, change);
-      exclusive = &change;
+  for (const auto& [who, aggregate] : history.aggregates())
+    for (std::size_t i = 1; i < aggregate.changes.size(); ++i) {
+      const auto& first = aggregate.changes[i - 1];
+      graph.add({first.transaction, aggregate.changes[i].transaction, precedence::reason::changed_first, &first});
     }
-  }
 }
 
 std::optional<std::set<precedence>> order_read(const committed_history& history, transaction_index reader, const decision_rounds& rounds) {
   std::optional<std::set<precedence>> certain;
   for (const auto* const aggregate : history.aggregates_of(*rounds.back()))
     for (const auto& read : places_of_read(history, *aggregate, reader, rounds)) {
-      std::set<precedence> order;
-      read.add_earlier_changes(order);
-      read.add_later_changes(order);
+      auto order = read.order();
       if (certain) std::erase_if(order, [&](const precedence& p) { return !certain->contains(p); });
       certain = std::move(order);
     }
   return certain;
 }
 
-void order_lookups(const committed_history& history, const system_declaration& system, const std::vector<decision_rounds>& rounds,
-                   precedence_graph& graph) {
-  const lookup_order order(history, system, rounds, graph);
-  for (transaction_index t = 0; t < rounds.size(); ++t)
-    for (const auto* const d : rounds[t]) order.add(t, *d);
-}
-
-void check_commutative(const committed_history& history, violations& found) {
-  for (const auto& [who, aggregate] : history.aggregates()) {
-    const auto& changes = aggregate.changes;
-    for (std::size_t i = 0; i < changes.size(); ++i)
-      for (auto j = i + 1; changes[i].may_overlap && j < std::min(changes.size(), i + neighbors_max) && changes[j].may_overlap; ++j)
-        if (const auto difference = difference_of_orders(history, aggregate.states[i], changes[i], changes[j]); !difference.empty())
-          return found.add(changes[i].steps.front()->decision.command.type().name,
-                           " is declared to overlap, but its steps do not commute. ", history.name_of(who.first, who.second), " is ",
-                           testing::to_string(aggregate.states[i].fields), ", and handles ", commands_of(changes[i]), " and then ",
-                           commands_of(changes[j]), ". ", difference, " Correct the rule, or remove the command from overlaps().");
-  }
+const context_declaration* order_lookups(const committed_history& history, const system_declaration& system, transaction_index reader,
+                                         const logged_decision& d, precedence_graph& graph) {
+  if (d.looked_up.empty()) return nullptr;
+  const lookup_order order(history, reader, d, graph);
+  for (const auto& context : system.contexts)
+    if (!order.add_lookups_of(context)) return &context;
+  return nullptr;
 }
 
 }  // namespace crema::sim

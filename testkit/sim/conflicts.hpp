@@ -16,23 +16,19 @@ namespace crema::sim {
 /// The successive decisions of a rule for one command, oldest first. Every round except the last one sends asks.
 using decision_rounds = std::vector<const logged_decision*>;
 
-/// Orders the changes of each aggregate as in the journal. Changes that are declared to commute, and so may run concurrently, are not
-/// ordered among each other.
+/// Orders the changes of each aggregate as in the journal.
 void order_changes(const committed_history& history, precedence_graph& graph);
 
 /// Orders a read-only decision relative to the changes that would alter its answer. Returns nullopt if no committed state gives that
 /// answer.
 std::optional<std::set<precedence>> order_read(const committed_history& history, transaction_index reader, const decision_rounds& rounds);
 
-/// Adds the ordering constraints that follow from what rules have looked up: from each existence check (`g.any`) that found nothing, and
-/// from the lookups of transactions that also change reference data (aggregates that every rule may read). `rounds[t]` contains all
-/// decisions of the transaction t.
-void order_lookups(const committed_history& history, const system_declaration& system, const std::vector<decision_rounds>& rounds,
-                   precedence_graph& graph);
+/// Orders each lookup of a decision relative to the changes that would alter its result, including the rows that it has not found. Returns
+/// the context of a lookup whose result no committed state gives, or null.
+const context_declaration* order_lookups(const committed_history& history, const system_declaration& system, transaction_index reader,
+                                         const logged_decision& d, precedence_graph& graph);
 
-/// Reports a pair of changes that are declared to overlap, but give a different state if they are applied in the opposite order.
-void check_commutative(const committed_history& history, violations& found);
-
+bool are_same_outcomes(const result<outcome>& a, const result<outcome>& b);
 bool are_same_asks(const std::vector<ask_request>& a, const std::vector<ask_request>& b);
 
 }  // namespace crema::sim

@@ -49,7 +49,52 @@ std::vector<precedence> cycle_through(const edges_by_node& graph, std::size_t tr
   return cycle;
 }
 
+// Which nodes a path from `start` reaches. `far_end` is the member of an edge that the search moves to.
+std::vector<bool> reached_from(const edges_by_node& graph, transaction_index start, transaction_index precedence::*far_end) {
+  std::vector<bool> reached(graph.size());
+  for (std::vector<std::size_t> open{start}; !open.empty();) {
+    const auto node = open.back();
+    open.pop_back();
+    for (const auto& e : graph[node]) {
+      if (!reached[e.*far_end]) open.push_back(e.*far_end);
+      reached[e.*far_end] = true;
+    }
+  }
+  return reached;
+}
+
+// Adds the edges of each window that is the only one of its choice that closes no cycle. If every window closes a cycle, the first is
+// added, so that the cycle is reported. A choice with several possible windows adds nothing, because trying all combinations is NP-hard.
+template <class Choices>
+void add_forced_windows(edges_by_node& graph, const Choices& by_reader) {
+  edges_by_node reversed(graph.size());
+  for (const auto& edges : graph)
+    for (const auto& e : edges) reversed[e.then].push_back(e);
+  for (const auto& [reader, choices] : by_reader) {
+    const auto later = reached_from(graph, reader, &precedence::then), earlier = reached_from(reversed, reader, &precedence::first);
+    const auto is_possible = [&](const precedence_graph::window& w) {
+      return !(w.opened && later[w.opened->first]) && !(w.closed && earlier[w.closed->then]);
+    };
+    for (const auto& windows : choices) {
+      if (std::ranges::count_if(windows, is_possible) > 1) continue;
+      const auto possible = std::ranges::find_if(windows, is_possible);
+      const auto& forced = possible != windows.end() ? *possible : windows.front();
+      for (const auto& e : {forced.opened, forced.closed}) {
+        if (!e) continue;
+        graph[e->first].push_back(*e);
+        reversed[e->then].push_back(*e);
+      }
+    }
+  }
+}
+
 }  // namespace
+
+void precedence_graph::add_choice(transaction_index reader, std::vector<window> windows) {
+  if (windows.size() > 1) return choices_[reader].push_back(std::move(windows));
+  for (const auto& e : {windows.at(0).opened, windows.at(0).closed})
+    if (e) add(*e);
+}
 
 void precedence_graph::add(const precedence& p) {
   if (p.first != p.then) edges_.push_back(p);
@@ -69,6 +114,7 @@ std::vector<precedence> precedence_graph::shortest_cycle(std::size_t transaction
   for (const auto& [of, position] : responses_) add_in_time(of, transactions + position);
   for (const auto& [of, grants_before] : requests_)
     if (const auto passed = std::min(grants_before, moments); passed > 0) add_in_time(transactions + passed - 1, of);
+  if (!choices_.empty()) add_forced_windows(graph, choices_);
 
   const auto remains = nodes_behind_cycles(graph);
   std::vector<precedence> shortest;

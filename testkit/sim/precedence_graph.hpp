@@ -3,6 +3,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -35,18 +37,27 @@ struct precedence {
 
 class precedence_graph {
  public:
+  /// A part of the serial order in which a lookup would get its result: after one change, and before another. Either end may be open.
+  struct window {
+    std::optional<precedence> opened, closed;
+  };
+
   /// Adds an edge. An edge from a transaction to itself is ignored.
   void add(const precedence& p);
+  /// Records that `reader` is in one of the windows, of which there must be at least one. A row can return to an earlier state, and any of
+  /// several aggregates can make `g.any` true.
+  void add_choice(transaction_index reader, std::vector<window> windows);
   /// Records that the transaction's response arrived after `position` other successful responses (see grant::position).
   void add_response(transaction_index of, std::size_t position) { responses_.emplace_back(of, position); }
   /// Records that the transaction began after the clients had received `grants_before` successful responses.
   void add_request(transaction_index of, std::size_t grants_before) { requests_.emplace_back(of, grants_before); }
 
-  /// A cycle with the fewest transactions; empty if there is none. Takes linear time unless there is a cycle.
+  /// A cycle with the fewest transactions; empty if there is none. Takes linear time unless there is a cycle or a choice.
   std::vector<precedence> shortest_cycle(std::size_t transactions) const;
 
  private:
   std::vector<precedence> edges_;
+  std::map<transaction_index, std::vector<std::vector<window>>> choices_;  // by reader
   std::vector<std::pair<transaction_index, std::size_t>> responses_, requests_;
 };
 

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include <crema/testing/expect.hpp>
-#include "actors/supervision/services.hpp"
 #include "testkit/sim/conflicts.hpp"
 
 namespace crema::sim {
@@ -64,7 +63,6 @@ class serial_replay {
 
   void check() {
     if (!history_.is_complete()) return;
-    check_commutative(history_, found_);
     for (const auto& steps : history_.transactions()) transactions_.push_back({log_.of_trace(steps.front()->record.trace), steps});
     for (transaction_index t = 0; t < transactions_.size(); ++t) replay_transaction(t);
     for (const auto& a : end_.requests) add_request(a);
@@ -126,7 +124,7 @@ class serial_replay {
         replies = rounds[i + 1]->replies;
       } else {
         for (const auto& ask : rounds[i]->decided->asks)
-          replies.push_back(reply_to(t, *rounds[i], *rounds[i + 1], ask, rounds[i + 1]->replies.at(replies.size()), observed));
+          replies.push_back(reply_to(t, *rounds[i], *rounds[i + 1], ask, s.decision.replies.at(replies.size()), observed));
       }
     }
   } catch (const std::exception& e) {
@@ -134,8 +132,19 @@ class serial_replay {
                ", but when the transactions are replayed one after the other, ", e.what());
   }
 
-  // Returns the reply to `ask` in the replay. `got` is the reply in the original run. The two may differ if the participant's step has
-  // overlapped with other steps, for example in a running total.
+  // Whether the step may have given `got` as a tentative reply to the round `asking`. The runtime revises such a reply before the commit.
+  // It then runs a coordinator's last round again, so the log has the coordinator's final replies. It only checks a participant's rounds,
+  // which the log does not show. So the replay gives a participant the final reply, and the participant must decide as it did in the run.
+  bool was_tentative_reply(transaction_index t, const committed_step& s, const logged_decision& asking, const logged_decision& next_round,
+                           const value& got) const {
+    return asking.span != transactions_[t].coordinator->span &&
+           end_.system.contexts[s.decision.context].may_overlap(s.decision.command.type()) &&
+           std::any_of(&asking, &next_round, [&](const logged_decision& d) {
+             return d.span == s.decision.span && d.decided && is_same_or_both_empty(answer_of(*d.decided), got);
+           });
+  }
+
+  // Returns the reply to `ask` in the replay. `got` is the reply that the asker's last round had in the original run.
   value reply_to(transaction_index t, const logged_decision& asking, const logged_decision& next_round, const ask_request& ask,
                  const value& got, observation& observed) {
     replayed_step* participant = nullptr;
@@ -146,10 +155,11 @@ class serial_replay {
           !testing::same(s->decision.command, ask.command) || ask.to.value_or(s->record.subject.id) != s->record.subject.id)
         continue;
       replay(t, *s);
-      if (participant == nullptr && s->may_overlap) participant = &replayed;
-      if (!is_same_or_both_empty(replayed.answer, got)) continue;
-      participant = &replayed;
-      break;
+      if (was_tentative_reply(t, *s, asking, next_round, got)) {
+        participant = &replayed;
+        break;
+      }
+      if (participant == nullptr && is_same_or_both_empty(replayed.answer, got)) participant = &replayed;
     }
     if (participant != nullptr) {
       participant->asked_by = &ask;
@@ -175,9 +185,14 @@ class serial_replay {
     auto order = order_read(history_, t, rounds);
     if (!order) throw std::runtime_error("no committed state gives that decision");
     observation observed{std::move(*order), {&last}};
-    for (std::size_t i = 0; i + 1 < rounds.size(); ++i)
-      for (auto position = rounds[i]->replies.size(); const auto& ask : rounds[i]->decided->asks)
-        reply_to(t, *rounds[i], *rounds[i + 1], ask, last.replies.at(position++), observed);
+    std::vector<value> replies;
+    for (std::size_t i = 0; i + 1 < rounds.size(); ++i) {
+      for (const auto& ask : rounds[i]->decided->asks)
+        replies.push_back(reply_to(t, *rounds[i], *rounds[i + 1], ask, last.replies.at(replies.size()), observed));
+      const auto& next = *rounds[i + 1];
+      if (!are_same_outcomes(history_.decide_again(next, {next.state, next.version}, replies), next.decided))
+        throw std::runtime_error("it decides in another way with the replies " + listed(replies));
+    }
     return observed;
   }
 
@@ -232,18 +247,18 @@ class serial_replay {
   }
 
   void check_order() {
-    std::vector<decision_rounds> all_rounds;
-    for (const auto& t : transactions_) {
-      for (const auto& p : t.observed.order) graph_.add(p);
-      auto& own = all_rounds.emplace_back();
-      for (const auto* const last : t.observed.last_rounds) {
-        const auto rounds = rounds_of(*last, t.trace);
+    for (transaction_index t = 0; t < transactions_.size(); ++t) {
+      const auto& observed = transactions_[t].observed;
+      for (const auto& p : observed.order) graph_.add(p);
+      for (const auto* const last : observed.last_rounds) {
+        const auto rounds = rounds_of(*last, transactions_[t].trace);
         check_stable_lookups(rounds);
-        own.insert(own.end(), rounds.begin(), rounds.end());
+        for (const auto* const d : rounds)
+          if (const auto* const context = order_lookups(history_, end_.system, t, *d, graph_))
+            found_.add(decision_name(*d), " looked up '", context->name, "', and got a result that no committed state gives");
       }
     }
     order_changes(history_, graph_);
-    order_lookups(history_, end_.system, all_rounds, graph_);
     if (const auto cycle = graph_.shortest_cycle(transactions_.size()); !cycle.empty()) found_.add(describe(cycle));
   }
 
@@ -346,17 +361,6 @@ class serial_replay {
 
 void check_serializable(const final_state& end, const decision_log& decisions, violations& found) {
   serial_replay(end, decisions, found).check();
-}
-
-void check_overlap_promises(const std::vector<testing::virtual_node*>& shards, violations& found) {
-  const auto has_counted = [](testing::virtual_node* n) {
-    return std::ranges::any_of(n->shared().metrics.read(),
-                               [](const auto& m) { return m.name == "crema_overlap_violations_total" && m.value > 0; });
-  };
-  found.expect(
-      std::ranges::none_of(shards, has_counted),
-      "a command that is declared to overlap was accepted while other steps were pending, but was rejected when it committed. The command "
-      "depends on the outcome of those steps, so remove it from overlaps(). Repeat the run with CREMA_LOG=1 to see the command's name");
 }
 
 }  // namespace crema::sim

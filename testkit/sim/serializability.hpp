@@ -1,12 +1,11 @@
 // Checks that the committed transactions are strictly serializable (docs/testing.md#serializability).
 //
-// Start here. The check has three parts:
+// Start here. The check has two parts:
 // - Each step is decided again, on the state that the preceding steps produced, and with the answers that its participants give in this
 //   replay. The rule must produce the same asks, events and answer as in the run. The replay also finds the transaction's reads in the
 //   decision log.
 // - Changes, reads, lookups, causes and real time determine which transactions must precede which others (conflicts.hpp). The resulting
 //   graph must have no cycle.
-// - Steps that may overlap are not ordered among each other, so they must commute.
 #pragma once
 
 #include "testkit/sim/decision_log.hpp"
@@ -19,8 +18,5 @@ namespace crema::sim {
 /// idempotency key commits only once, and that no client received a rejection that depends on a dropped step. The member `shard` must be
 /// set in each record of `end.journal`.
 void check_serializable(const final_state& end, const decision_log& decisions, violations& found);
-
-/// Checks that no node has detected, since its last start, that commands which are declared to commute (`overlaps`) do not commute.
-void check_overlap_promises(const std::vector<testing::virtual_node*>& shards, violations& found);
 
 }  // namespace crema::sim

@@ -226,6 +226,9 @@ bool simulated_clients::stays(const std::string& path) const {
 void simulated_clients::check_reading(const simulated_client& p, request_record& a, const http::response& r) {
   if (faults_ && p.x->store_failed) return;
   if (faults_ && p.x->lacked_majority) return;  // tests/sim/liveness.cpp checks when a read must succeed
+  // A read in a cluster waits only briefly for the outcome of an intent. That can be too short even without faults, because the simulated
+  // network loses messages, and threads are late. tests/sim/outage.cpp checks that such a 503 names a microservice that is dead.
+  if (r.status == 503 && r.body.find("its outcome is not known yet") != std::string::npos) return;
   // With microservices, a read of another node's rows may get 503 even without faults, because a simulated node's threads may be seconds
   // late. tests/sim/outage.cpp checks when such a read must succeed.
   if (r.status == 503 && !system_.microservices.empty()) return;

@@ -252,7 +252,6 @@ class seeded_run {
     run_until_quiescent(fault_driver);
     external_world_.end_faults();
     for (int day = 0; day < external_world_.quiet_days() && out_.found.none(); ++day) pass_quiet_day(fault_driver);
-    if (out_.found.none()) check_overlap_promises(site_->running_shards(), out_.found);
     if (out_.found.none()) {  // the checks must also hold after a recovery
       site_->restart();
       run_until_quiescent(fault_driver);

@@ -155,7 +155,7 @@ TEST_CASE("ask batches: given that the aggregate's actor takes the latch during 
   actors::runtime_settings s;
   s.run_rule = [&](const actors::rule_call& call) {
     if (running != nullptr && call.context.name == "bin" && ++decisions == 1)
-      running->shared().transactions.find_lock({0, 0, "1"})->latch.take(&decisions);
+      running->shared().transactions.locks.find({0, 0, "1"})->latch.take(&decisions);
     return call.context.handler_of(call.command.type())->decide(call.state.data(), call.command.data(), call.inputs);
   };
   depot n(1, s);

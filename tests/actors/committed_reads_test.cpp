@@ -89,6 +89,14 @@ struct kitchen : testing::stepped_shards {
     (void)shard_of("order").send("order", {}, compose<place>(name{of}));
     run_until_idle();
   }
+  /// The dish has a stored intent, but its vote is lost.
+  void prepare_order(const std::string& of) {
+    place_order(of);
+    intercepts = [earlier = intercepts, dish = &shard_of("dish"), this](const testing::shard_message& m) {
+      return (earlier && earlier(m)) || (m.is<actors::to_ask_client>() && &(*this)[m.from()] == dish);
+    };
+    pass(payment_time + 10ms);
+  }
   /// The coordinator's row shows its step, and the dish has only an intent.
   void commit_order(const std::string& of) {
     const auto before = rows<order>("order").size();
@@ -180,7 +188,7 @@ TEST_CASE("committed reads: given a committed step that creates its aggregate, t
 
 TEST_CASE("committed reads: a read does not wait for an undecided transaction") {
   kitchen k;
-  k.place_order("soup");
+  k.prepare_order("soup");
   REQUIRE(k.shard_of("dish").rows_in(storage::table::outbox) == 1);
   CHECK(*k.read(each_read(), "soup") == "1");
 }
@@ -188,7 +196,7 @@ TEST_CASE("committed reads: a read does not wait for an undecided transaction") 
 TEST_CASE("committed reads: given a committed and an undecided step of one aggregate, then a read waits only for the first") {
   kitchen k;
   k.commit_order("soup");
-  k.place_order("soup");
+  k.prepare_order("soup");
   const auto soup = k.read(each_read(), "soup");
   k.deliver_commits();
   REQUIRE(k.shard_of("dish").rows_in(storage::table::outbox) == 1);
@@ -230,7 +238,7 @@ TEST_CASE("committed reads: given a step that is not recorded in time, or a sile
 
 TEST_CASE("committed reads: given a coordinator's shard that cannot be read, then a read of its participant is rejected at once") {
   kitchen k;
-  k.place_order("soup");
+  k.prepare_order("soup");
   k.read_commit_decisions = [](const auto&, const auto& done) { done(rejection::overloaded("It is down.")); };
   CHECK(*k.read(each_read(), "soup") == without_order);
   CHECK(*k.read(GENERATE("id", "key"), "tea") == "1");
@@ -249,7 +257,7 @@ TEST_CASE("committed reads: given a coordinator's shard that fails after the ste
 
 TEST_CASE("committed reads: a read does not ask a coordinator's shard that it already treats as missing") {
   kitchen k;
-  k.place_order("soup");
+  k.prepare_order("soup");
   k.read_commit_decisions = [](const auto&, const auto&) { FAIL("it asks the coordinator's shard"); };
   CHECK(*k.read("list", "soup", shard_mask().set(shards_of(k.router->system(), {false, 0}, k.size()).first)) == without_order);
 }
@@ -257,7 +265,7 @@ TEST_CASE("committed reads: a read does not ask a coordinator's shard that it al
 TEST_CASE(
     "committed reads: given a coordinator's shard that cannot be read, then the C++ client's reads of its participants are rejected") {
   kitchen k;
-  k.place_order("soup");
+  k.prepare_order("soup");
   k.read_commit_decisions = [](const auto&, const auto& done) { done(rejection::overloaded("It is down.")); };
   std::shared_ptr<node_client> port;
   const auto run_tasks = [&](const auto&) {
@@ -273,7 +281,8 @@ TEST_CASE(
   CHECK(read(id_of_key(*k.router, dishes, "soup").value()).starts_with(without_order));
   CHECK(read("tea") == "1");
   CHECK(read("cake") == rejection::no_such("resource").detail);
-  k.place_order("cake");
+  k.intercepts = nullptr;
+  k.prepare_order("cake");
   CHECK(read("cake").starts_with(without_order));
   port->disconnect();
 }

@@ -36,12 +36,14 @@ class owner_node {
   void end(const std::string& node) { ended_.insert(node); }
   void get_response_from(const std::string& node) {
     const auto open = endpoint_.value().request(1, reference_message{}, {}, [](auto&&) {});
-    layer_.route(1).receive(node, {.is = request_envelope::type::response, .header = last_sent_.header});
+    layer_.route(1).receive(node,
+                            {.is = request_envelope::type::response, .header = last_sent_.header, .payload = reference_message{}.encode()});
   }
   void get_request_from(const std::string& node) {
     request_envelope request;
     request.header.kind = reference_message::kind;
     request.header.from = 1;
+    request.payload = reference_message{}.encode();
     layer_.route(0).receive(node, request);
   }
   void get_request_from_this_node() {

@@ -182,7 +182,7 @@ TEST_CASE("erasure: given a context that is stopped during the erasure, then no 
   n.wait(2min, 1s);
   REQUIRE_FALSE(n.first().ask("visit", hers, greet{}).rejected);
   n.wait(35s, 1s);  // her visit is passivated for the second time, and so is cached
-  REQUIRE(n.first().shared().transactions.find_lock({0, hers, {}}));
+  REQUIRE(n.first().shared().transactions.locks.find({0, hers, {}}));
   n.first().switch_context("visit", false);
   n.begin("email=ingeborg@x");
   n.finish();
@@ -197,7 +197,7 @@ TEST_CASE("erasure: a command that arrives while her keyed aggregate is still lo
   n.enter("ingeborg@x", "nut allergy");
   n.wait(2min, 1s);  // her card is passivated
   auto& shared = n.first().shared();
-  auto lock = shared.transactions.make_lock({1, 1, "ingeborg@x|2021"}, {}, {{1, storage::call_partition}, 0});
+  auto lock = shared.transactions.locks.make({1, 1, "ingeborg@x|2021"}, {}, {{1, storage::call_partition}, 0});
   n.begin("email=ingeborg@x");
   for (int i = 0; i < 1000 && !shared.directory.suspension.get(); ++i) n.wait(5ms, 5ms);
   REQUIRE(shared.directory.suspension.get());

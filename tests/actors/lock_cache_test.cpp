@@ -1,5 +1,5 @@
 // The cache of locks: its capacity, the lock that it replaces, and its end.
-#include "actors/transactions/locks/lock_cache.hpp"
+#include "actors/transactions/lock_cache.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <queue>
 
+#include "actors/dispatch/request_counts.hpp"
 #include "actors/supervision/services.hpp"
 #include "testkit/seeds.hpp"
 #include "tests/actors/carrier.hpp"
@@ -297,6 +298,25 @@ TEST_CASE("admission: given that its actor is killed, then each queued request i
   for (const auto& p : all) CHECK(p->answers == 1);
   CHECK(count_ok(all) == 6);
   check_at_rest(n);
+}
+
+TEST_CASE("overload: deadlocks and indirect waits lower the number of requests that run at once, and responses raise it again") {
+  actors::request_counts requests(512);
+  requests.in_flight = 400;
+  requests.note_deadlock();
+  CHECK(requests.running_max() == 350);
+  requests.note_indirect_wait();
+  CHECK(requests.running_max() == 347);
+  for (int i = 0; i < 100; ++i) requests.note_deadlock();
+  CHECK(requests.running_max() == 8);
+  for (int i = 0; i < 16; ++i) requests.note_response();
+  CHECK(requests.running_max() == 9);
+  for (int i = 0; i < 10'000; ++i) requests.note_response();
+  CHECK(requests.running_max() == 512);
+
+  actors::request_counts few(2);
+  few.note_deadlock();
+  CHECK(few.running_max() == 2);
 }
 
 }  // namespace crema::overload_test

@@ -6,6 +6,7 @@
 
 #include "actors/reference/reference_message.hpp"
 #include "actors/supervision/services.hpp"
+#include "actors/transactions/remote/ask_message.hpp"
 #include "storage/write_set.hpp"
 #include "testkit/rng.hpp"
 #include "testkit/seeds.hpp"
@@ -50,7 +51,7 @@ system_declaration declare_directory() {
   return std::move(s).build();
 }
 
-// A catalog whose articles have a key. `copy_first` looks one up and changes another, so it locks the collection.
+// A catalog whose articles have a key. `copy_first` looks one up and changes another.
 struct delisted {
   bool delisted = false;
   static field_list fields() { return {field<&delisted::delisted>("delisted")}; }
@@ -147,14 +148,28 @@ struct tills : stepped_shards {
     (*this)[shard].crash();
     (*this)[shard].run_until_idle();
   }
+  // The shard is killed before the change. It is then restarted, but gets no reference data.
   void miss_price(shard_id shard, std::int64_t price) {
-    cut_off({shard});
+    kill(shard);
     const auto change = set_price(price);
-    wait(time_limit - 100ms);
-    REQUIRE_FALSE(change->done());
-    wait(100ms);
+    wait(time_limit);
     REQUIRE(change->ok());
     REQUIRE(change->answer->pending_shards == shard_list{shard});
+    hold_copies_of(shard);
+    restart(shard);
+    wait(100ms);
+  }
+  // The asks still arrive, so changes commit.
+  void hold_copies_of(shard_id shard) {
+    intercepts = [this, shard](const testing::shard_message& m) {
+      if (!m.is_about<actors::reference_message>() || (m.from() != shard && m.to() != shard)) return false;
+      held.push_back(m);
+      return true;
+    };
+  }
+  std::string rejection_of(const sent& request) {
+    wait(6s);
+    return request->answer.value().rejected.value().detail;
   }
   storage::reference_part stored_in(shard_id shard) { return storage::reference_part::read(*(*this)[shard].disk()->read(), 0); }
   std::int64_t stored_price(shard_id shard) {
@@ -232,13 +247,32 @@ TEST_CASE("reference data: a removal is copied, too") {
   CHECK(all.order(1, 100)->answer.value().rejected.value().field == "name");
 }
 
-TEST_CASE("reference data: given a shard that was cut off, then it is named, and gets the change from any shard") {
+TEST_CASE("reference data: given a shard that is cut off but may be running, then a change is rejected, and orders go on") {
   tills all;
-  all.miss_price(2, 200);
+  all.cut_off({2});
+  const auto change = all.set_price(200);
+  CHECK_THAT(all.rejection_of(change), Catch::StartsWith("Shard 2 does not answer, and may still use its copy of 'menu'"));
+  CHECK(change->answer->rejected->kind == rejection_kind::overloaded);
+  for (shard_id shard = 0; shard < 3; ++shard) CHECK(all.sells_at(shard, 100));
+}
+
+TEST_CASE("reference data: orders go on while the owner is down") {
+  tills all;
+  REQUIRE(all.set_price(200)->ok());
+  all.kill(0);
+  all.wait(60s);
   CHECK(all.sells_at(1, 200));
-  CHECK(all.sells_at(2, 100));
-  all.cut_off({0});
-  all.wait(300ms);
+}
+
+TEST_CASE("reference data: given a committed change that a copy lacks, then that copy answers no lookup") {
+  tills all;
+  all.hold_copies_of(2);
+  const auto change = all.set_price(200);
+  CHECK(all.sells_at(1, 200));
+  CHECK_THAT(all.rejection_of(all.order(2, 100)), Catch::StartsWith("Shard 0 has not confirmed that the copy"));
+  CHECK(change->answer.value().pending_shards == shard_list{2});
+  all.cut_off({});
+  all.wait(1s);
   CHECK(all.sells_at(2, 200));
 }
 
@@ -257,34 +291,37 @@ TEST_CASE("reference data: given a shard that has missed a change, then a barrie
   CHECK(all.stored_price(2) == 200);
 }
 
-TEST_CASE("reference data: given a new leader that missed a change, then it catches up before its first order") {
+TEST_CASE("reference data: given a new leader, then it answers no lookup until each owner has answered it") {
   tills all;
   all.miss_price(2, 200);
-  all.fail_over(2);
   const auto old_price = all.order(2, 100), new_price = all.order(2, 200);
-  all.wait(1s);
+  all.hold_copies_of(0);  // shard 1 has the change, but cannot know that it is the last one
+  all.wait(3s);
   CHECK_FALSE(old_price->done());
-  all.cut_off({0});  // the owner is not needed
+  all.cut_off({});
   all.wait(actors::shard_route::resend_interval);
   CHECK(old_price->answer.value().rejected.value().field == "price");
   CHECK(new_price->ok());
 }
 
-TEST_CASE("reference data: given a restart or a restore while no other shard answers, then the stored copy counts") {
+TEST_CASE("reference data: given a new leader and a change in flight, then it answers no lookup until that change has ended") {
   tills all;
-  all.cut_off({0, 1, 2, 3});
-  if (const auto shards = GENERATE(0U, 2U, 3U, 4U); shards == 0)
-    all.crash();
-  else
-    all.restore(shards);
-  all.wait(time_limit);
-  for (shard_id shard = 0; shard < all.size(); ++shard) CHECK(all.sells_at(shard, 100));
+  all.intercepts = [](const testing::shard_message& m) { return m.is<actors::to_ask_server>() && m.to() == 1; };
+  const auto change = all.set_price(200);
+  all.fail_over(2);
+  all.wait(100ms);
+  const auto order = all.order(2, 100);
+  CHECK_FALSE(order->done());
+  all.cut_off({});
+  all.wait(1s);
+  CHECK(change->ok());
+  CHECK(all.sells_at(2, 200));
 }
 
 TEST_CASE("reference data: given a leader that ends between commit and copying, then the repeated request waits for the copies") {
   tills all;
   const idempotency_key key{{1}, 1};
-  all.cut_off({0});
+  all.hold_copies_of(0);
   const auto first = all.set_price(200, key);
   all.fail_over(0);
   CHECK(first->answer.value().rejected.value().kind == rejection_kind::outcome_unknown);
@@ -296,9 +333,23 @@ TEST_CASE("reference data: given a leader that ends between commit and copying, 
   CHECK(all.sells_at(1, 200));
 }
 
+TEST_CASE("reference data: given that a shard's report overtakes its older response, then the change is answered at once") {
+  tills all(2);
+  all.intercepts = [&](const testing::shard_message& m) {
+    const bool is_held = m.is_about<actors::reference_message>() && m.is_reply() && m.from() == 1;
+    if (is_held) all.held.push_back(m);
+    return is_held;
+  };
+  const auto change = all.set_price(200);
+  all.intercepts = {};
+  for (const auto& late : all.held) all.deliver(late);
+  all.run_until_idle();
+  CHECK(change->ok());
+}
+
 TEST_CASE("reference data: a waiting answer outlasts a restart of the copier") {
   tills all;
-  all.cut_off({2});
+  all.hold_copies_of(2);
   const auto change = all.set_price(200);
   caf::anon_send_exit(all[0].shared().directory.reference_copier.get(), caf::exit_reason::kill);
   all.cut_off({});
@@ -309,7 +360,7 @@ TEST_CASE("reference data: a waiting answer outlasts a restart of the copier") {
 
 TEST_CASE("reference data: a change is answered within its own time limit") {
   tills all;
-  all.cut_off({2});
+  all.hold_copies_of(2);
   const auto change = all[0].send("menu", all.latte, price_list::change_price{200}, {}, {}, 400ms);
   all.wait(300ms);
   CHECK(change->answer.value().pending_shards == shard_list{2});
@@ -323,8 +374,9 @@ TEST_CASE("reference data: an answer to a former leader does not count for a new
   std::erase_if(all.held, [](const testing::shard_message& m) { return !m.is_about<actors::reference_message>(); });
   const auto late = all.held.at(0);
   REQUIRE(late.is_reply());
+  all.cut_off({});
+  all.wait(1s);
   all.miss_price(1, 200);
-  all.fail_over(1);
   all.deliver(late);
   all.run_until_idle();
   CHECK_FALSE(all.order(1, 100)->done());
@@ -359,7 +411,7 @@ TEST_CASE("reference data: given a shard that has lost a copy which it had confi
 
 TEST_CASE("reference data: rows that cannot be read do not replace the copy") {
   tills all(2);
-  all.cut_off({0});
+  all.hold_copies_of(0);
   all.set_price(200);
   auto question = *std::ranges::find_if(all.held, &testing::shard_message::is<actors::reference_message>);
   const auto unreadable =
@@ -367,7 +419,7 @@ TEST_CASE("reference data: rows that cannot be read do not replace the copy") {
   question.envelope.payload = actors::reference_message{{unreadable->version, {}}, {{0, {*unreadable}}}}.encode();
   all.deliver(question);
   all.run_until_idle();
-  CHECK(all.sells_at(1, 100));
+  CHECK(all.stored_price(1) == 100);
 }
 
 TEST_CASE(
@@ -422,11 +474,36 @@ TEST_CASE("reference data: of two transactions that each check the rows and add 
   CHECK(all.rows<entry>("entry").size() == 1);
 }
 
-TEST_CASE("reference data: a policy sees the change that has caused it, before any copy has it") {
+TEST_CASE("reference data: of a first order and a change that requires that there is none, at most one succeeds") {
+  const auto in = GENERATE(layouts());
+  std::set<bool> has_ordered;
+  for (int lead = -30; lead <= 30; ++lead) {
+    CAPTURE(in.shards, in.is_split, lead);
+    stepped_shards all(price_list::declaration(), {}, in);
+    all.wait(1s);
+    const auto added = all.shard_of("menu").send("menu", {}, price_list::add_product{"latte", 100});
+    all.wait(1s);
+    const price_list::place_order command{"Kim", "latte", 100};
+    sent order, change;
+    for (int step = -30; step <= 30; ++step, all.step()) {
+      if (step == 0) order = all.shard_of("order", placement_hash("Kim")).send("order", {}, command);
+      if (step == lead) change = all.shard_of("menu").send("menu", added->answer->resource.id, price_list::rename_product{"mocha"});
+    }
+    all.wait(2s);
+    REQUIRE((order->done() && change->done()));
+    CHECK(order->ok() != change->ok());
+    has_ordered.insert(order->ok());
+  }
+  CHECK(has_ordered.contains(true));
+}
+
+TEST_CASE("reference data: a policy waits for its shard's copy, and so sees the change that has caused it") {
   stepped_shards all(declare_directory(), {}, GENERATE(layouts()));
   all.wait(1s);
   all.intercepts = [](const testing::shard_message& b) { return b.is_about<actors::reference_message>(); };
   (void)all.shard_of("entry").send("entry", {}, compose<add_entry>(title{"tea"}));
+  all.wait(10s);
+  all.intercepts = {};
   all.wait(1s);
   const auto counted = all.rows<census>("census");
   REQUIRE(counted.size() == 1);
@@ -461,7 +538,7 @@ TEST_CASE("reference data: a rule finds one row by its id or its key, also after
   CHECK(all.found_in(1, "gone") == 6);
 }
 
-TEST_CASE("reference data: a change sends no more with 2,000 rows than with 20, also if it locks the collection") {
+TEST_CASE("reference data: a change sends no more with 2,000 rows than with 20, also if it looks up a row") {
   depot all(3);
   const auto bytes_of_changes = [&] {
     std::size_t bytes = 0;
@@ -495,27 +572,6 @@ TEST_CASE("reference data: a copy stores only the changed rows, and passes on a 
   CHECK(written.size() < 100);
   CHECK(behind.accept(relay.changes_since(2)).value().entries.size() == 2);
   CHECK(behind.version() == owner.version());
-}
-
-TEST_CASE("reference data: given a copy that is behind, then a transaction that locks the collection still finds the current row") {
-  depot all(2);
-  all.fill(0, 10);
-  auto& owner = all.shard_of("article", placement_hash("0"));
-  std::string elsewhere = "1";
-  while (&all.shard_of("article", placement_hash(elsewhere)) == &owner) elsewhere += "1";
-  const auto& articles = owner.system().context_named("article");
-  const auto copy_hash = static_cast<std::int64_t>(owner.shared().references->own_changes_since(0).version.hash);
-  all.intercepts = [](const testing::shard_message& m) { return m.is_about<actors::reference_message>(); };
-  const auto versions = reference_data::remembered_versions_max - GENERATE(1U, 0U);
-  for (std::size_t n = 1; n <= versions; ++n) {
-    all.start<list_article>("0", static_cast<std::int64_t>(n));
-    all.run_until_idle();
-  }
-  const auto reply = owner.shared().references->contents_of(articles, {copy_hash});
-  CHECK(storage::reference_delta::decode(reply.changes).is_whole() == (versions == reference_data::remembered_versions_max));
-  all.wait(time_limit);
-  const auto copied = all.change<copy_first>(elsewhere);
-  CHECK(all.rows<article>("article").at(copied).size == static_cast<std::int64_t>(versions));
 }
 
 TEST_CASE("reference data: whether there is any order is seen at once, also where the rows are cached") {

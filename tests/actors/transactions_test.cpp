@@ -93,6 +93,8 @@ step change_by_timer(std::int64_t at, std::int64_t by) { return {{instruction{"t
 step forward(std::int64_t at, std::int64_t to, std::int64_t sum) { return {{instruction{"forward", at, sum, to}}}; }
 /// Asks the accounts `at`, `at + stride` and `at + 2 * stride` at once.
 step change_three(std::int64_t at, std::int64_t stride, std::int64_t by) { return {{instruction{"three", at, by, stride}}}; }
+/// The account `at` asks the account `to` for an overlapping step.
+step relay_overlapping(std::int64_t at, std::int64_t to, std::int64_t by) { return {{instruction{"relay", at, by, to}}}; }
 step look_at(std::int64_t at) { return {{instruction{"look", at}}}; }
 step look_at_branch(std::int64_t at) { return {{instruction{"branch", at}}}; }
 step look_at_locker(std::int64_t key) { return {{instruction{"vacant", 0, key}}}; }
@@ -103,7 +105,11 @@ perform changing(std::int64_t by, std::vector<step> steps = {}, std::chrono::mil
   return compose<perform>(amount{by}, script{std::move(steps), after.count()});
 }
 
-result<outcome> ask_for(const step& s) {
+result<outcome> ask_for(const step& s, const given& g) {
+  if (s.verb == "relay") return ask(changing(0, {change_overlapping(s.next, s.amount)})).at(s.at);
+  // These two debit the balance that the previous reply has shown.
+  if (s.verb == "limit seen" && g.replies_of<changed>().back().balance > opening_balance) return rejection::conflict("Too much.");
+  if (s.verb.ends_with("seen")) return ask(changing(-g.replies_of<changed>().back().balance)).at(s.at);
   if (s.verb == "change") return ask(changing(s.amount)).at(s.at);
   if (s.verb == "tally") return ask<tally>(amount{s.amount}).at(s.at);
   if (s.verb == "stamp") return ask<stamp>(amount{s.amount}).at(s.at);
@@ -136,7 +142,7 @@ result<outcome> record_change(const account& s, std::int64_t by, const given& g)
 result<outcome> decide(const account&, const open_account& c, const given&) { return record_event<opened>(c, balance{opening_balance}); }
 result<outcome> decide(const account& s, const perform& c, const given& g) {
   if (c.after_ms > 0) return nothing().then_after(std::chrono::milliseconds(c.after_ms), changing(c.amount, c.steps));
-  return g.replies.size() < c.steps.size() ? ask_for(c.steps[g.replies.size()]) : record_change(s, c.amount, g);
+  return g.replies.size() < c.steps.size() ? ask_for(c.steps[g.replies.size()], g) : record_change(s, c.amount, g);
 }
 result<outcome> decide(const account& s, const tally& c, const given& g) { return record_change(s, c.amount, g); }
 result<outcome> decide(const account& s, const stamp& c, const given& g) { return record_change(s, g.any<locker>() ? 0 : c.amount, g); }
@@ -801,17 +807,77 @@ TEST_CASE("transactions: a step that may overlap and one that may not wait for e
   CHECK(b.settle() == by_account{{2, 3}});
 }
 
-TEST_CASE("transactions: a broken promise of overlap is counted, and in the coordinator's shard its transaction is decided again") {
+TEST_CASE("transactions: a wrong declaration of overlap makes a transaction run again, and changes no result") {
   bank b(each_layout());
   // The second debit is covered with none of the earlier steps and with both, but not with the first alone.
   (void)b.begin(1, changing(0, {change_overlapping(2, -100), approval}));
   (void)b.begin(3, changing(0, {change_overlapping(2, 100), denial}));
   const auto second = b.begin(4, changing(0, {change_overlapping(2, -100), approval, approval}));
-  b.pass(2s);
+  CHECK(b.settle() == by_account{{2, -100}});
+  CHECK(outcome_of(second) == "Not enough money.");
   CHECK(b.metric("crema_overlap_violations_total") == 1);
-  CHECK(outcome_of(second) == (b.size() == 1 ? "Not enough money." : "ok"));
-  CHECK(b.changes_of(2).size() == (b.size() == 1 ? 1 : 2));
-  b.check_at_rest();
+}
+
+TEST_CASE("transactions: a rule that records the running total of an overlapping step gets the total that the step records") {
+  bank b(each_layout());
+  const bool commits = GENERATE(false, true), is_nested = GENERATE(false, true);
+  CAPTURE(b.size(), commits, is_nested);
+  (void)b.begin(1, changing(0, {change_overlapping(2, 10), approval, commits ? approval : denial}));
+  const auto sent = b.begin(3, changing(0, {is_nested ? relay_overlapping(4, 2, 5) : change_overlapping(2, 5), approval}));
+  b.pass(clerk_time + 10ms);
+  // A participant's step was decided on the tentative total, so only another attempt can correct it. That attempt does not overlap.
+  CHECK(outcome_of(sent) == (is_nested ? "waits" : "ok"));
+  CHECK(b.settle() == by_account{{2, commits ? 15 : 5}});
+  const auto steps = b.changes_of(2);
+  CHECK(b.row(is_nested ? 4 : 3).seen == std::ranges::find(steps, 5, &changed::amount)->balance);
+  CHECK(b.repeats() == (is_nested ? 1 : 0));
+}
+
+TEST_CASE("transactions: no ask and no rejection rests on the running total of a step that is dropped") {
+  bank b(each_layout());
+  const auto verb = GENERATE("pay seen", "limit seen");
+  CAPTURE(b.size(), verb);
+  (void)b.begin(1, changing(0, {change_overlapping(2, 1000), denial}));
+  const auto sent = b.begin(3, changing(0, {change_overlapping(2, -90), {{instruction{verb, 4}}}}));
+  CHECK(b.settle() == by_account{{2, -90}, {4, -10}});
+  CHECK(outcome_of(sent) == "ok");
+}
+
+TEST_CASE("transactions: overlapping steps of one coordinator's shard are prepared together, and recorded in the order of their commits") {
+  bank b(3);
+  std::vector<testing::shard_message> decisions;
+  b.intercepts = [&](const testing::shard_message& m) {
+    if (carries(m, ask_message::kind::commit)) decisions.push_back(m);
+    return carries(m, ask_message::kind::commit);
+  };
+  CHECK(outcome_of(b.begin(1, changing(0, {change_overlapping(2, 1)}))) == "ok");
+  CHECK(outcome_of(b.begin(4, changing(0, {change_overlapping(2, 2)}))) == "ok");
+  const auto of_other_shard = b.begin(3, changing(0, {change_overlapping(2, 4)}));
+  const auto deposit = b.begin(2, compose<tally>(amount{8}));
+  if (GENERATE(false, true)) b[2].crash();
+  b.deliver(decisions.at(1));
+  b.run_until_idle();
+  CHECK(b.changes_of(2).empty());
+  CHECK(outcome_of(of_other_shard) == "waits");
+  CHECK_FALSE(deposit->ok());
+  const auto gains = b.settle();
+  CHECK(gains.at(2) == (deposit->ok() ? 15 : 7));
+  CHECK(b.row(1).seen == opening_balance + 1);
+  CHECK(b.row(4).seen == opening_balance + 3);
+  if (deposit->ok()) CHECK(deposit->answer->resource.row.as<account>()->balance >= opening_balance + 11);
+}
+
+TEST_CASE("transactions: a step that was prepared behind one that aborts runs again") {
+  bank b(3);
+  int replies = 0;
+  b.intercepts = [&](const testing::shard_message& m) { return carries(m, ask_message::kind::reply) && ++replies == 2; };
+  const auto lost = b.begin(1, changing(0, {change_overlapping(2, 1)}), 100ms);
+  const auto behind = b.begin(4, changing(0, {change_overlapping(2, 2)}));
+  CHECK(outcome_of(behind) == "waits");
+  CHECK(b.settle() == by_account{{2, 2}});
+  CHECK_FALSE(lost->ok());
+  CHECK(b.row(4).seen == opening_balance + 2);
+  CHECK(b.repeats() == 1);
 }
 
 // Failures
@@ -883,7 +949,7 @@ TEST_CASE("transactions: while the coordinator's shard is away, its intent stays
 TEST_CASE("transactions: a message that waits for a silent coordinator does not hold back the overlapping steps behind it") {
   bank b(3);
   (void)b.begin(2, changing(3, {}, 100ms));
-  (void)b.begin(1, changing(0, {change_overlapping(2, 1), approval}));
+  (void)b.begin(1, changing(0, {change(5, 0), change_overlapping(2, 1), approval}));  // its stored step keeps it from being dropped
   b.cut_off(1);
   b.pass(200ms);
   const auto early = b.begin(3, changing(0, {change_overlapping(2, 10)}));
@@ -893,6 +959,16 @@ TEST_CASE("transactions: a message that waits for a silent coordinator does not 
   CHECK(outcome_of(b.begin(2, compose<tally>(amount{20}))) == "ok");
   CHECK(b.gains() == by_account{{2, 30}});
   CHECK(b.settle().at(2) >= 33);
+}
+
+TEST_CASE("transactions: a tentative step is dropped while its coordinator's shard is down") {
+  bank b(3);
+  (void)b.begin(1, changing(0, {change_overlapping(2, 1), approval}));
+  b.cut_off(1);
+  const auto exclusive = b.begin(2, changing(3));
+  CHECK(outcome_of(exclusive) == "waits");
+  b.pass(1500ms);
+  CHECK(outcome_of(exclusive) == "ok");
 }
 
 TEST_CASE("transactions: given a participant's shard that restarts with two transactions that will wait for each other, then both commit") {

@@ -134,10 +134,12 @@ TEST_CASE("layout: given a message between the actors of two shards, then it has
   check(actors::outbox_inquiry{stored_id{3}}, "03");
   check(actors::outbox_end{{300, 2}}, "ac02 02");
   check(actors::reference_message{{{1, 7}, {2, 8}}, {{1, {{1, {2, 8}, {{stored_id{3}, 4, 2, "k", "r"}}}}}}, {0}},
-        "01 0700000000000000 01 00 00 02 0800000000000000 00 00 11 01 02 0800000000000000 03 04 02 016b 0172 00 00");
+        "00 00 01 0700000000000000 01 00 00 02 0800000000000000 00 00 11 01 02 0800000000000000 03 04 02 016b 0172 00 00");
   const storage::reference_position first{2, stored_id{3}, 4}, second{5, stored_id{6}, 7};
   check(actors::reference_message{{{2, 8}}, {{0, {{1, {2, 8}}, first, second}}}, {}, {{0, second}}},
-        "02 0800000000000000 00 05 06 07 0a 01 02 0800000000000000 02 03 04 05 06 07");
+        "00 00 02 0800000000000000 00 05 06 07 0a 01 02 0800000000000000 02 03 04 05 06 07");
+  check(actors::reference_message{.valid_up_to = 9, .in_flight = {{{1, 2, 3}, {4, 5, 6}}}},
+        "09 01 01 02 03 0400000000000000 0500000000000000 0600000000000000");
   check(actors::recovery_inquiry{true, 1, 2, "a", {}, {{3, {{4, 5}}}}, {{"k", "v"}}}, "01 01 02 0161 00 01016b0176 00 03 010405");
   check(actors::recovery_piece{5, "a", true, {}, {{stored_id{3}, 4, "m"}}, {{"k", "v"}}}, "05 0161 01 00 01016b0176 00 03 04 016d");
 }

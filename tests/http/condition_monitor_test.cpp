@@ -61,7 +61,6 @@ TEST_CASE("condition monitor: a counter that has risen is a condition for five m
   using std::make_tuple;
   const auto [metric, of, tolerated, type] = GENERATE(table<std::string, telemetry::labels, int, std::string>(
       {make_tuple("crema_restarts_total", telemetry::labels{{"context", "cup"}}, 5, "ContextRestarting"),
-       make_tuple("crema_overlap_violations_total", telemetry::labels{}, 0, "OverlapViolated"),
        make_tuple("crema_webhooks_total", telemetry::labels{{"service", "bank"}, {"result", "unreadable"}}, 0, "WebhooksUnreadable"),
        make_tuple("crema_cluster_rebuilds_total", telemetry::labels{{"shard", "2"}}, 0, "ReplicaRebuilt")}));
   watched w;

@@ -12,12 +12,18 @@
 #include <vector>
 
 #include "actors/supervision/services.hpp"
+#include "testkit/sim/decision_log.hpp"
 #include "testkit/sim/request_record.hpp"
 #include "testkit/sim/sites/site.hpp"
 
 namespace crema::sim {
 
 namespace {
+
+bool has_looked_up(const logged_decision& d, const record_type* state) {
+  return d.looked_up.rows.contains(state) || d.looked_up.has_any.contains(state) ||
+         std::ranges::any_of(d.looked_up.single_rows, [&](const auto& row) { return row.first.first == state; });
+}
 
 class isolation_run {
  public:
@@ -27,6 +33,7 @@ class isolation_run {
     plan.actors.seed = plan.disk_seed = plan.transport_seed = seed;
     plan.actors.faults_enabled = true;
     for (const auto& setting : s.declare().settings) plan.actors.system[setting.name] = setting.default_value;
+    plan.actors.run_rule = std::bind_front(&decision_log::run_rule, &decisions_);
     plan.commit_one_in = 8;
     plan.transport_of = [](testing::virtual_node&, shard_id) { return nullptr; };
     site_ = make_one_node(plan, false, 1, random_, found);
@@ -40,7 +47,7 @@ class isolation_run {
     const auto hot = choose_hot(commands);
     std::vector<client_operation> others;
     for (const auto& c : commands)
-      if (hot && common_to(c.needs, hot->needs).empty()) others.push_back(c.operation);
+      if (hot && common_to(c.needs, hot->needs).empty() && !may_lock(c, *hot) && !may_lock(*hot, c)) others.push_back(c.operation);
     if (!hot || others.empty()) return found_.add("the workload has no two commands that need different aggregates");
 
     const auto victim = hot->needs_each_time[random_.below(hot->needs_each_time.size())];
@@ -62,7 +69,13 @@ class isolation_run {
     client_operation operation;
     aggregates needs;                          // also asynchronously
     std::vector<std::string> needs_each_time;  // of those; the others are created by the command
+    std::set<std::string> looked_up;           // contexts
   };
+
+  // A lookup is a shared lock, so it waits for a change of what it reads, and that change waits for it.
+  static bool may_lock(const probed_command& reader, const probed_command& other) {
+    return std::ranges::any_of(other.needs, [&](const std::string& a) { return reader.looked_up.contains(a.substr(0, a.find('/'))); });
+  }
 
   static std::vector<std::string> common_to(const aggregates& a, const aggregates& b) {
     std::vector<std::string> both;
@@ -88,15 +101,22 @@ class isolation_run {
   struct probe_result {
     bool is_accepted = false;
     aggregates reached;
+    std::set<std::string> looked_up;
   };
   probe_result probe(const client_operation& operation) {
     const auto x = send(operation);
     pass_ms(settle_ms);
-    probe_result result{x->answer && x->answer->status < 300, {}};
+    probe_result result{x->answer && x->answer->status < 300, {}, {}};
     const auto is_its_step = [&](const telemetry::span& s) {
-      return s.kind == "handle" && request_record::number_of(s.context.trace_id) == known_.asked;
+      // The id 0 stands for the lock on a collection, which is no aggregate.
+      return s.kind == "handle" && s.id != 0 && request_record::number_of(s.context.trace_id) == known_.asked;
     };
     for (const auto& s : node().shared().traces.find(is_its_step)) result.reached.insert(std::string(s.where) + "/" + std::to_string(s.id));
+    request_record a;
+    a.number = known_.asked;
+    for (const auto& d : decisions_.of_trace(a.trace()))
+      for (const auto& c : node().system().contexts)
+        if (has_looked_up(d, c.state)) result.looked_up.insert(c.name);
     if (result.is_accepted && x->answer->status == 201) {
       const std::string url = nlohmann::json::parse(x->answer->body).at("_links").at("self").at("href");
       known_.made[collection_of(operation.path)].push_back(id_at_end(url));
@@ -114,7 +134,8 @@ class isolation_run {
       auto second = probe(operation);
       auto each_time = common_to(first.reached, second.reached);
       first.reached.merge(second.reached);
-      all.push_back({operation, std::move(first.reached), std::move(each_time)});
+      first.looked_up.merge(second.looked_up);
+      all.push_back({operation, std::move(first.reached), std::move(each_time), std::move(first.looked_up)});
     }
     return all;
   }
@@ -154,6 +175,7 @@ class isolation_run {
   testing::rng random_;
   violations& found_;
   client_knowledge known_;
+  decision_log decisions_;
   std::unique_ptr<site> site_;
 };
 

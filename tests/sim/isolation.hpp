@@ -2,7 +2,7 @@
 //
 // The run first sends some of the workload's commands twice, and reads from their traces which aggregates they need. It then injects a
 // fault into an aggregate that a command needed both times, and floods it with that command. The commands that share no aggregate with
-// it are repeated meanwhile.
+// it are repeated meanwhile. A command that looks up a context shares that context's aggregates with the commands that need them.
 #pragma once
 
 #include <cstdint>

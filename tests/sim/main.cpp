@@ -12,6 +12,8 @@
 #include "tests/sim/cafe/workload.hpp"
 #include "tests/sim/campaign.hpp"
 #include "tests/sim/liveness.hpp"
+#include "tests/sim/market.hpp"
+#include "tests/sim/probes.hpp"
 #include "tests/sim/recovery.hpp"
 #include "tests/sim/shards.hpp"
 
@@ -38,6 +40,8 @@ Examples:
   crema-sim --backup --seeds 50                   restores of a continuous backup, after maintenance and with a store that fails
   crema-sim --recovery --seeds 50 --verbose       the bank loses disks under load, and is recovered or restored
   crema-sim --payments                            orders that are paid at providers that lie; also with --nodes and --shards
+  crema-sim --system market --shards 3 --unplaced wrong declarations of overlap, and lookups of a catalogue that changes
+  crema-sim --probes                              fails unless its seeds reach each rare branch of transactions
   crema-sim --system hotel --replay 17            one seed, with the faults that it draws, twice
   crema-sim --system hotel --replay 17 --faults crash@300:1,kill-entity@512:7
   crema-sim --canary consume-twice                breaks a rule on purpose: it must be found
@@ -183,9 +187,9 @@ int main(int argc, char** argv) {
   campaign c;
   std::string seeds, faults, broken;
   std::uint64_t replay = 0;
-  bool log = false, payments = false, liveness = false, backup = false, recovery = false;
+  bool log = false, payments = false, liveness = false, backup = false, recovery = false, probes = false;
   const auto paying = cafe::paying_workload();
-  std::vector<std::string> systems{"cafe"};
+  std::vector<std::string> systems{"cafe", "market"};
   for (const auto& s : all_workloads()) systems.emplace_back(s.system);
   auto canaries = canary_names();
   for (const auto& [name, rule] : paying.canaries) canaries.push_back(name);
@@ -212,7 +216,10 @@ int main(int argc, char** argv) {
       ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards", "--liveness");
   app.add_flag("--recovery", recovery, "The bank loses disks: after 'recover' or 'restore', each transfer must be whole, absent or fenced")
       ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards", "--liveness", "--backup");
-  app.add_flag("--verbose", c.verbose, "A line for each run");
+  app.add_flag("--probes", probes, "Fixed seeds in several layouts, which must reach each rare branch of transactions")
+      ->excludes("--system", "--seeds", "--minutes", "--replay", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards",
+                 "--microservices", "--liveness", "--backup", "--recovery");
+  app.add_flag("--verbose", c.verbose, "A line for each run, and how often the runs have reached each rare branch of transactions");
   app.add_flag("--journal", c.journal, "A line for each record of each run");
   app.add_flag("--log", log, "What the nodes log, too (standard error)");
   app.footer(footer());
@@ -223,6 +230,7 @@ int main(int argc, char** argv) {
     c.broken = find_canary(broken);
     if (paying.canaries.contains(broken)) c.broken_rule = broken;
     if (!c.broken_rule.empty() || (c.broken && needs_services(*c.broken))) payments = true;
+    if (c.system == "market") c.workloads = {market::simulated_workload()};
     if (payments) c.workloads = {paying};
     const bool is_system_of_shards = c.shards > 0 && !payments && !c.unplaced && !c.microservices;
     check_combination(c, broken, is_system_of_shards);
@@ -234,11 +242,14 @@ int main(int argc, char** argv) {
     if (!log && std::freopen("/dev/null", "w", stderr) == nullptr) throw std::runtime_error("the log cannot be silenced");
     std::optional<console_log> console;
     if (log) console.emplace();
-    if (liveness) return run_liveness_campaign(c, std::cout) ? 1 : 0;
-    if (backup) return run_backup_campaign(c, std::cout) ? 1 : 0;
-    if (recovery) return run_recovery_campaign(c, std::cout) ? 1 : 0;
-    if (is_system_of_shards) return run_shards_campaign(c, broken, std::cout) ? 1 : 0;
-    return run_campaign(c, std::cout) ? 1 : 0;
+    if (probes) return reaches_all_probes(std::cout) ? 0 : 1;
+    const auto failed_seed = liveness              ? run_liveness_campaign(c, std::cout)
+                             : backup              ? run_backup_campaign(c, std::cout)
+                             : recovery            ? run_recovery_campaign(c, std::cout)
+                             : is_system_of_shards ? run_shards_campaign(c, broken, std::cout)
+                                                   : run_campaign(c, std::cout);
+    if (c.verbose && !failed_seed) report_probes(std::cout);
+    return failed_seed ? 1 : 0;
   } catch (const std::invalid_argument& e) {
     std::cout << "crema-sim: " << e.what() << '\n';
     return 2;

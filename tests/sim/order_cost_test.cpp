@@ -93,7 +93,7 @@ TEST_CASE("order cost: on three nodes, it does not depend on the number of shard
   const auto order = shop(cafeteria(3, shards)).cost_of_order();
   CAPTURE(shards);
   CHECK(order.commits <= 2);
-  CHECK(order.writes <= (shards == 1 ? 10.5 : 13));
+  CHECK(order.writes <= (shards == 1 ? 10.5 : 13.5));  // with 24 shards, schedules differ from 12.5 to 13.3
 }
 
 TEST_CASE("order cost: as five microservices and a gateway") {

@@ -251,9 +251,11 @@ class outage_run {
   }
 
   bool may_reach(const context_declaration& asker, const context_declaration& participant) const {
-    return &asker == &participant || std::ranges::any_of(asker.asks, [&](const record_type* command) {
-      return may_reach(*system_.receiver_of(*command), participant);
-    });
+    std::vector<const context_declaration*> reached{&asker};  // a context may ask itself, so each is visited once
+    for (std::size_t i = 0; i < reached.size(); ++i)
+      for (const auto* const command : reached[i]->asks)
+        if (const auto* const next = system_.receiver_of(*command); std::ranges::count(reached, next) == 0) reached.push_back(next);
+    return std::ranges::count(reached, &participant) > 0;
   }
   // Whether its transactions can meet the microservice, or an aggregate that a transaction of the microservice holds.
   bool may_need(const context_declaration& asker, shard_id microservice) const {

@@ -102,8 +102,10 @@ void lose_commit_decisions(storage::store& disk) {
 
 void abort_old_transactions(actors::services& participant) {
   constexpr std::int64_t patience_ms = 100;
-  for (const auto& c : participant.transactions.joined_transactions())
-    if (participant.time.steady_ms() - c->since_ms > patience_ms) participant.transactions.apply_commit_decision(c->id, std::nullopt);
+  participant.transactions.with([&](kernel::protocol& shard) {
+    for (const auto& c : shard.participant.joined())
+      if (participant.time.steady_ms() - c->since_ms > patience_ms) shard.participant.on_abort(c->id);
+  });
 }
 
 testing::shard_message without_causes(testing::shard_message m, const type_catalog& types) {

@@ -20,7 +20,7 @@ enum class scenario : std::uint8_t {
   price,         ///< a purchase looks up a price before and after its payment
   first_member,  ///< the first member becomes the administrator
   peeks,         ///< a transaction reads one wallet, so only real time can contradict its answer
-  labels,        ///< a mistake: labels are declared to overlap, but the last label wins
+  labels,        ///< a wrong hint: labels are declared to overlap, but the last label wins
 };
 
 struct person {
@@ -91,6 +91,14 @@ inline result<outcome> decide(const wallet& s, const peek&, const given& g) {
   return nothing();
 }
 
+// Asks for an overlapping step, and answers with the spouse's cash if `flag` is set.
+struct pass_gift : command<"pass_gift", person, flag> {};
+
+inline result<outcome> decide(const wallet&, const pass_gift& c, const given& g) {
+  if (g.replies.empty()) return ask<put_in>(spouse_of(c), sum{1});
+  return nothing().answering<cash_is>(cash{c.flag ? g.reply<cash_changed>()->cash : 0});
+}
+
 struct errand : state<"errand", person, cash> {};
 struct move_cash : command<"move_cash", person, sum> {};
 struct move_quietly : command<"move_quietly", person, sum> {};
@@ -99,6 +107,7 @@ struct spend_twice : command<"spend_twice", person, sum> {};
 struct run_audit : command<"run_audit"> {};
 struct check_savings : command<"check_savings"> {};
 struct label_both : command<"label_both", flag> {};
+struct send_gift : command<"send_gift", flag> {};
 struct cash_moved : event<"CashMoved", person> {};
 struct errand_done : event<"ErrandDone", cash> {};
 
@@ -133,6 +142,10 @@ inline result<outcome> decide(const errand&, const label_both& c, const given& g
   if (g.replies.empty()) return ask_all(ask<set_label>(person{1}, c), ask<set_label>(person{2}, c));
   return record_event<errand_done>(cash{});
 }
+inline result<outcome> decide(const errand&, const send_gift& c, const given& g) {
+  if (g.replies.empty()) return ask<pass_gift>(person{1}, c);
+  return record_event<errand_done>(*g.reply<cash_is>());
+}
 
 struct statement : state<"statement", cash> {};
 struct write_statement : command<"write_statement", person> {};
@@ -164,6 +177,18 @@ inline result<outcome> decide(const errand&, const buy_first_article& c, const g
   return record_event<errand_done>(cash{price.sum});
 }
 
+struct club : state<"club", title> {};
+struct found_club : command<"found_club", title> {};
+struct club_founded : event<"ClubFounded", title> {};
+struct visit_club : command<"visit_club", title, flag> {};
+
+inline result<outcome> decide(const club&, const found_club& c, const given&) { return record_event<club_founded>(c); }
+// Looks the club up by its key if `flag` is set, and otherwise by its id.
+inline result<outcome> decide(const errand&, const visit_club& c, const given& g) {
+  const auto* const found = c.flag ? g.find<club>(std::to_string(c.title)) : g.find<club>(c.title);
+  return record_event<errand_done>(cash{found != nullptr ? 1 : 0});
+}
+
 struct member : state<"member", flag> {};
 struct join : command<"join"> {};
 struct member_joined : event<"MemberJoined", flag> {};
@@ -173,19 +198,22 @@ inline result<outcome> decide(const member&, const join&, const given& g) { retu
 inline system_declaration declare(scenario chosen) {
   system_builder s("household");
   auto wallets = s.context<wallet>("wallet", "wallet", "wallets");
-  wallets.handles<top_up, put_in, take_out, hand_over, give, withdraw_jointly, set_label, count_cash, has_ten, peek>()
+  wallets.handles<top_up, put_in, take_out, hand_over, give, withdraw_jointly, set_label, count_cash, has_ten, peek, pass_gift>()
       .records<cash_changed, label_set>()
       .asks<put_in, count_cash>()
       .overlaps<put_in, set_label>()
-      .keyed_by<top_up, put_in, take_out, hand_over, set_label, count_cash, has_ten>(
+      .keyed_by<top_up, put_in, take_out, hand_over, set_label, count_cash, has_ten, pass_gift>(
           [](const auto& c) { return std::to_string(c.person); });
   auto errands = s.context<errand>("errand", "errand", "errands");
   errands.handles<move_cash, move_quietly, donate, spend_twice, run_audit, check_savings, label_both, buy_first_article>()
+      .handles<send_gift, visit_club>()
       .records<cash_moved, errand_done>()
-      .asks<put_in, take_out, hand_over, set_label, count_cash, has_ten>();
+      .asks<put_in, take_out, hand_over, set_label, count_cash, has_ten, pass_gift>();
   s.context<statement>("statement", "statement", "statements").handles<write_statement>().records<statement_written>().asks<count_cash>();
   auto articles = s.context<article>("article", "article", "articles");
   articles.handles<add_article, reprice>().records<article_set>().is_reference_data();
+  auto clubs = s.context<club>("club", "club", "clubs").handles<found_club>().records<club_founded>().is_reference_data();
+  clubs.keyed_by<found_club>([](const found_club& c) { return std::to_string(c.title); });
   auto members = s.context<member>("member", "member", "members");
   members.handles<join>().records<member_joined>();
 

@@ -125,7 +125,9 @@ class scripted_run : lookups {
     const auto found = std::ranges::find(rows, id, &reference_row::id);
     return found != rows.end() ? &*found : nullptr;
   }
-  const reference_row* row_with_key(const record_type&, std::string_view) override { return nullptr; }
+  const reference_row* row_with_key(const record_type& state, std::string_view key) override {
+    return row_with_id(state, std::stoull(std::string(key)));  // a club has the id of its title
+  }
   bool has_any(const record_type& state) override { return !rows_of(state).empty(); }
   std::string random_token() override { return {}; }
 
@@ -218,7 +220,7 @@ TEST_CASE("serializability: given a change between two reads, then it conflicts 
     CHECK_THAT(h.violations(), passes);
 }
 
-TEST_CASE("serializability: given overlapping steps, then a read is ordered against each that alters its answer, not only the nearest") {
+TEST_CASE("serializability: given overlapping steps, then a read is ordered against all of them, not only the nearest") {
   scripted_run h;
   h.fill_wallets(1);
   auto audit = h.send();
@@ -229,25 +231,46 @@ TEST_CASE("serializability: given overlapping steps, then a read is ordered agai
     h.commit(h.decide(h.send(), 2, put_in{person{2}, sum{1}}));
   };
   h.commit(h.decide(audit, 2, run_audit{}));
-  CHECK_THAT(h.violations(), Contains("is donate") && Contains("is run_audit") && !Contains("is put_in"));
+  CHECK_THAT(h.violations(), Contains("is donate") && Contains("is run_audit"));
 }
 
-TEST_CASE("serializability: given overlapping steps that two wallets record in opposite orders, then they are serializable") {
+TEST_CASE("serializability: given overlapping steps that two wallets record in opposite orders, then that is found") {
   scripted_run h;
-  h.commit(h.decide(h.send(), 3, donate{sum{1}}), 1);
-  h.commit(h.decide(h.send(), 4, donate{sum{2}}));
+  h.commit(h.decide(h.send(), 3, label_both{flag{true}}), 1);
+  h.commit(h.decide(h.send(), 4, label_both{flag{false}}));
   h.commit_late();
-  CHECK_THAT(h.violations(), passes);
+  CHECK_THAT(h.violations(), Contains("the transactions have no serial order") && Contains("at wallet/1 before T"));
 }
 
-TEST_CASE("serializability: given a late overlapping step that crosses a limit only after a later step, then the read may follow it") {
+TEST_CASE("serializability: given a read that sees an overlapping step at one wallet and misses it at the other, then that is found") {
   scripted_run h;
-  h.fill_wallets(8);
+  h.fill_wallets(9);
   h.commit(h.decide(h.send(), 3, donate{sum{1}}), 1);
   h.run(4, check_savings{});
-  h.run(1, put_in{person{1}, sum{1}});
   h.commit_late();
-  CHECK_THAT(h.violations(), passes);
+  CHECK_THAT(h.violations(), Contains("the transactions have no serial order") && Contains("is donate"));
+}
+
+TEST_CASE("serializability: given an overlapping step whose reply has changed, then its coordinator must have run on the final reply") {
+  scripted_run h;
+  h.fill_wallets(1);
+  const auto gift = h.decide(h.send(), 3, donate{sum{1}});
+  h.run(1, top_up{person{1}, sum{1}});
+  h.commit(gift);
+  CHECK_THAT(h.violations(), Contains("neither a committed step nor a committed state answers the ask put_in"));
+}
+
+TEST_CASE("serializability: given a participant that got a tentative reply, then it must decide the same on the final reply") {
+  const bool uses_reply = GENERATE(false, true);
+  scripted_run h;
+  h.fill_wallets(5);
+  const auto errand = h.decide(h.send(), 3, send_gift{flag{uses_reply}});
+  h.run(2, top_up{person{2}, sum{1}});
+  h.commit(errand);
+  if (uses_reply)
+    CHECK_THAT(h.violations(), Contains("it decides in another way") || Contains("answers the ask pass_gift"));
+  else
+    CHECK_THAT(h.violations(), passes);
 }
 
 TEST_CASE("serializability: given a read of an old state, then it is an anomaly only if the change was acknowledged before the request") {
@@ -315,16 +338,77 @@ TEST_CASE("serializability: given two transactions that look up reference data a
     CHECK_THAT(h.violations(), passes);
 }
 
-TEST_CASE("serializability: given a transaction that only looks up reference data, then its snapshot may be old, but must not change") {
+TEST_CASE("serializability: given a lookup of an old price, then it is an anomaly only if the new price was acknowledged before") {
+  const bool was_acknowledged = GENERATE(false, true), was_same_before = GENERATE(false, true);
+  scripted_run h;
+  h.fill_wallets(9);
+  h.run(1, add_article{title{1}, sum{1}});
+  if (was_same_before)
+    for (const std::int64_t price : {3, 1}) h.run(1, reprice{sum{price}});
+  const auto change = h.decide(h.send(), 1, reprice{sum{2}});
+  h.commit(change);
+  if (was_acknowledged) h.respond(change);
+  h.lag = 1;
+  h.commit(h.decide(h.send(), 1, buy_first_article{person{1}}));
+  if (was_acknowledged)
+    CHECK_THAT(h.violations(), Contains("looked up 'article' before T") && Contains("a client had the response"));
+  else
+    CHECK_THAT(h.violations(), passes);
+}
+
+TEST_CASE("serializability: given a lookup of a price that was replaced and returns only later, then that is found") {
   scripted_run h;
   h.fill_wallets(9);
   h.run(1, add_article{title{1}, sum{1}});
   h.run(1, reprice{sum{2}});
   h.lag = 1;
-  h.commit(h.decide(h.send(), 1, buy_first_article{person{1}}));
-  CHECK_THAT(h.violations(), passes);
-
+  const auto purchase = h.decide(h.send(), 1, buy_first_article{person{1}});
   h.lag = 0;
+  h.commit(purchase);
+  const bool returns_later = GENERATE(false, true);
+  if (returns_later) h.respond(purchase);
+  h.run(1, reprice{sum{1}});
+  if (returns_later)
+    CHECK_THAT(h.violations(), Contains("looked up 'article' before T"));
+  else
+    CHECK_THAT(h.violations(), passes);
+}
+
+TEST_CASE("serializability: given a lookup that misses an acknowledged row, then that is found for an id and for a key") {
+  const bool by_key = GENERATE(false, true);
+  scripted_run h;
+  h.run(1, found_club{title{1}});
+  h.lag = GENERATE(0U, 1U);
+  h.commit(h.decide(h.send(), 1, visit_club{title{1}, flag{by_key}}));
+  if (h.lag > 0)
+    CHECK_THAT(h.violations(), Contains("looked up 'club' before T"));
+  else
+    CHECK_THAT(h.violations(), passes);
+}
+
+TEST_CASE("serializability: given a lookup of a row that never commits, then that is found") {
+  scripted_run h;
+  h.commit(h.decide(h.send(), 1, found_club{title{1}}));
+  const auto visit = h.decide(h.send(), 1, visit_club{title{1}, flag{true}});
+  h.journal.clear();
+  h.commit(visit);
+  CHECK_THAT(h.violations(), Contains("looked up 'club', and got a result that no committed state gives"));
+}
+
+TEST_CASE("serializability: given members that each find another member, then one of them must have been the first") {
+  scripted_run h;
+  h.commit(h.decide(h.send(), 1, join{}));
+  const auto first = h.decide(h.send(), 2, join{}), second = h.decide(h.send(), 3, join{});
+  h.journal.clear();
+  h.commit(first);
+  h.commit(second);
+  CHECK_THAT(h.violations(), Contains("looked up 'member' after T"));
+}
+
+TEST_CASE("serializability: given a lookup whose result changes between two rounds, then that is found") {
+  scripted_run h;
+  h.fill_wallets(9);
+  h.run(1, add_article{title{1}, sum{1}});
   auto purchase = h.send();
   purchase.meanwhile = [&](int pause) { pause == 1 ? h.run(1, reprice{sum{3}}) : void(); };
   h.commit(h.decide(purchase, 2, buy_first_article{person{1}}));
@@ -342,14 +426,11 @@ TEST_CASE("serializability: given two members that each find no other member, th
     CHECK_THAT(h.violations(), passes);
 }
 
-TEST_CASE("serializability: given overlapping steps that do not commute, then that is found although they ran one after the other") {
+TEST_CASE("serializability: given overlapping steps that do not commute, then they are serializable in the order of the journal") {
   scripted_run h;
   h.fill_wallets(1);
-  h.run(1, set_label{person{1}, flag{true}});
-  h.run(1, set_label{person{1}, flag{true}});
+  for (const bool label : {true, true, false}) h.run(1, set_label{person{1}, flag{label}});
   CHECK_THAT(h.violations(), passes);
-  h.run(1, set_label{person{1}, flag{false}});
-  CHECK_THAT(h.violations(), Contains("set_label is declared to overlap, but its steps do not commute. wallet/1 is"));
 }
 
 TEST_CASE("serializability: given a request that commits twice, then that is a violation if it has an idempotency key") {

@@ -90,12 +90,15 @@ std::string violations_of(
   return all;
 }
 
-void check_in_every_layout(household::scenario chosen) {
-  const auto declare_system = [chosen] { return household::declare(chosen); };
+void check_in_every_layout(const std::function<system_declaration()>& declare_system) {
   CHECK_THAT(violations_of({.shards = 1}, 5, declare_system), Catch::Equals(""));
   CHECK_THAT(violations_of({.shards = 3}, 2, declare_system), Catch::Equals(""));
   CHECK_THAT(violations_of({.nodes = 3, .shards = 2}, 1, declare_system), Catch::Equals(""));
   CHECK_THAT(violations_of({.splits = true}, 1, declare_system), Catch::Equals(""));
+}
+
+void check_in_every_layout(household::scenario chosen) {
+  check_in_every_layout([chosen] { return household::declare(chosen); });
 }
 
 }  // namespace
@@ -119,14 +122,16 @@ TEST_CASE("transaction checks: given a timer that asks three aggregates at once,
   CHECK_NOTHROW(simulation(declare_rounds).seeds(20).run());
 }
 
-TEST_CASE("transaction checks: given a false promise of overlap, then the simulation finds it") {
-  const auto report = simulation([] { return declare(mistake::false_promise); }).try_run();
-  CHECK_THAT(to_string(report), Contains("is declared to overlap"));
+TEST_CASE("transaction checks: given an overlapping credit that some balances reject, then no money is lost in any layout") {
+  const auto declare_system = [] { return declare(mistake::false_promise); };
+  CHECK_NOTHROW(simulation(declare_system).final_check("all money is there", expect_all_money).run());
+  check_in_every_layout(declare_system);
 }
 
-TEST_CASE("transaction checks: given an asker that records the running total of an overlapping step, then the replay finds it") {
-  const auto report = simulation([] { return declare(mistake::reads_total); }).try_run();
-  CHECK_THAT(to_string(report), Contains("replayed one after the other, it records Transferred"));
+TEST_CASE("transaction checks: given an asker that records the running total of an overlapping step, then every layout is serializable") {
+  const auto declare_system = [] { return declare(mistake::reads_total); };
+  CHECK_NOTHROW(simulation(declare_system).final_check("all money is there", expect_all_money).run());
+  check_in_every_layout(declare_system);
 }
 
 TEST_CASE("transaction checks: given decisions on intents, then the replay finds them") {
@@ -165,9 +170,8 @@ TEST_CASE("transaction checks: given a rule for the first member, then every lay
   check_in_every_layout(household::scenario::first_member);
 }
 
-TEST_CASE("transaction checks: given overlapping steps that do not commute, then the simulation names their command") {
-  const auto declare_system = [] { return household::declare(household::scenario::labels); };
-  CHECK_THAT(violations_of({}, 1, declare_system), Contains("set_label is declared to overlap, but its steps do not commute"));
+TEST_CASE("transaction checks: given overlapping steps that do not commute, then every layout is serializable") {
+  check_in_every_layout(household::scenario::labels);
 }
 
 TEST_CASE("transaction checks: given reads of old states, then they are found to contradict the order of responses and requests") {

@@ -33,8 +33,8 @@ export const say = texts({
   ],
   doneLate: ["The node has answered: your request is complete.", "노드가 응답했습니다. 요청하신 일이 처리되었습니다."],
   pendingShards: [
-    "The change is saved, but a part of the system has not confirmed it. That part may use the old values until it is reached.",
-    "변경 내용은 저장되었지만 시스템 일부가 아직 확인하지 않았습니다. 연결될 때까지 그 부분에는 이전 값이 적용될 수 있습니다.",
+    "The change is saved, but a part of the system has not confirmed it. That part cannot use the changed data until it is reached.",
+    "변경 내용은 저장되었지만 시스템 일부가 아직 확인하지 않았습니다. 연결될 때까지 그 부분은 변경된 데이터를 사용할 수 없습니다.",
   ],
   meanwhile: [
     "Somebody else has changed this to {theirs} meanwhile. Send again to make it {mine}.",

@@ -4,6 +4,7 @@
 #include <limits>
 #include <list>
 #include <map>
+#include <tuple>
 
 #include "actors/network/shard_requests.hpp"
 #include "actors/transactions/remote/ask_message.hpp"
@@ -17,17 +18,18 @@ namespace crema::actors {
 
 namespace {
 
-constexpr milliseconds timeout_check_interval{10};
-// How long an ask or a commit decision may stay unanswered before it is resent. This actor does the resending instead of the request layer,
-// because many asks and decisions travel in one network message, must stay in order, and are answered separately.
-constexpr milliseconds resend_after{250};
+using kernel::ask_failure;
+using kernel::ask_sender;
+
 constexpr milliseconds probe_interval{250};  // how long a shard may be unresponsive before it is probed, and between probes
-constexpr milliseconds repeat_during_restart_every{100};
 // If another shard leaves more than this number of probes unanswered, which takes one second, the circuit breaker for that shard opens.
 constexpr int unanswered_probes_max = 3;
 constexpr std::uint64_t ids_reserved = 256;  // how many ids of a context one reservation covers
 
 struct send_items {};
+// This actor does the resending instead of the request layer, because many asks and decisions travel in one network message, must stay in
+// order, and are answered separately.
+struct resend {};
 struct check_timeouts {
   std::int64_t due_ms = 0;
 };
@@ -47,15 +49,21 @@ class ask_client : public base_actor {
   }
 
   caf::behavior make_behavior() override {
-    send_commit_decisions({});
-    return handle([this](outgoing_ask& ask) { receive(std::move(ask)); },
+    resends_before_ = shared_.journal.durable();
+    on_resend_timer();
+    return handle([this](outgoing_ask_ptr& ask) { receive(std::move(ask)); }, [this](resend) { on_resend_timer(); },
                   [this](const incoming<to_ask_client>& m) { receive(m.from, m.what.content); }, [this](send_items) { flush(); },
                   [this](const flush_notices& m) {
                     flush();
                     *m.is_done = true;
                   },
-                  [this](const transaction_committed& m) { send_commit_decisions(m.id); },
-                  [this](const transaction_notice& m) { queue_for_each(m.shards, m.item); },
+                  [this](const transaction_committed& m) {
+                    const auto durable = shared_.journal.durable();
+                    if (const auto decision = shared_.transactions.with(
+                            [&](kernel::protocol& shard) { return shard.coordinator.decision_of(m.id, durable); }))
+                      send(*decision);
+                  },
+                  [this](const transaction_notices& m) { send(m); },
                   [this](const response_to<ask_server_probe>& reply) {
                     if (!probes_.accept(reply)) return;
                     note_answer(reply.from);
@@ -71,10 +79,8 @@ class ask_client : public base_actor {
 
   void on_exit() override {
     probes_.cancel_all();
-    sent_.clear();
-    while (!awaited_votes_.empty()) end_vote(awaited_votes_.begin()->first, false);
+    perform(asks_.stop());
     unsent_.clear();
-    rejected_for_now_.clear();
     shared_.open_circuits = 0;
   }
 
@@ -84,20 +90,6 @@ class ask_client : public base_actor {
   using kind = ask_message::kind;
   static constexpr auto never_armed = std::numeric_limits<std::int64_t>::max();
 
-  struct open_ask {
-    outgoing_ask ask;
-    std::string body;
-    std::int64_t since_ms = 0, sent_ms = 0;
-    // The incarnation of the ask server to which the ask was first sent. An incarnation is a number that changes at each start of that
-    // server.
-    std::uint64_t server = 0;
-  };
-  struct awaited_vote {
-    transaction_ptr transaction;
-    shard_id from = 0;
-    std::uint64_t server = 0;
-    std::int64_t sent_ms = 0, deadline_ms = 0;
-  };
   struct participant_shard {
     ask_message queued;
     std::uint64_t server = 0;                 // the last known incarnation of the shard's ask server; 0 if it is not known yet
@@ -112,57 +104,77 @@ class ask_client : public base_actor {
 
   // Sending
 
-  void receive(outgoing_ask ask) {
-    if (ask->payload.as<validate_reads>() == nullptr) ++shared_.contexts[ask->from.context].asks_to_other_shards[ask->to.context];
-    if (is_unreachable(ask.to())) return reject_as_unreachable(ask);
-    std::string body;
+  void receive(outgoing_ask_ptr ask) {
+    const auto& d = ask->asked();
+    if (d.payload.as<validate_reads>() == nullptr && d.payload.as<prepare_step>() == nullptr && d.payload.as<invalidate_row>() == nullptr)
+      ++shared_.contexts[d.from.context].asks_to_other_shards[d.to.context];
+    if (health_of(ask->to) == kernel::shard_health::unreachable) return fail(*ask, ask_failure::unreachable);
     try {
-      body = encode_ask(*ask, shared_.types);
-    } catch (const std::exception& e) { return fail(ask, e); }
-    unsent_.push_back({std::move(ask), std::move(body), shared_.time.steady_ms()});
+      ask->body = encode_ask(d, shared_.types);
+    } catch (const std::exception& e) { return fail(*ask, e); }
+    ask->since_ms = shared_.time.steady_ms();
+    unsent_.push_back(std::move(ask));
     send_unsent();
     arm();
   }
 
   void send_unsent() {
-    for (auto at = unsent_.begin(); at != unsent_.end() && may_send(*at->ask);) {
-      const auto to = at->ask.to();
-      if ((at->server = shards_[to].server) == 0) {
+    for (auto at = unsent_.begin(); at != unsent_.end() && may_send((*at)->asked());) {
+      auto& ask = *at;
+      const auto to = ask->to;
+      if (shards_[to].server == 0) {
         if (!shards_[to].probe_at_ms) probes_.send(to, {});
         expect_answer(to);
         ++at;
         continue;
       }
-      if (const ask_id id{epoch_, ++last_number_}; shared_.transactions.enlist_shard(at->ask->transaction(), to))
-        transmit(id, sent_.emplace(id, std::move(*at)).first->second);
-      else if (at->ask->transaction()->is_open())
-        // This shard is stopping, so the ask is not sent. The transaction aborts and is retried, until the next leader takes over the
-        // client's request.
-        rejected_for_now_.push_back(std::move(*at));
+      if (shared_.transactions.with([&](kernel::protocol& shard) { return shard.coordinator.enlist(ask->transaction, to); })) {
+        queue(to, asks_.send(std::move(ask), shards_[to].server, epoch_, shared_.time.steady_ms()));
+        expect_answer(to);
+        start_resend_timer();
+      } else if (ask->transaction->is_open()) {
+        // This shard is stopping. The transaction runs again until the next leader takes over the client's request.
+        asks_.decline(std::move(ask), kernel::setback::restart);
+      }
       at = unsent_.erase(at);
     }
   }
 
-  void transmit(ask_id id, open_ask& a) {
-    assert_that(id.epoch != 0, "an ask leaves its shard only after a reservation is durable");
-    a.sent_ms = shared_.time.steady_ms();
-    const auto left_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(0, a.ask->deadline_ms - a.sent_ms));
-    queue(a.ask.to(), {kind::ask, a.ask->transaction()->id, left_ms, id, a.server, a.body});
-    expect_answer(a.ask.to());
+  void perform(ask_sender::effects&& effects) {
+    for (auto& [to, m] : effects.messages) {
+      queue(to, std::move(m));
+      expect_answer(to);
+    }
+    for (auto& [ask, why] : effects.failed) fail(outgoing_ask::of(*ask), why);
+    if (effects.has_complete_votes) send_to(shared_.directory.ask_server.get(), votes_complete{});
   }
 
   void expect_answer(shard_id of) {
     if (auto& probe_at_ms = shards_[of].probe_at_ms; !probe_at_ms) probe_at_ms = shared_.time.steady_ms() + probe_interval.count();
   }
 
-  void send_commit_decisions(std::optional<storage::transaction_id> only) {
-    const auto all = shared_.transactions.unconfirmed_commit_decisions(only);
-    for (const auto& v : all)
-      if (only || v.sequence < resends_before_) queue_for_each(v.shards, {kind::commit, v.id, v.sequence, {}, 0, v.participants});
-    if (!only) resends_before_ = shared_.journal.durable();
-    if (all.empty() || resend_commit_decisions_at_ms_ != never_armed) return;
-    resend_commit_decisions_at_ms_ = shared_.time.steady_ms() + resend_after.count();
-    arm();
+  void send(const kernel::coordinator::decision_to_send& d) {
+    queue_for_each(d.shards, {kind::commit, d.id, d.sequence, {}, 0, encode_participants(d.participants)});
+    start_resend_timer();
+  }
+
+  void send(const transaction_notices& m) {
+    for (const auto& n : m.notices)
+      queue_for_each(n.shards, {n.is, n.transaction, 0, {}, 0, n.is == kind::search ? encode_probe(n.probe) : std::string()});
+    inquire(m.inquiries);
+    if (m.starts_resend_timer) start_resend_timer();
+  }
+
+  void inquire(const std::vector<transaction_ptr>& transactions) const {
+    std::map<shard_id, ask_message> all;
+    for (const auto& t : transactions) {
+      const auto waits = shared_.transactions.with([&](kernel::protocol&) { return t->own_waits; });
+      all[t->id.shard].items.push_back({kind::inquiry, t->id, t->has_waited ? 1U : 0U, {}, 0, encode_waits(waits, shared_.types)});
+    }
+    for (auto& [to, m] : all) {
+      m.next_sequence = shared_.journal.durable();
+      shared_.network.send(to, to_ask_client{std::move(m)});
+    }
   }
 
   void queue_for_each(std::uint64_t shards, const ask_message::item& item) {
@@ -247,10 +259,8 @@ class ask_client : public base_actor {
     note_answer(from);
     std::vector<storage::transaction_id> confirmed;
     for (const auto& item : m.items) {
-      shards_[from].server = item.server;
-      if (item.is == kind::reply || item.is == kind::retry) end_vote(item.ask, item.is == kind::reply);
-      if (item.is == kind::reply || item.is == kind::early_reply) on_reply(item);
-      if (item.is == kind::retry) on_retry(item);
+      if (item.server != 0) shards_[from].server = item.server;
+      if (item.is == kind::reply || item.is == kind::early_reply || item.is == kind::retry) on_response(from, item);
       if (item.is == kind::inquiry) on_inquiry(from, item);
       if (item.is == kind::committed) confirmed.push_back(item.transaction);
     }
@@ -261,10 +271,14 @@ class ask_client : public base_actor {
                    {{"shard", std::to_string(from)}, {"why", e.what()}});
   }
 
-  void on_reply(const ask_message::item& item) {
-    auto open = sent_.extract(item.ask);
-    if (!open) return;
-    auto& ask = open.mapped().ask;
+  void on_response(shard_id from, const ask_message::item& item) {
+    ask_sender::effects effects;
+    const auto answered = asks_.on_response(item, effects);
+    perform(std::move(effects));
+    if (item.is == kind::retry) advance_epoch_past(item.number);
+    if (!answered) return;
+    if (item.is == kind::early_reply) expect_answer(from);
+    auto& ask = outgoing_ask::of(*answered);
     remote_work work;
     ask_reply reply;
     try {
@@ -273,35 +287,13 @@ class ask_client : public base_actor {
       reply = {.rejected = rejection::stopped("The reply of '" + participant_of(ask) +
                                               "' cannot be read, because it runs another version of the program: " + e.what() + ".")};
     }
-    if (item.is == kind::early_reply) {
-      ++ask->transaction()->awaited_votes;
-      awaited_votes_.emplace(item.ask,
-                             awaited_vote{ask->transaction(), ask.to(), open.mapped().server, open.mapped().sent_ms, ask->deadline_ms});
-      expect_answer(ask.to());
+    if (reply.tentative.token != 0) {
+      reply.tentative.shard = from;
+      reply.tentative.from.context = ask.asked().to.context;
+      ask.transaction->has_remote_tentative_steps = true;
     }
-    shared_.transactions.add_remote_work(*ask->transaction(), work);
+    shared_.transactions.with([&](kernel::protocol& shard) { shard.coordinator.on_reply(*ask.transaction, work); });
     ask.answer(std::move(reply));
-  }
-
-  // Ends the wait for a participant's vote to commit. The participant has replied early, before its intents were durable, and its vote
-  // confirms that the intents are now durable. `has_come` is false if the wait ends without the vote. The intents may then be lost, so the
-  // transaction must run again.
-  void end_vote(ask_id of, bool has_come) {
-    const auto ended = awaited_votes_.extract(of);
-    if (!ended) return;
-    auto& c = *ended.mapped().transaction;
-    assert_that(c.awaited_votes > 0, "each awaited vote ends once");
-    if (!has_come) c.must_repeat = true;
-    if (--c.awaited_votes == 0) send_to(shared_.directory.ask_server.get(), votes_complete{});
-  }
-
-  // Handles a participant's reply that the transaction must run again. The ask is rejected only in the next on_timer(), so that a
-  // participant that is still starting is not flooded with retries.
-  void on_retry(const ask_message::item& item) {
-    auto open = sent_.extract(item.ask);
-    if (!open) return;
-    advance_epoch_past(item.number);
-    rejected_for_now_.push_back(std::move(open.mapped()));
   }
 
   // Answers a participant's shard that asks whether a transaction must abort. If the transaction's epoch is newer than this leader's epoch,
@@ -309,52 +301,49 @@ class ask_client : public base_actor {
   // answer. It first commits a record, which proves that it is still the leader.
   void on_inquiry(shard_id from, const ask_message::item& item) {
     if (item.transaction.epoch > epoch_) return advance_epoch_past(item.transaction.epoch);
-    const bool is_known = shared_.transactions.may_commit(item.transaction, from, item.number != 0, decode_waits(item.body, shared_.types));
-    queue(from, {is_known ? kind::undecided : kind::abort, item.transaction});
+    const auto waits = decode_waits(item.body, shared_.types);
+    const auto answer = [&](kernel::protocol& shard) {
+      return shard.coordinator.on_inquiry(item.transaction, from, item.number != 0, waits);
+    };
+    queue(from, {shared_.transactions.with(answer), item.transaction});
   }
 
   // Timeouts and resends
 
-  void on_timer() {
+  void start_resend_timer() {
+    if (!std::exchange(has_resend_timer_, true)) send_after(this, kernel::resend_interval, resend{});
+  }
+
+  // Repeats each message of the two-phase commit that has had no answer for a whole interval.
+  void on_resend_timer() {
+    has_resend_timer_ = false;
     const auto now_ms = shared_.time.steady_ms();
-    for (shard_id to = 0; to < shards_.size(); ++to) probe_if_due(to, now_ms);
-    for (auto& a : std::exchange(rejected_for_now_, {})) {
-      a.ask->transaction()->must_repeat = true;
-      a.ask.answer({.rejected = rejection::overloaded(
-                        "'" + participant_of(a.ask) +
-                        "' cannot accept the request at the moment, for example because a shard is starting or stopping. Try again.")});
-    }
-    unsent_.remove_if([&](open_ask& a) { return reject_if_unanswerable(a, now_ms); });
-    for (auto at = sent_.begin(); at != sent_.end();) {
-      if (reject_if_unanswerable(at->second, now_ms)) {
-        at = sent_.erase(at);
-        continue;
-      }
-      if (now_ms - at->second.sent_ms >= resend_after.count()) transmit(at->first, at->second);
-      ++at;
-    }
-    check_votes(now_ms);
-    if (now_ms >= resend_commit_decisions_at_ms_) {
-      resend_commit_decisions_at_ms_ = never_armed;
-      send_commit_decisions({});
-    }
-    send_unsent();
+    std::uint64_t restarting = 0;
+    for (shard_id other = 0; other < shards_.size(); ++other)
+      if (other != place_.shard && shared_.network.is_restarting(other)) restarting |= kernel::bit_of(other);
+    const auto before = std::exchange(resends_before_, shared_.journal.durable());
+    const auto [decisions, has_decisions, inquiries] = shared_.transactions.with([&](kernel::protocol& shard) {
+      return std::tuple(shard.coordinator.decisions_before(before), shard.coordinator.has_unconfirmed_decisions(),
+                        shard.participant.on_resend_timer(now_ms, restarting));
+    });
+    perform(asks_.on_resend_timer(now_ms));
+    for (const auto& d : decisions) send(d);
+    if (inquiries) inquire(*inquiries);
+    if (has_decisions || inquiries || !asks_.is_idle()) start_resend_timer();
     arm();
   }
 
-  // Resends each ask that has got an early reply, but whose vote to commit is overdue. The ask server has already received the ask, so it
-  // is resent without its body. If the vote was lost, the server answers with `retry`.
-  void check_votes(std::int64_t now_ms) {
-    for (auto at = awaited_votes_.begin(); at != awaited_votes_.end();) {
-      auto& [id, vote] = *at++;
-      if (is_unreachable(vote.from) || shared_.network.is_restarting(vote.from) || now_ms >= vote.deadline_ms) {
-        end_vote(id, false);
-      } else if (now_ms - vote.sent_ms >= resend_after.count()) {
-        vote.sent_ms = now_ms;
-        queue(vote.from, {kind::ask, vote.transaction->id, 0, id, vote.server});
-        expect_answer(vote.from);
-      }
-    }
+  void on_timer() {
+    const auto now_ms = shared_.time.steady_ms();
+    for (shard_id to = 0; to < shards_.size(); ++to) probe_if_due(to, now_ms);
+    unsent_.remove_if([&](const outgoing_ask_ptr& ask) {
+      const auto failure = ask_sender::failure_of(*ask, now_ms, health_of(ask->to));
+      if (failure != ask_failure::none) fail(*ask, failure);
+      return failure != ask_failure::none;
+    });
+    perform(asks_.on_timeouts(now_ms, std::bind_front(&ask_client::health_of, this)));
+    send_unsent();
+    arm();
   }
 
   void probe_if_due(shard_id to, std::int64_t now_ms) {
@@ -372,37 +361,10 @@ class ask_client : public base_actor {
     if (shard.is_open()) set_circuit(to, true);
   }
 
-  bool reject_if_unanswerable(open_ask& a, std::int64_t now_ms) const {
-    auto& ask = a.ask;
-    if (!ask->transaction()->is_open())
-      ask.answer({.rejected = transaction_has_ended()});
-    else if (is_unreachable(ask.to()))
-      reject_as_unreachable(ask);
-    else if (shared_.network.is_restarting(ask.to()))
-      return repeats_for_restart(a, now_ms);
-    else if (now_ms >= ask->deadline_ms)
-      ask.answer({.rejected = rejection::timed_out("'" + participant_of(ask) + "' did not answer in time.")});
-    else
-      return false;
-    return true;
-  }
-
-  // While a participant's shard restarts, the transaction waits by aborting and running again. In this way it does not hold locks or
-  // bulkhead slots for long, and only the coordinator's deadline limits the wait.
-  bool repeats_for_restart(open_ask& a, std::int64_t now_ms) const {
-    const auto time_ms = a.ask->deadline_ms - a.since_ms;
-    if (now_ms - a.since_ms < std::min(repeat_during_restart_every.count(), time_ms / 2)) return false;
-    if (time_ms > 2 * timeout_check_interval.count()) a.ask->transaction()->must_repeat = true;
-    const auto shard = capitalized(describe_shard(shared_.system, {a.ask.to(), place_.shards}));
-    a.ask.answer({.rejected = rejection::overloaded(shard + " is restarting, and was not back in time. Try again soon.")});
-    return true;
-  }
-
   // Obsolete timers are not cancelled, since firing them is harmless.
   void arm() {
     const auto now_ms = shared_.time.steady_ms();
-    const bool is_idle = sent_.empty() && unsent_.empty() && rejected_for_now_.empty() && awaited_votes_.empty();
-    auto next_ms = std::min(resend_commit_decisions_at_ms_, is_idle ? never_armed : now_ms + timeout_check_interval.count());
+    auto next_ms = asks_.is_idle() && unsent_.empty() ? never_armed : now_ms + ask_sender::timeout_interval.count();
     for (const auto& shard : shards_) next_ms = std::min(next_ms, shard.probe_at_ms.value_or(never_armed));
     if (armed_for_ms_ <= next_ms) return;
     armed_for_ms_ = next_ms;
@@ -411,7 +373,12 @@ class ask_client : public base_actor {
 
   // Rejections
 
-  bool is_unreachable(shard_id to) const { return shards_[to].is_open() || shared_.network.is_down(to); }
+  kernel::shard_health health_of(shard_id shard) const {
+    using enum kernel::shard_health;
+    return shards_[shard].is_open() || shared_.network.is_down(shard) ? unreachable
+           : shared_.network.is_restarting(shard)                     ? restarting
+                                                                      : up;
+  }
 
   void set_circuit(shard_id to, bool is_open) const {
     const auto bit = std::uint64_t{1} << to;
@@ -422,16 +389,30 @@ class ask_client : public base_actor {
         {{"shard", std::to_string(place_.shard)}, {"to", std::to_string(to)}});
   }
 
-  const std::string& participant_of(const outgoing_ask& ask) const { return shared_.system.contexts[ask->to.context].name; }
+  const std::string& participant_of(const outgoing_ask& ask) const { return shared_.system.contexts[ask.asked().to.context].name; }
 
-  void reject_as_unreachable(outgoing_ask& ask) const {
-    const auto shard = capitalized(describe_shard(shared_.system, {ask.to(), place_.shards}));
-    ask.answer({.rejected = rejection::overloaded(shard + " does not answer, so the circuit of '" + participant_of(ask) + "' is open.")});
+  void fail(outgoing_ask& ask, ask_failure why) const { ask.answer({.rejected = rejection_for(ask, why)}); }
+
+  rejection rejection_for(const outgoing_ask& ask, ask_failure why) const {
+    if (why == ask_failure::transaction_ended) return transaction_has_ended();
+    const auto shard = capitalized(describe_shard(shared_.system, {ask.to, place_.shards}));
+    const auto participant = "'" + participant_of(ask) + "'";
+    if (why == ask_failure::restarting) return rejection::overloaded(shard + " is restarting, and was not back in time. Try again soon.");
+    if (ask.asked().payload.as<invalidate_row>() != nullptr)
+      return rejection::overloaded(shard + " does not answer, and may still use its copy of " + participant +
+                                   ". Nothing was changed; try again when it answers.");
+    if (ask.asked().payload.as<validate_reads>() != nullptr && why == ask_failure::unreachable)
+      return rejection::overloaded(shard + " does not answer, and holds locks of this transaction. Nothing was changed; try again.");
+    if (why == ask_failure::timed_out) return rejection::timed_out(participant + " did not answer in time.");
+    if (why == ask_failure::unreachable)
+      return rejection::overloaded(shard + " does not answer, so the circuit of " + participant + " is open.");
+    return rejection::overloaded(
+        participant + " cannot accept the request at the moment, for example because a shard is starting or stopping. Try again.");
   }
 
   void fail(outgoing_ask& ask, const std::exception& why) const {
     telemetry::log(telemetry::level::error, "an ask to another shard cannot be encoded, so its transaction fails",
-                   {{"message", std::string(command_name(ask->payload))}, {"error", why.what()}});
+                   {{"message", std::string(command_name(ask.asked().payload))}, {"error", why.what()}});
     ask.answer({.rejected = rejection::failed("The context '" + participant_of(ask) + "' failed to handle the request.")});
   }
 
@@ -440,15 +421,14 @@ class ask_client : public base_actor {
   std::vector<participant_shard> shards_;
   std::vector<reserved_ids> ids_;       // the reserved ids of each context
   std::list<std::uint64_t> reserving_;  // the sequences of the records that reserve aggregate ids, and are not durable yet
-  std::uint64_t epoch_ = 0, last_number_ = 0;
-  std::list<open_ask> unsent_, rejected_for_now_;
-  std::map<ask_id, open_ask> sent_;
-  std::map<ask_id, awaited_vote> awaited_votes_;
-  std::int64_t armed_for_ms_ = never_armed, resend_commit_decisions_at_ms_ = never_armed;
+  std::uint64_t epoch_ = 0;
+  std::list<outgoing_ask_ptr> unsent_;  // the asks that wait for a reservation, or for the incarnation of their server
+  ask_sender asks_;
+  std::int64_t armed_for_ms_ = never_armed;
   shard_requests<ask_server_probe> probes_{&shared_.network, address()};
   // Commit decisions with this sequence or a later one were sent only recently, and are not resent yet.
-  std::uint64_t resends_before_ = shared_.journal.durable();
-  bool will_flush_ = false;
+  std::uint64_t resends_before_ = 0;
+  bool will_flush_ = false, has_resend_timer_ = false;
 };
 
 }  // namespace

@@ -1,6 +1,6 @@
 // The ask client is the actor that sends this shard's asks to participants in other shards. It also sends the commit decisions of the
-// transactions whose coordinators are in this shard (docs/adr/0001). It has a circuit breaker for each other shard, which opens when that
-// shard stops responding.
+// transactions whose coordinators are in this shard, and the inquiries about the others (docs/adr/0001). One timer repeats all three. It
+// has a circuit breaker for each other shard, which opens when that shard stops responding.
 #pragma once
 
 #include <atomic>
@@ -15,25 +15,30 @@
 #include "actors/network/requests/request_endpoint.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 #include "core/base/process/assertion.hpp"
+#include "kernel/ask_sender.hpp"
 
 namespace crema::actors {
 
 /// An ask for another shard, as an entity sends it to the ask client. The entity gets exactly one reply: if this object is destroyed
 /// without an answer, its destructor sends a rejection.
-class outgoing_ask {
+class outgoing_ask final : public kernel::remote_ask {
  public:
-  outgoing_ask(delivery_ptr ask, shard_id to) : ask_(std::move(ask)), to_(to) { ask_->acknowledged = true; }
-  outgoing_ask(outgoing_ask&&) noexcept = default;
-  outgoing_ask& operator=(outgoing_ask&&) = delete;
-  ~outgoing_ask() {
+  outgoing_ask(delivery_ptr ask, shard_id shard) : ask_(std::move(ask)) {
+    ask_->acknowledged = true;
+    transaction = ask_->transaction();
+    to = shard;
+    deadline_ms = ask_->deadline_ms;
+  }
+  outgoing_ask(const outgoing_ask&) = delete;
+  outgoing_ask& operator=(const outgoing_ask&) = delete;
+  ~outgoing_ask() override {
     if (ask_)
       answer({.rejected =
                   rejection::overloaded("The transaction could not reach a participant in another shard, and was aborted. Try again.")});
   }
 
-  const delivery& operator*() const noexcept { return *ask_; }
-  const delivery* operator->() const noexcept { return ask_.get(); }
-  shard_id to() const noexcept { return to_; }
+  static outgoing_ask& of(kernel::remote_ask& ask) noexcept { return static_cast<outgoing_ask&>(ask); }  // NOLINT(*-static-cast-downcast)
+  const delivery& asked() const noexcept { return *ask_; }
   void answer(ask_reply reply) {
     assert_that(ask_ != nullptr, "an ask gets exactly one reply");
     const auto asked = std::exchange(ask_, nullptr);
@@ -43,8 +48,8 @@ class outgoing_ask {
 
  private:
   delivery_ptr ask_;
-  shard_id to_;
 };
+using outgoing_ask_ptr = std::unique_ptr<outgoing_ask>;
 
 struct ask_client_dependencies : shard_dependencies {
   record_clock& records;

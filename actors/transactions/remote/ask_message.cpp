@@ -1,9 +1,12 @@
 #include "actors/transactions/remote/ask_message.hpp"
 
-#include "actors/transactions/transaction.hpp"
 #include "core/encoding/reply_codec.hpp"
+#include "kernel/transaction.hpp"
 
 namespace crema::actors {
+
+using kernel::decision_id;
+using kernel::transaction_age;
 
 namespace {
 
@@ -90,7 +93,7 @@ std::string encode_ask(const delivery& d, const type_catalog& types) {
   out.varint(d.sender.bits);
   out.byte(d.uses_stored_data);
   out.byte(ask.continues_work);
-  out.byte(d.locks_lookups);
+  out.byte(d.forbids_overlap);
   put_age(out, ask.transaction->age);
   put_path(out, *ask.asker, types);
   return out.str();
@@ -104,7 +107,7 @@ transaction_head decode_ask(std::string_view body, const type_catalog& types, de
   into.sender.bits = in.varint();
   into.uses_stored_data = in.byte() != 0;
   ask.continues_work = in.byte() != 0;
-  into.locks_lookups = in.byte() != 0;
+  into.forbids_overlap = in.byte() != 0;
   const auto age = read_age(in);
   const auto coordinator = read_decision(in, types);
   ask.asker = std::make_shared<const decision_path>(decision_path{coordinator, nullptr});
@@ -121,7 +124,14 @@ std::string encode_reply(const ask_reply& reply, const remote_work& work, const 
     out.fixed64(static_cast<std::uint64_t>(read.participation));
     out.varint(to_number(types.contexts[read.context]));
   }
-  out.byte(static_cast<char>(work.reference_use));
+  out.varint(work.predecessors.size());
+  for (const auto& id : work.predecessors) storage::put_transaction_id(out, id);
+  out.byte(reply.tentative.token != 0);
+  if (reply.tentative.token != 0) {
+    out.fixed64(reply.tentative.token);
+    out.varint(reply.tentative.from.id);
+    out.bytes(reply.tentative.from.key);
+  }
   out.byte(reply.rejected.has_value());
   if (reply.rejected) {
     auto whole = out.str();
@@ -141,9 +151,14 @@ ask_reply decode_reply(std::string_view body, const type_catalog& types, remote_
   for (auto left = in.varint(); left > 0; --left)
     work.reads.push_back(
         {static_cast<shard_id>(in.varint()), static_cast<std::int64_t>(in.fixed64()), index_of_context(types, in.varint())});
-  work.reference_use = static_cast<std::uint8_t>(in.byte());
-  if (in.byte() != 0) return {.rejected = read_rejection(in)};
-  ask_reply reply{.answer = read_reply(in, types)};
+  for (auto left = in.varint(); left > 0; --left) work.predecessors.insert(storage::read_transaction_id(in));
+  ask_reply reply;
+  if (in.byte() != 0) reply.tentative = {in.fixed64(), 0, {0, in.varint(), std::string(in.bytes())}};
+  if (in.byte() != 0) {
+    reply.rejected = read_rejection(in);
+    return reply;
+  }
+  reply.answer = read_reply(in, types);
   read_record_refs(in, reply.causes);
   reply.marked = in.byte() != 0;
   reply.uses_stored_data = in.byte() != 0;

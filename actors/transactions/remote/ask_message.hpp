@@ -1,5 +1,5 @@
-// The messages between the ask client of one shard and the ask server of another shard (docs/adr/0001). Any message may be lost, delayed or
-// duplicated. The format is FROZEN, and is described in docs/formats/peer-protocol.md.
+// The encoding of the messages between shards (kernel/messages.hpp). The format is FROZEN, and is described in
+// docs/formats/peer-protocol.md.
 #pragma once
 
 #include <cstdint>
@@ -8,54 +8,20 @@
 
 #include "actors/dispatch/message_dispatcher.hpp"
 #include "actors/network/requests/message_kind.hpp"
-#include "actors/transactions/locks/deadlocks.hpp"
-#include "actors/transactions/remote/remote_work.hpp"
+#include "kernel/deadlocks.hpp"
+#include "kernel/messages.hpp"
+#include "kernel/remote_work.hpp"
 
 namespace crema::actors {
 
-/// Identifies an ask to another shard. The ids of one shard's asks always increase, even when the shard's leader changes.
-struct ask_id {
-  std::uint64_t epoch = 0;  ///< the sequence of a record that the leader of the asking shard has committed
-  std::uint64_t number = 0;
-  friend auto operator<=>(const ask_id&, const ask_id&) = default;
-};
+using kernel::deadlock_probe;
+using kernel::decision_waits;
+using kernel::remote_work;
 
+/// The messages of many transactions to one shard.
 struct ask_message {
-  enum class kind : std::uint8_t {
-    ask = 1,    ///< an ask; `number` is the time until its deadline, in milliseconds
-    abort = 2,  ///< `transaction` has aborted
-    reply = 3,  ///< the reply to `ask`, which is also the participant's vote to commit
-    /// The ask will get no reply, and its transaction must run again. `number` is the highest ask_id::epoch that the server has accepted
-    /// from the asking shard.
-    retry = 4,
-    /// Asks the coordinator's shard whether `transaction`, which is still open in the sending shard, has aborted. `number` is 1 if the
-    /// transaction has waited for a lock. The body lists the cases in which one ask of `transaction` waits for another part of
-    /// `transaction` itself (decision_waits), so that the coordinator's shard can detect a cycle among these waits.
-    inquiry = 5,
-    /// `transaction` has committed. `number` is the sequence of the coordinator's record, and the body lists the participants.
-    commit = 6,
-    committed = 7,  ///< the server has durably recorded the steps of `transaction`
-    /// A reply that is sent before the participant's intents are durable, so that the asking shard can continue meanwhile. It is not a vote
-    /// to commit; an ordinary `reply` follows as the vote. An early reply is never sent to the coordinator's shard.
-    early_reply = 8,
-    /// The answer to an inquiry: the coordinator's shard still knows `transaction`, so the participant must keep waiting.
-    undecided = 9,
-    /// A deadlock search has reached `transaction`. The body has the deadlock_probe.
-    search = 10,
-    /// Tells the coordinator to abort `transaction`, which is the youngest transaction in a deadlock.
-    victim = 11,
-  };
-  struct item {
-    kind is = kind::ask;
-    storage::transaction_id transaction{};
-    std::uint64_t number = 0;
-    ask_id ask{};
-    /// An incarnation of the ask server: a number that changes at each start of that server. In an item from the server, this is the
-    /// server's current incarnation. In an ask, this is the incarnation to which the ask is addressed; no other incarnation may execute the
-    /// ask.
-    std::uint64_t server = 0;
-    std::string body{};
-  };
+  using item = kernel::message;
+  using kind = item::kind;
 
   /// The next sequence in the sending shard's journal. The receiving shard advances its own journal to this sequence, so that a record that
   /// the message causes is ordered after the sender's earlier records.
@@ -103,7 +69,7 @@ struct ask_server_probe {
 
 /// The information about its transaction that an ask carries.
 struct transaction_head {
-  transaction_age age;
+  kernel::transaction_age age;
   storage::address coordinator;
 };
 
@@ -115,7 +81,7 @@ transaction_head decode_ask(std::string_view body, const type_catalog& types, de
 
 /// Encodes the body of an item of the kind `reply` or `early_reply`.
 std::string encode_reply(const ask_reply& reply, const remote_work& work, const type_catalog& types);
-/// Throws decode_error.
+/// The caller must complete a tentative reply with its shard and its context. Throws decode_error.
 ask_reply decode_reply(std::string_view body, const type_catalog& types, remote_work& work);
 
 /// Encodes the body of an item of the kind `commit`.

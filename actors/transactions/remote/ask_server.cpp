@@ -1,90 +1,64 @@
 #include "actors/transactions/remote/ask_server.hpp"
 
-#include <algorithm>
-#include <limits>
 #include <list>
 #include <map>
 #include <memory>
-#include <set>
 #include <utility>
 
 #include "actors/network/incoming.hpp"
 #include "actors/transactions/remote/ask_message.hpp"
-#include "core/base/process/assertion.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/log.hpp"
+#include "kernel/ask_receiver.hpp"
 
 namespace crema::actors {
 
 namespace {
 
+using kernel::ask_id;
+using kernel::ask_receiver;
+
 struct await_commit {};
-struct inquire_now {};
 
-using items_by_shard = std::map<shard_id, ask_message>;
-
-// The replies that wait for a commit of the journal. The journal's thread sends them directly, which saves a switch to the actor's thread.
-// Thread-safe.
+// The kernel's receiver, with a mutex. The journal's thread sends the responses that have waited for its commit, which saves a switch to
+// the actor's thread. Thread-safe.
 class waiting_replies {
  public:
-  static constexpr auto no_barrier = std::numeric_limits<std::uint64_t>::max();
-
-  struct reply {
-    shard_id to = 0;
-    ask_message::item item;
-    transaction_ptr transaction = {};  // if set, the reply also waits for this transaction's outstanding votes
-    // The sequence of the last record that stores the ask's intents. The reply may be sent once that record is durable. If the value is 0,
-    // the reply depends on no such record, and waits for the journal barrier with the number `barrier`. A barrier is an empty append, whose
-    // commit shows that this node is still the leader.
-    std::uint64_t sequence = 0;
-    std::optional<ended_span> span = {};  // the span that ends when the reply is sent
-    std::uint64_t barrier = 0;
-  };
-
   explicit waiting_replies(const ask_server_dependencies& shared)
       : shared_(shared), incarnation_(storage::checksum(shared.settings.random_token(), 0) | 1U) {}
 
   std::uint64_t incarnation() const noexcept { return incarnation_; }
-  void begin(shard_id from, ask_id ask) {
+  // Returns whether the ask must be executed. Adds a refusal to `at_once`.
+  bool admit(shard_id from, const kernel::message& ask, std::vector<kernel::addressed_message>& at_once) {
     const lock_guard lock(mutex_);
-    in_progress_.emplace(from, ask);
+    const auto admission = receiver_.admit(from, ask);
+    if (admission == ask_receiver::admission::refuse) at_once.push_back({from, receiver_.refusal_of(from, ask)});
+    return admission == ask_receiver::admission::execute;
   }
-  bool is_in_progress(shard_id from, ask_id ask) const {
+  void dismiss(shard_id from, ask_id ask) {
     const lock_guard lock(mutex_);
-    return in_progress_.contains({from, ask});
+    receiver_.dismiss(from, ask);
   }
-  void add(reply r) {
+  // `span` ends when the response is sent.
+  void hold(ask_receiver::held_response r, std::optional<ended_span> span) {
     const lock_guard lock(mutex_);
-    replies_.push_back(std::move(r));
+    if (span) spans_.emplace(std::pair(r.response.to, r.response.what.ask), std::move(*span));
+    receiver_.hold(std::move(r));
   }
 
-  // Sends the replies that no longer need to wait for the journal. A reply is ready once its journal barrier (an empty append that was made
-  // after the reply was queued) has committed. A reply with intents is already ready once these intents are durable, which is often one
-  // commit earlier.
-  //
-  // The replies are sent while the mutex is held. Otherwise a duplicate of the ask could be answered with `retry` before the real reply has
-  // been sent.
   void send_durable(std::uint64_t passed_barrier = 0) {
-    items_by_shard all;
     const lock_guard lock(mutex_);
-    passed_barrier_ = std::max(passed_barrier_, passed_barrier);
-    replies_.remove_if([&, durable = shared_.journal.durable()](reply& r) REQUIRES(mutex_) {
-      if (r.barrier > passed_barrier_ && (r.sequence == 0 || r.sequence >= durable)) return false;
-      assert_that(r.sequence < durable, "a vote leaves only after its intents are durable");
-      if (r.transaction && r.transaction->awaited_votes > 0) return false;
-      if (r.transaction && r.transaction->must_repeat) r.item = {ask_message::kind::retry, r.item.transaction, 0, r.item.ask};
-      in_progress_.erase({r.to, r.item.ask});
-      if (r.span) shared_.spans.record(*r.span);
-      all[r.to].items.push_back(std::move(r.item));
-      return true;
-    });
-    send(all);
+    auto ready = receiver_.release(shared_.journal.durable(), passed_barrier);
+    for (const auto& [to, m] : ready)
+      if (const auto span = spans_.extract({to, m.ask})) shared_.spans.record(span.mapped());
+    send(std::move(ready));
   }
 
-  void send(items_by_shard& all) const {
+  void send(std::vector<kernel::addressed_message> messages) const {
+    std::map<shard_id, ask_message> all;
+    for (auto& [to, m] : messages) all[to].items.emplace_back(std::move(m)).server = incarnation_;
     for (auto& [to, m] : all) {
       m.next_sequence = shared_.journal.durable();
-      for (auto& item : m.items) item.server = incarnation_;
       shared_.network.send(to, to_ask_client{std::move(m)});
     }
   }
@@ -92,11 +66,9 @@ class waiting_replies {
  private:
   const ask_server_dependencies shared_;
   const std::uint64_t incarnation_;
-  mutable mutex mutex_;
-  // The asks that were accepted, and whose replies have not been sent yet.
-  std::set<std::pair<shard_id, ask_id>> in_progress_ GUARDED_BY(mutex_);
-  std::list<reply> replies_ GUARDED_BY(mutex_);
-  std::uint64_t passed_barrier_ GUARDED_BY(mutex_) = 0;
+  mutex mutex_;
+  ask_receiver receiver_ GUARDED_BY(mutex_){incarnation_};
+  std::map<std::pair<shard_id, ask_id>, ended_span> spans_ GUARDED_BY(mutex_);
 };
 
 class ask_server : public base_actor {
@@ -104,26 +76,25 @@ class ask_server : public base_actor {
   ask_server(caf::actor_config& cfg, const ask_server_dependencies& shared) : base_actor(cfg), shared_(shared) {}
 
   caf::behavior make_behavior() override {
-    inquire_later();
-    return handle(
-        [this](const incoming<to_ask_server>& m) { receive(m.from, m.what.content); }, [this](const ask_reply_ptr& r) { on_reply(*r); },
-        [this](await_commit) {
-          is_barrier_due_ = false;
-          shared_.journal.append({.on_durable = {std::bind_front(&waiting_replies::send_durable, replies_, next_barrier_++)}});
-          replies_->send(early_replies_);
-          early_replies_.clear();
-        },
-        [this](votes_complete) { replies_->send_durable(); }, [this](const transaction_waits& m) { inquire({m.which}); },
-        [this](const incoming<ask_server_probe>& probe) { probe.respond({replies_->incarnation()}); },
-        [this](inquire_now) {
-          will_inquire_ = false;
-          auto all = shared_.transactions.joined_transactions();
-          if (!all.empty()) inquire_later();
-          std::erase_if(
-              all, [&](const transaction_ptr& c) { return shared_.time.steady_ms() - c->since_ms < transaction::inquire_every.count(); });
-          for (const auto& c : all) shared_.transactions.note_inquiry(*c, shared_.network.is_restarting(c->id.shard));
-          inquire(all);
-        });
+    return handle([this](const incoming<to_ask_server>& m) { receive(m.from, m.what.content); },
+                  [this](const ask_reply_ptr& r) { on_reply(*r); },
+                  [this](await_commit) {
+                    is_barrier_due_ = false;
+                    shared_.journal.append({.on_durable = {std::bind_front(&waiting_replies::send_durable, replies_, next_barrier_++)}});
+                    replies_->send(std::exchange(early_replies_, {}));
+                  },
+                  [this](votes_complete) { replies_->send_durable(); },
+                  [this](locks_changed) { invalidations_.remove_if([this](invalidation& i) { return try_to_invalidate(i); }); },
+                  [this](const incoming<ask_server_probe>& probe) { probe.respond({replies_->incarnation()}); });
+  }
+
+  // The replies to these asks would go to this actor, so their transactions must not wait for them.
+  void on_exit() override {
+    for (const auto& [number, taken] : std::exchange(asked_, {})) {
+      taken.transaction->note(kernel::setback::lost_work);
+      shared_.transactions.with([&t = *taken.transaction](kernel::protocol& shard) { shard.participant.leave(t); });
+    }
+    invalidations_.clear();
   }
 
   const char* name() const override { return "crema.ask_server"; }
@@ -137,70 +108,103 @@ class ask_server : public base_actor {
     transaction_ptr transaction;
     ended_span span;
   };
+  // An invalidate_row that waits for the row's readers. No entity handles it, because the row's context may not run in this shard.
+  struct invalidation {
+    std::uint64_t ask = 0;
+    shard_id owner = 0;
+    std::uint16_t context = 0;
+    kernel::row_name row;
+    std::shared_ptr<kernel::lock_wait> wait;
+  };
 
   void receive(shard_id from, const ask_message& m) try {
     shared_.journal.advance_to(m.next_sequence);
-    items_by_shard at_once;
+    std::vector<kernel::addressed_message> at_once;
     for (const auto& item : m.items) {
-      if (item.is == kind::ask) handle_ask(from, item, at_once);
-      if (item.is == kind::abort) shared_.transactions.apply_commit_decision(item.transaction, std::nullopt);
-      if (item.is == kind::commit) commit(item);
-      if (item.is == kind::undecided) shared_.transactions.note_undecided(item.transaction);
-      if (item.is == kind::search) shared_.transactions.continue_search(item.transaction, decode_probe(item.body), from);
-      if (item.is == kind::victim) shared_.transactions.abort_victim(item.transaction);
+      if (item.is == kind::ask) {
+        if (replies_->admit(from, item, at_once)) handle_ask(from, item, at_once);
+      } else if (item.is == kind::commit) {
+        commit(item);
+      } else {
+        handle_notice(from, item);
+      }
     }
-    replies_->send(at_once);
+    replies_->send(std::move(at_once));
   } catch (const decode_error& e) {
     telemetry::log(telemetry::level::error, "cannot read asks from another shard", {{"shard", std::to_string(from)}, {"why", e.what()}});
   }
 
-  // Handles an ask from another shard, which must be executed at most once. The ask may have been executed before if its id is not above
-  // the highest id accepted so far (`mark`), or if it was addressed to this server before a restart. It is then answered with `retry`.
-  void handle_ask(shard_id from, const ask_message::item& item, items_by_shard& at_once) {
-    if (replies_->is_in_progress(from, item.ask)) return;
-    auto& mark = marks_[from];
-    const auto answer = [&](kind is, std::string body = {}) {
-      at_once[from].items.push_back({is, item.transaction, mark.epoch, item.ask, 0, std::move(body)});
-    };
-    if (item.server != replies_->incarnation() || item.ask <= mark) return answer(kind::retry);
-    mark = item.ask;
+  void handle_notice(shard_id from, const ask_message::item& item) {
+    const auto probe = item.is == kind::search ? decode_probe(item.body) : deadlock_probe{};
+    shared_.transactions.with([&](kernel::protocol& shard) {
+      if (item.is == kind::abort) shard.participant.on_abort(item.transaction);
+      if (item.is == kind::undecided) shard.participant.on_undecided(item.transaction);
+      if (item.is == kind::search) shard.waits.on_search(item.transaction, probe, from);
+      if (item.is == kind::victim) shard.waits.on_victim(item.transaction);
+    });
+  }
 
+  void handle_ask(shard_id from, const ask_message::item& item, std::vector<kernel::addressed_message>& at_once) {
+    const auto dismiss = [&](ask_message::item response) {
+      replies_->dismiss(from, item.ask);
+      at_once.push_back({from, std::move(response)});
+    };
+    const auto refuse = [&] { dismiss(ask_message::item::retry(item.transaction, item.ask, kernel::setback::lost_work)); };
     auto d = std::make_shared<delivery>(shared_.dispatcher, delivery::ask{this, ++last_number_});
-    d->acknowledged = true;  // keeps the destructor from delivering an ask that is rejected below
-    auto& ask = d->as<delivery::ask>();
+    d->acknowledged = true;  // keeps the destructor from delivering an ask that is not passed on
+    transaction_head head;
     try {
-      const auto head = decode_ask(item.body, shared_.types, *d);
-      if (const auto* const reads = d->payload.as<validate_reads>())
-        return shared_.transactions.validate(item.transaction, reads->participation) ? confirm_reads(from, item) : answer(kind::retry);
-      ask.transaction = shared_.transactions.join(item.transaction, head.age, head.coordinator,
-                                                  static_cast<std::int64_t>(replies_->incarnation() + ask.number));
+      head = decode_ask(item.body, shared_.types, *d);
     } catch (const decode_error& e) {
       const auto why = rejection::stopped(
           std::string("The participant's shard cannot read the request, because it runs another version of the program: ") + e.what() +
           ".");
-      return answer(kind::reply, encode_reply({.rejected = why}, {}, shared_.types));
+      return dismiss({kind::reply, item.transaction, 0, item.ask, 0, encode_reply({.rejected = why}, {}, shared_.types)});
     }
-    if (!ask.transaction) return answer(kind::retry);
-    inquire_later();
-    d->deadline_ms = shared_.time.steady_ms() + static_cast<std::int64_t>(item.number);
-    d->acknowledged = false;
-    replies_->begin(from, item.ask);
+    // The barrier before the confirmation proves that this node was still the shard's leader when it checked the locks.
+    if (const auto* const reads = d->payload.as<validate_reads>()) {
+      if (!shared_.transactions.with(
+              [&](kernel::protocol& shard) { return shard.participant.validate(item.transaction, reads->participation); }))
+        return refuse();
+      return reply_when_durable({{from, {kind::reply, item.transaction, 0, item.ask, 0, encode_reply({}, {}, shared_.types)}}});
+    }
+    auto& ask = d->as<delivery::ask>();
+    const auto now_ms = shared_.time.steady_ms();
+    ask.transaction = shared_.transactions.with([&](kernel::protocol& shard) {
+      return shard.participant.join({item.transaction, head.age, head.coordinator, {from, item.ask.epoch}},
+                                    static_cast<std::int64_t>(replies_->incarnation() + ask.number), now_ms);
+    });
+    if (!ask.transaction) return refuse();
     const auto asking_span = std::exchange(d->trace.span_id, serving_span_of(d->trace.span_id));
     ended_span span{"serve", command_name(d->payload), d->to.context, d->to.id, d->trace, asking_span, shared_.time.steady_us()};
     asked_.emplace(ask.number, taken_ask{from, item.ask, ask.transaction, std::move(span)});
-    if (const auto bulkhead = shared_.directory.bulkhead(d->to.context).get()) return send_to(bulkhead, std::move(d));
-    shared_.dispatcher.deliver(std::move(d));
+    if (const auto* const row = d->payload.as<invalidate_row>()) {
+      const kernel::row_name name{static_cast<kernel::row_tag>(row->by_id), static_cast<kernel::row_tag>(row->by_key),
+                                  kernel::tag_of_all(shared_.types.contexts[d->to.context])};
+      invalidation i{ask.number, from, d->to.context, name, std::make_shared<kernel::lock_wait>(kernel::lock_wait{ask.transaction})};
+      if (!try_to_invalidate(i)) invalidations_.push_back(std::move(i));
+      return;
+    }
+    d->deadline_ms = now_ms + static_cast<std::int64_t>(item.number);
+    d->acknowledged = false;
+    shared_.dispatcher.deliver_ask(std::move(d));
   }
 
-  // Confirms to the asking shard that the transaction still held its shared locks here. The reply waits for a barrier (an empty append to
-  // the journal), whose commit proves that this node was still the shard's leader when it checked the locks.
-  void confirm_reads(shard_id from, const ask_message::item& ask) {
-    replies_->begin(from, ask.ask);
-    reply_when_durable({from, {kind::reply, ask.transaction, 0, ask.ask, 0, encode_reply({}, {}, shared_.types)}});
+  // Returns true if the ask has got its reply.
+  bool try_to_invalidate(invalidation& i) {
+    const bool has_readers = shared_.transactions.with([&](kernel::protocol& shard) {
+      auto readers = shard.copies.invalidate(*i.wait->waiter, i.owner, i.context, i.row);
+      if (readers.empty()) return false;
+      const kernel::changed_wait changed{i.wait, std::make_shared<const std::vector<transaction_ptr>>(std::move(readers))};
+      shard.waits.add(watcher_, {&changed, 1});
+      return true;
+    });
+    if (has_readers) return false;
+    ask_reply reply{.ask = i.ask};
+    on_reply(reply);
+    return true;
   }
 
-  // Passes a participant's reply on to the asking shard after the next commit of the journal. Even a rejection must wait, because it may
-  // depend on records that are not durable yet, and because this node may no longer be the leader.
   void on_reply(ask_reply& reply) {
     const auto found = asked_.extract(reply.ask);
     if (!found) return;
@@ -209,27 +213,21 @@ class ask_server : public base_actor {
     span.note = reply.rejected ? name_of(reply.rejected->kind) : std::string_view();
     span.marked = reply.marked;
     const auto& status = shared_.contexts[span.context];
-    const bool is_starting = reply.rejected && reply.rejected->kind == rejection_kind::stopped && !status.stopped &&
-                             (!status.running || status.partitions_closed > 0);
-    const bool must_repeat = is_starting || transaction->must_repeat;
-    const auto stored =
-        shared_.transactions.leave(*transaction, reply.rejected ? std::nullopt : std::optional(storage::record_ref{from, id.epoch}));
-    if (must_repeat || !stored) return reply_when_durable({from, {kind::retry, transaction->id, 0, id}, nullptr, 0, span});
-    auto body = encoded(reply, stored->work);
-    // If the asking shard is itself a participant, both shards must write intents to disk. Replying early, before this shard's intents are
-    // durable, lets the two writes run in parallel. This shard's vote to commit then follows once the intents are durable. A shard that is
-    // still waiting for another shard's vote does not reply early, because two shards could then wait for each other's votes.
-    const bool is_early =
-        stored->last_appended != 0 && from != transaction->id.shard && transaction->awaited_votes == 0 && !transaction->must_repeat;
-    if (is_early) {
-      early_replies_[from].items.push_back({kind::early_reply, transaction->id, 0, id, 0, body});
-      shared_.spans.record(span);
-    }
-    reply_when_durable({from,
-                        {kind::reply, transaction->id, 0, id, 0, std::move(body)},
-                        is_early ? nullptr : transaction,
-                        stored->last_appended,
-                        is_early ? std::nullopt : std::optional(std::move(span))});
+    if (reply.rejected && reply.rejected->kind == rejection_kind::stopped && !status.stopped &&
+        (!status.running || status.partitions_closed > 0))
+      transaction->note(kernel::setback::restart);
+    const auto vote = shared_.transactions.with([&, &t = *transaction](kernel::protocol& shard) {
+      if (!reply.rejected && !t.has_setback() && !shared_.transactions.store_intents(shard, t)) t.note(kernel::setback::lost_work);
+      return shard.participant.leave(t);
+    });
+    if (!vote || transaction->has_setback())
+      return reply_when_durable({{from, ask_message::item::retry(transaction->id, id, transaction->setback)}}, std::move(span));
+    ask_message::item response{kind::reply, transaction->id, 0, id, 0, encoded(reply, vote->work)};
+    if (!ask_receiver::may_reply_early(*transaction, from, vote->last_intent))
+      return reply_when_durable({{from, std::move(response)}, transaction, vote->last_intent}, std::move(span));
+    early_replies_.emplace_back(from, response).what.is = kind::early_reply;
+    shared_.spans.record(span);
+    reply_when_durable({{from, std::move(response)}, nullptr, vote->last_intent});
   }
 
   // Applies a commit decision, and confirms it once its steps are durable. The coordinator resends the decision until it is confirmed. No
@@ -238,20 +236,22 @@ class ask_server : public base_actor {
   // If there is no step to record, the confirmation still waits for a commit of the journal. That commit proves that this node is still the
   // leader, and so has not missed an intent of the transaction.
   void commit(const ask_message::item& item) try {
-    const auto last_step = shared_.transactions.apply_commit_decision(
-        item.transaction, storage::record_ref{item.transaction.shard, item.number}, decode_participants(item.body));
+    const auto last_step =
+        shared_.transactions.apply_commit_decision(item.transaction, {item.transaction.shard, item.number}, decode_participants(item.body),
+                                                   transaction_manager::predecessors::have_own_decisions);
     if (!last_step) return;
-    if (*last_step == 0) return reply_when_durable({item.transaction.shard, {kind::committed, item.transaction}});
-    replies_->add({item.transaction.shard, {kind::committed, item.transaction}, nullptr, *last_step, {}, waiting_replies::no_barrier});
+    ask_receiver::held_response confirmation{{item.transaction.shard, {kind::committed, item.transaction}}, nullptr, *last_step};
+    if (*last_step == 0) return reply_when_durable(std::move(confirmation));
+    replies_->hold(std::move(confirmation), std::nullopt);
     shared_.journal.when_durable(*last_step, [replies = replies_] { replies->send_durable(); });
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a step of a committed transaction cannot be recorded, and is retried", {{"error", e.what()}});
   }
 
-  void reply_when_durable(waiting_replies::reply r) {
+  void reply_when_durable(ask_receiver::held_response r, std::optional<ended_span> span = {}) {
     if (!std::exchange(is_barrier_due_, true)) send_to(this, await_commit{});
     r.barrier = next_barrier_;
-    replies_->add(std::move(r));
+    replies_->hold(std::move(r), std::move(span));
   }
 
   std::string encoded(const ask_reply& reply, const remote_work& work) const try {
@@ -261,26 +261,15 @@ class ask_server : public base_actor {
     return encode_reply({.rejected = rejection::failed("A participant failed to handle the request.")}, work, shared_.types);
   }
 
-  void inquire(const std::vector<transaction_ptr>& transactions) const {
-    items_by_shard all;
-    for (const auto& c : transactions)
-      all[c->id.shard].items.push_back(
-          {kind::inquiry, c->id, c->has_waited ? 1U : 0U, {}, 0, encode_waits(shared_.transactions.own_waits_of(*c), shared_.types)});
-    replies_->send(all);
-  }
-
-  void inquire_later() {
-    if (!std::exchange(will_inquire_, true)) send_after(this, transaction::inquire_every, inquire_now{});
-  }
-
   const ask_server_dependencies shared_;
   const std::shared_ptr<waiting_replies> replies_ = std::make_shared<waiting_replies>(shared_);
-  std::map<shard_id, ask_id> marks_;  // the highest ask id that was accepted from each shard
+  const kernel::watcher_ptr watcher_ = watcher_for(*this);
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, taken_ask> asked_;
-  items_by_shard early_replies_;  // sent together when the next barrier is appended
+  std::list<invalidation> invalidations_;
+  std::vector<kernel::addressed_message> early_replies_;  // sent together when the next barrier is appended
   std::uint64_t next_barrier_ = 1;
-  bool is_barrier_due_ = false, will_inquire_ = false;
+  bool is_barrier_due_ = false;
 };
 
 }  // namespace

@@ -1,10 +1,5 @@
 // The ask server is the actor that receives asks from other shards. It passes them to the bulkheads, replies once the intents are durable,
-// and applies the commit decisions (docs/adr/0001). It never drops an intent on its own. If a transaction stays open, the server asks the
-// coordinator's shard about its outcome.
-//
-// An ask is executed at most once. The ids of each shard's asks increase, and each ask names one incarnation of this server. The server
-// remembers the highest id that it has accepted from each shard. An ask without a higher id, or for another incarnation, may have been
-// executed before. Such an ask is answered with `retry`, and its whole transaction runs again.
+// and applies the commit decisions (docs/adr/0001). kernel/ask_receiver.hpp says why an ask is executed at most once.
 //
 // Repeating a commit decision is harmless. The first copy ends the transaction, so later copies change nothing. Each copy is confirmed only
 // after a commit of this shard's journal.

@@ -4,11 +4,13 @@
 #include <memory>
 #include <optional>
 
-#include "actors/transactions/steps/aggregate_state.hpp"
 #include "actors/transactions/steps/step_dependencies.hpp"
+#include "kernel/aggregate_state.hpp"
 #include "storage/states/state_rebuild.hpp"
 
 namespace crema::actors {
+
+using kernel::aggregate_state;
 
 /// Reads an aggregate's state from the store. If another version of the context wrote the state, the loader rebuilds it from the events.
 class state_loader {

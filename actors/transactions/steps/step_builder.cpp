@@ -58,13 +58,17 @@ result<outcome> step_builder::decide(const aggregate_state& state, const value& 
   });
 }
 
+result<outcome> step_builder::check(const aggregate_state& state, const value& command, given inputs) const {
+  inputs.local = shared_.settings.local_time(inputs.now);
+  inputs.exists = state.exists();
+  inputs.settings = &shared_.settings.system;
+  return run([&] { return context_.handler_of(command.type())->decide(state.fields.data(), command.data(), inputs); });
+}
+
 std::optional<result<outcome>> step_builder::decide_hypothetically(std::uint64_t id, const aggregate_state& state, const value& command,
                                                                    timestamp at, const crema::principal& by) const {
-  lookup_results unused;
-  reference_data::reading references(*shared_.references, unused, false);
-  const given inputs{
-      at, shared_.settings.local_time(at), static_cast<std::int64_t>(id), state.exists(), &shared_.settings.system, {}, &references, by};
-  auto decided = run([&] { return context_.handler_of(command.type())->decide(state.fields.data(), command.data(), inputs); });
+  reference_data::reading references(*shared_.references);
+  auto decided = check(state, command, {at, {}, static_cast<std::int64_t>(id), false, nullptr, {}, &references, by});
   return references.was_used() ? std::nullopt : std::optional(std::move(decided));
 }
 
@@ -107,9 +111,9 @@ std::vector<storage::stored_message> step_builder::effects_of(const storage::jou
   return all;
 }
 
-prepared_step step_builder::prepare(std::shared_ptr<storage::journal_record> record, const aggregate_state& before,
-                                    std::vector<value> events, value next, std::vector<storage::stored_message> effects) const {
-  prepared_step step{{.record = std::move(record)}, before, before, effects.size()};
+built_step step_builder::build(std::shared_ptr<storage::journal_record> record, const aggregate_state& before, std::vector<value> events,
+                               value next, std::vector<storage::stored_message> effects) const {
+  built_step step{{before, before}, {.record = std::move(record)}, effects.size()};
   auto& r = *step.request.record;
   r.events = std::move(events);
   r.version = step.after.version += r.events.size();

@@ -10,33 +10,23 @@
 #include <vector>
 
 #include <crema/child_address.hpp>
-#include "actors/transactions/steps/aggregate_state.hpp"
 #include "actors/transactions/steps/step_dependencies.hpp"
 #include "core/base/process/step.hpp"
+#include "kernel/aggregate_state.hpp"
 
 namespace crema::actors {
 
+using kernel::aggregate_state;
+
 /// A decision that is ready to be appended.
-struct prepared_step {
+struct built_step : kernel::state_change {
   append_request request = {};
-  aggregate_state before = {};  ///< the state on which the step was decided
-  /// The state after the step. Its `last_sequence` and `created` are set when the step is appended.
-  aggregate_state after = {};
   /// How many messages at the end of the record are the timers and calls that the rule itself requested.
   std::size_t effects = 0;
 };
 
 /// The addresses of the child aggregates that the record's messages create.
 std::vector<child_address> children_created_by(const storage::journal_record& r, const system_declaration& system);
-
-/// Whether the step from `before` to `after` could change what a rule finds when it looks something up in the context's collection (the set
-/// of its aggregates). In a context of reference data, any event could change that result. In other contexts, only creating or removing the
-/// aggregate could. `before` may include intents that are later dropped, so `after` is compared with the `committed` state too.
-inline bool changes_collection(const context_declaration& context, const aggregate_state& committed, const aggregate_state& before,
-                               const aggregate_state& after) noexcept {
-  if (after.version == before.version) return false;
-  return context.is_reference_data || after.exists() != before.exists() || after.exists() != committed.exists();
-}
 
 /// All constructor arguments must outlive the builder. Each method passes on any exception from the application's code.
 class step_builder {
@@ -51,8 +41,10 @@ class step_builder {
   }
   /// Runs the command's rule on `state`. This function sets `inputs.local`, `inputs.exists` and `inputs.settings` itself.
   result<outcome> decide(const aggregate_state& state, const value& command, given inputs, const trace_context& trace) const;
-  /// Runs a rule on a hypothetical state, to see whether its result would change. This bypasses the hook `run_rule`, so simulation tests do
-  /// not see it as a real decision. Returns nullopt if the rule looks up reference data.
+  /// Like decide(), to see whether a result would change. This bypasses the hook `run_rule`, so simulation tests do not see it as a real
+  /// decision.
+  result<outcome> check(const aggregate_state& state, const value& command, given inputs) const;
+  /// Like check(), for a rule that has had no replies. Returns nullopt if the rule looks up reference data.
   std::optional<result<outcome>> decide_hypothetically(std::uint64_t id, const aggregate_state& state, const value& command, timestamp at,
                                                        const crema::principal& by) const;
   value folded(const value& state, const std::vector<value>& events) const;
@@ -66,8 +58,8 @@ class step_builder {
   std::vector<storage::stored_message> effects_of(const storage::journal_record& r, const outcome& o) const;
   /// Completes the record `r`, of which only the header is set, with the events, their messages and the new state row. `next` has the
   /// fields of `before` with the events applied.
-  prepared_step prepare(std::shared_ptr<storage::journal_record> r, const aggregate_state& before, std::vector<value> events, value next,
-                        std::vector<storage::stored_message> effects) const;
+  built_step build(std::shared_ptr<storage::journal_record> r, const aggregate_state& before, std::vector<value> events, value next,
+                   std::vector<storage::stored_message> effects) const;
 
  private:
   void add_consequences(storage::journal_record& r, const value& event, storage::seed_sequence& seeds) const;

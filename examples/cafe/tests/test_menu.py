@@ -102,17 +102,17 @@ def test_the_menu_needs_no_shard_that_is_down(one_shard_on_each_node):
 
     n1.kill9()
     assert sells_at(n2, 1, 2, 200)
-    # A new price is checked against the shop's currency, which shard 0 may have changed.
-    assert n3.patch("/products/1", json={"price": won(300)}).status_code == 503
-    changed = n3.patch("/products/1", json={"category": "hot"})
+    changed = answered(lambda: n3.patch("/products/1", json={"price": won(300), "category": "hot"}))
     assert (changed.status_code, changed.headers["Crema-Pending-Shards"]) == (200, "0")
 
     n2.kill9()  # the product's own shard
+    assert sells_at(n3, 1, 2, 300)
     for node, shard in [(n3, 2), (n1, 0)]:  # from its stored copy, and from that of another shard
         node.kill9()
         node.launch()
         wait_until(lambda: Cluster.status(node) and node.get(f"/orders/{300 + shard}").status_code == 404, "its shard answers")
-        assert sells_at(node, 1, shard, 200)
+        # The price may have changed while this node was down.
+        assert node.post("/orders", json=basket(price=300) | {"phoneNumber": PHONES[shard]}).status_code == 503
         for path in ("/products", "/products/1"):
             found = answered(lambda: node.get(path))
             assert '"category":"hot"' in found.text and "1" in found.headers["Crema-Stale-Shards"] and found.headers["Cache-Control"] == "no-store"

@@ -71,7 +71,7 @@ def test_the_owner_sets_up_shop_and_menu(make_node, visit, check_accessibility, 
 
     page.route("**/pictures", with_pending_shard)
     button(page, "Save").click()
-    expect(page.get_by_text("may use the old values")).to_be_visible()
+    expect(page.get_by_text("cannot use the changed data")).to_be_visible()
     expect(page.get_by_label("Product name")).to_have_count(0)
     saved = node.get("/products/1").json()
     assert (saved["productName"], saved["price"], saved["options"]) == ("Flat white", euros(380), [{"name": "Oat", "price": euros(60), "group": "Milk"}])

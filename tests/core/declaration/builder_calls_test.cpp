@@ -164,6 +164,7 @@ const std::vector<method> methods{
     {"'open_wallet' in keyed_by twice", CALL(d.wallets.keyed_by<open_wallet>(always("other")))},
     {"'place' in keyed_by, but does not handle it", CALL(d.wallets.keyed_by<place>(always("other")))},
     {"'wallet' lets 'place' overlap, but does not handle it", CALL(d.wallets.overlaps<place>())},
+    {"'wallet' is declared without_lookups(); add is_reference_data()", CALL(d.wallets.without_lookups())},
     {"no key for 'expire', which a policy sends on", CALL(d.s.whenever<placed>().tell<expire>())},
     {"no key for 'expire', which 'order' asks for", CALL(d.orders.asks<expire>())},
     {"no key for 'expire', which on_create sends", CALL(d.wallets.on_create<expire>())},

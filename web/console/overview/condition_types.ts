@@ -37,7 +37,6 @@ const types: Readonly<Record<Condition["type"], readonly [About, korean: string]
   InvariantViolated: ["invariant", "'{}' 불변 조건이 위반되었습니다"],
   InvariantDiffers: ["invariant", "'{}' 불변 조건이 외부 서비스의 기록과 다릅니다"],
   StatesDiffer: ["context", "{}의 상태가 이벤트와 다릅니다"],
-  OverlapViolated: ["node", "{} 노드가 겹치는 단계의 커밋을 거부했습니다"],
   BackgroundJobOverdue: ["other", "'{}' 작업이 기한을 넘겼습니다"],
   RequestsFailing: ["other", "요청이 실패하고 있습니다"],
   CrashLoop: ["node", "{} 노드의 프로세스가 반복해서 실패합니다"],

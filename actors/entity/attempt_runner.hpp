@@ -1,0 +1,94 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <variant>
+
+#include "actors/entity/entity_context.hpp"
+#include "actors/transactions/open_decision.hpp"
+#include "actors/transactions/tentative_steps.hpp"
+#include "kernel/attempt.hpp"
+
+namespace crema::actors {
+
+/// Performs the effects of one kernel::attempt: runs the rule, takes the locks, sends the asks, and records the step. The constructor's
+/// arguments must outlive this object. Each method passes on any exception from the application's code.
+class attempt_runner {
+ public:
+  enum class progress : std::uint8_t {
+    done,
+    must_wait,       ///< see blocked(). For an entry of a batch: the ask needs its aggregate's own actor
+    outdated,        ///< nothing was done, and another attempt may succeed
+    awaits_replies,  ///< the decision has begun a round of asks
+    awaits_commit,   ///< try again when the last change of the context's collection is durable
+    given_up,        ///< this attempt of the transaction cannot commit; its setback is noted
+  };
+
+  /// `decision` is that of the command `d`, and is created if the command needs one. `open` is the decision of another command, which waits
+  /// for replies, and `queue` has the waiting commands. Both may be null.
+  attempt_runner(entity_context& entity, delivery_ptr& d, decision_ptr& decision, const open_decision* open,
+                 const kernel::wait_queue* queue);
+  attempt_runner(const attempt_runner&) = delete;
+  attempt_runner& operator=(const attempt_runner&) = delete;
+  ~attempt_runner();
+
+  progress run();
+  kernel::blocked_attempt blocked();
+
+ private:
+  using effect = kernel::attempt::effect;
+  using next = std::variant<effect, progress>;
+  // Lets the rule construct its result in place. A move would cost as much as a short rule.
+  struct rule_result {
+    explicit rule_result(attempt_runner& of) : decided(of.decide()) {}
+    result<outcome> decided;
+  };
+
+  kernel::attempt::command describe_command() const;
+  kernel::attempt::situation look_at_aggregate(const open_decision* open, const kernel::wait_queue* queue);
+  next perform(effect what);
+  next run_rule();
+  result<outcome> run_or_overrule();
+  result<outcome> decide();
+  bool past_runs_hold(const aggregate_state& state, const value& command, const storage::step_seed& seed);
+  next run_rule_on_pending();
+  next compare_with_intents();
+  std::optional<effect> conflict_with_readers(const aggregate_state& before, const outcome& o, const value& after);
+  next lock_lookups();
+  next check_result();
+  next lock_answer();
+  next invalidate_row();
+  next check_predecessors();
+  next prepare_steps(kernel::lock_table::preparation how);
+  next prepare_own_steps();
+  progress finish_preparation();
+  next reply_with_collection();
+  next ask();
+  next conclude();
+  std::optional<next> rebase_tentative_steps();
+  next conclude_ask();
+  next conclude_rejection();
+  void keep_provisional_decision(value answer);
+  progress refute();
+
+  result<outcome>& decided() noexcept { return decided_->decided; }  // NOLINT(*-unchecked-optional-access): the attempt runs the rule first
+  transaction* own() const noexcept;
+  const transaction_ptr& ensure_transaction();
+  open_decision& ensure_decision();
+  given inputs_at(timestamp at, std::size_t replies, const storage::step_seed& seed);
+  kernel::read_lock read_of_result();
+  tentative_steps tentative() const { return {shared_, shared_.transactions, *e_.lock}; }
+
+  entity_context& e_;
+  const entity_dependencies& shared_;
+  delivery_ptr& d_;
+  decision_ptr& decision_;
+  kernel::attempt attempt_;
+  transaction_ptr begun_;  // a transaction that this attempt has begun, until a decision takes it over
+  reference_data::reading references_;
+  timestamp now_;
+  std::optional<rule_result> decided_;
+  value next_;  // the aggregate's fields after the decided events; empty until they are needed
+};
+
+}  // namespace crema::actors
