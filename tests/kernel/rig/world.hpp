@@ -3,7 +3,7 @@
 // The toy_* files stand in for the kernel's real drivers, and call it as those do:
 //
 //   toy_attempt   actors/entity/attempt_runner.cpp             toy_shard      actors/transactions/transaction_manager.cpp
-//   toy_entity    actors/entity/entity_*.cpp, ask_rounds.cpp   toy_remote     actors/transactions/remote/
+//   toy_entity    actors/entity/entity.cpp, ask_rounds.cpp     toy_remote     actors/transactions/remote/
 //   toy_steps     actors/transactions/tentative_steps.cpp
 //
 // A run begins with a storm: messages are lost, repeated and delayed, one shard may fail over, and a decision may give up. Then it is calm,
