@@ -27,7 +27,7 @@ crema_unit(commands_unit app/backup app/commands SELDOM)
 # One target a folder, below behaviors one a system; the arrows are the design's layering (tests/layering_test.py holds the includes to it).
 crema_rust(rust FOLDERS core/base/rust cluster/raft)
 crema_rust(kafka FOLDERS modules/kafka/codec AFTER ${rust_library})
-crema_library(core/base/text PRIVATE_LINKS icu::headers)
+crema_library(core/base/text PRIVATE_LINKS icu::headers ${rust_library})
 crema_library(core/base/calendar PRIVATE_LINKS cctz::cctz ${rust_library})
 crema_library(core/base/process PRIVATE_LINKS abseil::symbolize systemd::systemd ${rust_library} HOT worker_pool.cpp)
 crema_library(core/base/telemetry LINKS core_base_text PRIVATE_LINKS prometheus-cpp::core spdlog::headers)

@@ -32,12 +32,6 @@ struct state_change {
   aggregate_state before = {};  ///< the state on which the step was decided
   /// The state after the step. Its `last_sequence` and `created` are set when the step is appended.
   aggregate_state after = {};
-
-  /// Whether the step could change the answer of `g.any`, by creating or removing the aggregate. `before` may include intents that are
-  /// later dropped, so `after` is compared with the `committed` state too.
-  bool changes_collection(const aggregate_state& committed) const noexcept {
-    return after.version != before.version && (after.exists() != before.exists() || after.exists() != committed.exists());
-  }
 };
 
 }  // namespace crema::kernel

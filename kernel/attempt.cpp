@@ -49,7 +49,6 @@ effect attempt::begin() {
   switch (command_.is) {
     case command::kind::direct: return may_run(mode_of_step()) ? next(effect::run_rule) : wait_or_give_up();
     case command::kind::ask: return next(effect::run_rule);
-    case command::kind::lock_collection: return next(may_run(lock_mode::exclusive) ? effect::lock_collection : effect::wait);
     default: return next(may_run(lock_mode::preparing) ? effect::prepare_own_steps : effect::wait);
   }
 }
@@ -57,7 +56,7 @@ effect attempt::begin() {
 effect attempt::on_decided(const decided& what) {
   assert_that(expected_ == effect::run_rule, "a rule runs when its attempt says so");
   decided_ = what;
-  command_.may_overlap = command_.may_overlap && what.is_repeatable;
+  command_.may_overlap = command_.may_overlap && what.is_repeatable && !what.has_constraints;
   if (!may_run(what.is == verdict::asks ? lock_mode::exclusive : only_reads() ? lock_mode::shared : mode_of_step()))
     return wait_or_give_up();
   if (what.is == verdict::asks && command_.continued != nullptr && command_.continued->is_shrinking()) return wait_or_give_up();
@@ -68,21 +67,29 @@ effect attempt::on_decided(const decided& what) {
 // The rule has run on a state that includes the transaction's own tentative steps. Only another tentative step may rest on that guess.
 effect attempt::after_conflicts() {
   if (at_.seen.has_own_tentative && !(decided_.is == verdict::steps && is_tentative())) return next(effect::finalize_own_steps);
-  if (decided_.has_events && (at_.seen.has_readers || at_.is_collection_locked)) return next(effect::check_readers);
+  if (decided_.has_events && (at_.seen.has_readers || at_.has_locked_ranges)) return next(effect::check_readers);
   return after(effect::check_readers);
 }
 
 effect attempt::after_lookups() { return next(decided_.is == verdict::asks ? effect::ask : effect::check_result); }
 
 effect attempt::on_checked(verdict is) {
-  assert_that(expected_ == effect::check_result && is != verdict::asks, "only a last decision is checked");
+  assert_that((expected_ == effect::check_result || expected_ == effect::check_constraints) && is != verdict::asks,
+              "only a last decision is checked");
   const bool was_step = std::exchange(decided_.is, is) == verdict::steps;
   if (is == verdict::fails) return next(effect::conclude);
+  if (expected_ == effect::check_result && is != verdict::rejects && decided_.has_constraints) return next(effect::check_constraints);
   // The runtime has rejected a step on a state that includes the guesses of other transactions.
   request_.depends_on_steps = was_step && only_reads() && at_.seen.has_others;
   if (request_.depends_on_steps) return next(effect::wait);
   if (only_reads()) return next(at_.seen.has_own_tentative ? effect::finalize_own_steps : effect::lock_answer);
   return decided_.has_events && is == verdict::steps && at_.copies > 0 ? next(effect::invalidate_row) : after_own_locks();
+}
+
+effect attempt::on_searching() {
+  assert_that(expected_ == effect::check_constraints, "a rule's own search is reported as its verdict");
+  if (!may_run(lock_mode::exclusive) || (command_.continued != nullptr && command_.continued->is_shrinking())) return wait_or_give_up();
+  return next(effect::ask);
 }
 
 // The coordinator has all the locks that its own rule needs. What is left makes sure that those of the whole transaction are real. An
@@ -109,7 +116,6 @@ effect attempt::after(effect done) {
     case effect::compare_with_intents: return after_conflicts();
     case effect::check_readers: return decided_.has_lookups ? next(effect::lock_lookups) : after_lookups();
     case effect::lock_lookups: return after_lookups();
-    case effect::lock_collection: return next(effect::reply_with_collection);
     case effect::invalidate_row:
       if (at_.copies == 1 || (command_.continued != nullptr && command_.continued->has_invalidated_copies)) return after_own_locks();
       return command_.continued != nullptr && command_.continued->is_shrinking() ? wait_or_give_up() : next(effect::invalidate_copies);
@@ -120,10 +126,11 @@ effect attempt::after(effect done) {
 }
 
 effect attempt::on_conflict(lock_reason why, std::vector<transaction_ptr> blockers) {
-  assert_that(expected_ >= effect::run_rule_on_pending && expected_ <= effect::check_predecessors, "only a check finds a conflict");
+  assert_that((expected_ >= effect::run_rule_on_pending && expected_ <= effect::check_predecessors) || expected_ == effect::ask,
+              "only a check or a search finds a conflict");
   request_.depends_on_steps = why == lock_reason::intents;
   request_.changes_read = why == lock_reason::readers;
-  request_.needs_locked_collection = why == lock_reason::locked_collection;
+  request_.needs_locked_range = why == lock_reason::locked_range;
   request_.needs_reference_row = why == lock_reason::reference_row;
   request_.has_open_predecessors = why == lock_reason::predecessors;
   assert_that(rule_on(request_) == lock_ruling{lock_action::wait, why}, "a conflict makes a command wait");

@@ -2,11 +2,11 @@
 // until the command has ended, has asked others, or must wait. Only the rule's decision shows which lock an ask needs, so the rule runs
 // before the locks are checked. If the command then has to wait, the decision is discarded, and a later attempt begins anew.
 //
-//   run_rule ─┬─▶ compare_with_intents ─┬─▶ check_readers ─▶ lock_lookups ─▶ check_result ─▶ lock_answer ─▶ invalidate_row ─▶ …
-//             ├─▶ run_rule_on_pending ──┘                         │
-//             └───────────────────────────────────────────────────┴─▶ ask
+//   run_rule ─┬─▶ compare_with_intents ─┬─▶ check_readers ─▶ lock_lookups ─▶ check_result ─▶ check_constraints ─▶ lock_answer ─▶ …
+//             ├─▶ run_rule_on_pending ──┘                         │                                 │
+//             └───────────────────────────────────────────────────┴─▶ ask ◀─────────────────────────┘
 //
-//   … ─▶ invalidate_copies ─▶ prepare ─▶ check_predecessors ─▶ validate ─▶ conclude
+//   … ─▶ invalidate_row ─▶ invalidate_copies ─▶ prepare ─▶ check_predecessors ─▶ validate ─▶ conclude
 //
 // An effect that a command does not need is skipped. Each of ask, invalidate_copies, prepare and validate begins a round of asks, and ends
 // the attempt. The attempt that follows the replies passes that point.
@@ -26,20 +26,20 @@ class attempt {
     // The entity answers these with on_decided() and on_checked().
     run_rule,
     check_result,  ///< apply the runtime's own checks, which may turn the result into a rejection
+    /// Search for what would violate a constraint. If a search is not complete, the entity answers with on_searching().
+    check_constraints,
     // The entity answers these with on_done() or on_conflict().
     run_rule_on_pending,   ///< conflict: the rule decides in another way on the state with the other transactions' intents
     compare_with_intents,  ///< conflict: an intent would change the answer
-    check_readers,         ///< conflict: the step changes a reader's answer, or a locked collection
+    check_readers,         ///< conflict: the step changes a reader's answer, or the result of a search
     lock_lookups,
     lock_answer,
-    lock_collection,
     invalidate_row,  ///< in this shard
     check_predecessors,
     // These end the attempt.
     finalize_own_steps,  ///< make the transaction's tentative steps at this aggregate exclusive, and begin anew
     prepare_own_steps,
-    reply_with_collection,
-    ask,
+    ask,  ///< also completes searches. The entity answers with on_conflict() if a search in this shard must wait
     invalidate_copies,
     prepare,
     validate,
@@ -50,7 +50,7 @@ class attempt {
 
   /// What a rule has decided.
   enum class verdict : std::uint8_t {
-    asks,
+    asks,     ///< it asks participants, or one of its searches is not complete
     answers,  ///< it accepts the command, and changes nothing
     steps,
     rejects,
@@ -61,7 +61,6 @@ class attempt {
     enum class kind : std::uint8_t {
       direct,  ///< a request or a durable message
       ask,
-      lock_collection,
       prepare_for_commit,
       prepare_for_rejection,
     } is = kind::direct;
@@ -76,7 +75,7 @@ class attempt {
     lock_view seen = {};
     const decision* open = nullptr;  ///< the decision of another command, which waits for replies
     const wait_queue* queue = nullptr;
-    bool is_collection_locked = false;
+    bool has_locked_ranges = false;  ///< whether a search has locked any rows of the context
     /// How many copies rules can look up the aggregate in: 0 unless it is reference data, and otherwise one for each shard.
     std::size_t copies = 0;
   };
@@ -84,7 +83,8 @@ class attempt {
     verdict is = verdict::answers;
     bool has_events = false;
     bool has_lookups = false;
-    bool is_repeatable = true;  ///< false if the rule has used a lookup or a random token
+    bool is_repeatable = true;  ///< false if the rule has used a lookup, a search or a random token
+    bool has_constraints = false;
   };
 
   attempt(const command& what, const situation& at);
@@ -92,6 +92,7 @@ class attempt {
   effect begin();
   effect on_decided(const decided& what);
   effect on_checked(verdict is);
+  effect on_searching();
   effect on_done();
   /// `blockers` may be empty if the reason is `intents`; the command then waits for all of them.
   effect on_conflict(lock_reason why, std::vector<transaction_ptr> blockers = {});

@@ -18,13 +18,13 @@ namespace crema::kernel {
 /// for their replies before it sends the next group. Meanwhile it holds the update lock of its aggregate, so the aggregate's state cannot
 /// change.
 ///
-///   rule, collection, invalidation ──▶ preparation ──▶ validation
+///   rule, search, invalidation ──▶ preparation ──▶ validation
 ///
 /// The rounds on the left repeat in any order. Only a coordinator begins the other two.
 struct decision {
   enum class round : std::uint8_t {
     rule,          ///< the application's rule made the asks, and gets their replies
-    collection,    ///< one ask that locks a collection, for `g.any`
+    search,        ///< asks that lock and read ranges in other shards
     invalidation,  ///< asks that invalidate the other shards' copies of the aggregate
     preparation,   ///< asks that make the tentative replies final
     validation,    ///< asks that confirm the transaction's shared locks in other shards; always the last round before the commit

@@ -37,7 +37,7 @@ struct intent : state_change {
   transaction* owner = nullptr;
   /// The aggregate's state with this intent and all earlier intents applied. It is valid only while aggregate_lock::pending is loaded.
   aggregate_state pending;
-  bool is_collection_change = false;
+  std::size_t place = 0;  ///< among the intents of its context
 
   /// The sequence of the record that makes the intent durable. It is 0 if the intent is not stored yet, or need not be stored because its
   /// coordinator is in this shard.

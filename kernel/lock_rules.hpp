@@ -43,9 +43,8 @@ struct lock_request {
   bool has_own_steps = false;     ///< the command's own transaction has intents here
   bool depends_on_steps = false;  ///< the command's result would differ if the other transactions committed
   bool changes_read = false;      ///< the command's step would change the answer that a reader has received
-  /// True in two cases: the command would change a collection that another transaction has locked, or it would lock a collection that
-  /// another transaction has locked or changed.
-  bool needs_locked_collection = false;
+  /// True if the command would change the result of another transaction's search, or if its own search must wait for another transaction.
+  bool needs_locked_range = false;
   /// True if the command has looked up an invalid row of reference data, or would change a row that another transaction has looked up.
   bool needs_reference_row = false;
   bool has_open_predecessors = false;  ///< see transaction::predecessors
@@ -65,7 +64,7 @@ enum class lock_reason : std::uint8_t {
   prepared_steps,
   intents,
   readers,
-  locked_collection,
+  locked_range,
   reference_row,
   predecessors,
   // Reasons to abort
@@ -109,7 +108,7 @@ constexpr lock_reason conflict_of(const lock_request& r) noexcept {
   if (conflicts_with_chain(r)) return lock_reason::prepared_steps;
   if (conflicts_with_steps(r)) return lock_reason::intents;
   if (r.changes_read) return lock_reason::readers;
-  if (r.needs_locked_collection) return lock_reason::locked_collection;
+  if (r.needs_locked_range) return lock_reason::locked_range;
   if (r.needs_reference_row) return lock_reason::reference_row;
   return r.has_open_predecessors ? lock_reason::predecessors : lock_reason::none;
 }

@@ -74,14 +74,13 @@ bool lock_table::add(transaction& to, intent_ptr step, const lock_view& seen, de
   if (!to.is_open() || !lock.latch.is_held_by(by)) return false;
   const bool is_guess = step->is == stage::tentative && !lock.intents.empty();
   if (lock.added != seen.added || !step->before.is_same(is_guess ? lock.pending : final_state(lock))) return false;
-  const bool changes_collection = step->changes_collection(lock.committed);
-  if (changes_collection && locker_of(lock.subject.context, &to) != nullptr) return false;
+  if (ranges.has_locks(lock.subject.context) && !ranges.searchers_of(lock.subject, *step, &to).empty()) return false;
   const auto is_own_and_final = [&](const intent* other) { return other->owner == &to && other->is != stage::tentative; };
   assert_that(step->is == stage::tentative ? lock.exclusive == 0 && static_cast<bool>(step->command)
                                            : step->is == stage::exclusive && std::ranges::all_of(lock.intents, is_own_and_final),
               "a new step is either tentative and meets no exclusive one, or exclusive and follows only final steps of its own");
   lock.pending = step->pending = step->after;
-  attach(to, std::move(step), changes_collection);
+  attach(to, std::move(step));
   return true;
 }
 
@@ -89,24 +88,18 @@ bool lock_table::add(transaction& to, intent_ptr step, const lock_view& seen, de
 void lock_table::add_recovered(transaction& to, intent_ptr step) {
   assert_that(step->stored != 0 && step->is == stage::exclusive && step->lock->intents.size() == step->lock->exclusive,
               "intents are recovered before any command runs");
-  attach(to, std::move(step), true);
+  attach(to, std::move(step));
 }
 
-void lock_table::attach(transaction& to, intent_ptr step, bool changes_collection) {
+void lock_table::attach(transaction& to, intent_ptr step) {
   auto& i = *to.intents.emplace_back(std::move(step));
   auto& lock = *i.lock;
   i.owner = &to;
   lock.intents.push_back(&i);
   ++(i.is == stage::tentative ? to.tentative : lock.exclusive);
   ++lock.added;
-  note_collection_change(i, changes_collection);
+  ranges.add_intent(i);
   to.has_steps.store(true, std::memory_order_release);
-}
-
-void lock_table::note_collection_change(intent& i, bool changes_collection) {
-  if (std::exchange(i.is_collection_change, changes_collection) == changes_collection) return;
-  auto& changes = collections_[i.lock->subject.context].changes;
-  changes_collection ? void(changes.insert(&i)) : void(changes.erase(&i));
 }
 
 // The pending state stays as it is. If the steps commute, it is still right, and otherwise it is only the guess for the next tentative
@@ -132,7 +125,6 @@ void lock_table::prepare(transaction& t, aggregate_lock& lock, preparation how) 
     i->command = {};
     ++(how == preparation::exclusively ? lock.exclusive : lock.prepared);
     --t.tentative;
-    note_collection_change(*i, i->changes_collection(lock.committed));
   }
   if (how == preparation::exclusively) return;
   ++lock.chain_length;
@@ -159,27 +151,6 @@ transaction* lock_table::first_ahead_of(const transaction& t) {
   return nullptr;
 }
 
-transaction* lock_table::locker_of(std::uint16_t context, const transaction* own) const noexcept {
-  auto* const locker = collections_[context].locker;
-  return locker != own ? locker : nullptr;
-}
-
-// The transaction takes the lock at once, and then waits for the existing intents to end. If it waited first, a stream of new intents could
-// starve it.
-std::vector<transaction_ptr> lock_table::lock_collection(transaction& t, std::uint16_t context) {
-  if (auto* const locker = locker_of(context, &t)) return {locker->shared_from_this()};
-  auto& locked = collections_[context];
-  if (t.is_open() && std::exchange(locked.locker, &t) == nullptr) {
-    locked.is_locked = true;
-    t.locked_collections.push_back(context);
-  }
-  std::vector<transaction_ptr> writers;
-  for (const auto* const i : locked.changes) add_owner(writers, *i, &t);
-  std::ranges::sort(writers, {}, &transaction::id);  // the order of the set depends on addresses, and a simulation must be repeatable
-  writers.erase(std::unique(writers.begin(), writers.end()), writers.end());
-  return writers;
-}
-
 // An abort invalidates each aggregate's pending state. A commit leaves it valid.
 void lock_table::release(transaction& t, effects& out) {
   assert_that(!t.is_open(), "locks are held until their transaction has ended");
@@ -194,20 +165,16 @@ void lock_table::release(transaction& t, effects& out) {
       lock.is_chain_closed = --lock.prepared != 0 && (lock.is_chain_closed || is_aborted);
       if (lock.prepared == 0) lock.chain_length = 0;
     }
-    note_collection_change(*i, false);
+    ranges.remove_intent(*i);
     if (!is_aborted) continue;
     lock.reset_pending();
     out.dropped.push_back(std::move(i));
   }
   for (const auto& read : t.reads) read->lock->readers.erase(std::ranges::find(read->lock->readers, read));
-  for (const auto context : t.locked_collections) {
-    collections_[context].locker = nullptr;
-    collections_[context].is_locked = false;
-  }
+  if (!t.ranges.empty() || t.has_announced) ranges.release(t);
   t.intents.clear();
   t.tentative = 0;
   t.reads.clear();
-  t.locked_collections.clear();
 }
 
 }  // namespace crema::kernel

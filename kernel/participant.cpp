@@ -21,7 +21,7 @@ bool has_stored_intents(const transaction& t) {
 
 std::optional<std::uint16_t> context_of_a_read(const transaction& t) {
   if (!t.reads.empty()) return t.reads.front()->lock->subject.context;
-  return t.locked_collections.empty() ? t.reference_context : t.locked_collections.front();
+  return t.ranges.empty() ? t.reference_context : t.ranges.front()->context;
 }
 
 }  // namespace

@@ -27,6 +27,8 @@ enum class probe : std::uint8_t {
   lookup_waits,
   change_waits,
   change_found_by_new_leader,
+  search_waits,
+  step_waits_for_search,
 };
 
 inline constexpr auto probe_names = std::to_array<std::string_view>({
@@ -45,8 +47,10 @@ inline constexpr auto probe_names = std::to_array<std::string_view>({
     "a lookup waits for a change",
     "a change waits for a lookup",
     "a new leader learns of a change in flight",
+    "a search waits for a step",
+    "a step waits for a search",
 });
-static_assert(probe_names.size() == static_cast<std::size_t>(probe::change_found_by_new_leader) + 1);
+static_assert(probe_names.size() == static_cast<std::size_t>(probe::step_waits_for_search) + 1);
 
 inline std::array<std::atomic<std::uint64_t>, probe_names.size()> probe_counts{};
 

@@ -10,10 +10,10 @@
 //   confused with a later transaction. A leader answers inquiries only after it has committed a record since that epoch.
 // - A participant never drops a stored intent on its own. After a restart, it recovers its locks before it accepts any command.
 //
-// Transactions are serializable because they use two-phase locking. An intent, a read lock or a lookup's lock is kept until its transaction
-// has acquired all the locks that it needs. Shared locks are never stored, so the coordinator validates those in other shards before it
-// commits. A tentative step is no lock, and counts for nothing until it is prepared. A prepared step passes its aggregate on to the next
-// transaction early, but that transaction commits later, and only if this one does.
+// Transactions are serializable because they use two-phase locking. An intent, or the lock of a read, a search or a lookup, is kept until
+// its transaction has acquired all the locks that it needs. Shared locks are never stored, so the coordinator validates those in other
+// shards before it commits. A tentative step is no lock, and counts for nothing until it is prepared. A prepared step passes its aggregate
+// on to the next transaction early, but that transaction commits later, and only if this one does.
 //
 // Not thread-safe.
 #pragma once

@@ -19,6 +19,8 @@
 
 namespace crema::kernel {
 
+struct range_lock;
+
 /// How often a shard repeats the messages of the two-phase commit that have no answer yet: asks, commit decisions and inquiries.
 inline constexpr std::chrono::milliseconds resend_interval{200};
 
@@ -45,6 +47,7 @@ struct transaction : std::enable_shared_from_this<transaction> {
   std::atomic<bool> has_remote_reads{false};            ///< whether the transaction holds shared locks outside the coordinator's shard
   std::atomic<bool> has_remote_tentative_steps{false};
   std::atomic<bool> has_predecessors{false};
+  std::atomic<bool> has_announced{false};
   std::atomic<bool> has_waited{false};  ///< whether the transaction has waited for a lock
   /// How many participants have replied before their intents were durable, and have not voted to commit yet. This shard does not send its
   /// own vote until the count is 0.
@@ -59,9 +62,10 @@ struct transaction : std::enable_shared_from_this<transaction> {
   std::uint32_t tentative = 0;      ///< how many of the intents are tentative
   bool has_revised_steps = false;   ///< whether a step's reply has changed since it was tentative
   std::vector<read_lock_ptr> reads;
-  std::vector<std::uint16_t> locked_collections;  ///< the contexts whose collections the transaction has locked
-  std::vector<std::uint64_t> lookups;             ///< the sorted tags of the reference data that it has looked up (copy_locks.hpp)
-  std::size_t place_among_readers = 0;            ///< for copy_locks
+  std::vector<std::shared_ptr<range_lock>> ranges;
+  std::vector<std::uint16_t> announced_in;  ///< the contexts in which it has announced steps (range_locks.hpp)
+  std::vector<std::uint64_t> lookups;       ///< the sorted tags of the reference data that it has looked up (copy_locks.hpp)
+  std::size_t place_among_readers = 0;      ///< for copy_locks
   /// The context of a row that it has looked up or invalidated, if there is such a row.
   std::optional<std::uint16_t> reference_context;
   bool changes_own_rows = false;  ///< whether it has invalidated a row that this shard owns

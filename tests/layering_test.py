@@ -102,7 +102,7 @@ RULES = {
     "config": Rule([*CORE, "core/base/calendar", "config"], ["nlohmann/json"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
     "app/cli": Rule([*CORE, "config", "app/outbound", "app/cli", "app/module/module_command.hpp"], ["nlohmann/json", "CLI11"]),
     # Pure state machines: no CAF, no clock, no mutex and no store.
-    "kernel": Rule(["kernel", "core/base/process/assertion.hpp", "core/encoding/codec.hpp", "storage/layout/record.hpp"], ["hash tables"], posix=False),
+    "kernel": Rule(["kernel", "core/base/process/assertion.hpp", "core/encoding/codec.hpp", "core/queries/search_range.hpp", "storage/layout/record.hpp"], ["hash tables"], posix=False),
     # Ports only: the composition root chooses the store.
     "actors": Rule([*CORE, "core/base/calendar", "core/base/process", "storage", "core/base/telemetry", "actors", "kernel"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
     "cluster": Rule([*CORE, "core/base", "storage", "actors", "cluster"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],

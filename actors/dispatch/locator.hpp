@@ -39,6 +39,11 @@ struct locator {
     if (receiver.key_of) return *receiver.shard_for(0, command, settings.place.shards);
     return keeps_id && !is_foreign(receiver) ? settings.place.shard : shard_of(to);
   }
+  /// Whether the state's placement field names another shard than this one. Requires context_declaration::placement_field.
+  bool is_stray(const context_declaration& c, const value& state) const {
+    const auto owners = shards_of(c);
+    return owners.count > 1 && owners.of(c.placement_hash(state).value_or(0)) != settings.place.shard;
+  }
   /// The other shards that may store messages for this shard's aggregates of the context `receiver`, in ascending order.
   std::vector<shard_id> senders_to(const context_declaration& receiver) const;
 };

@@ -82,10 +82,10 @@ bool ask_rounds::may_batch(const storage::address& first) const {
   return !shared_.faults.watching() && context.settings.slow_max.count() <= 0;
 }
 
-void ask_rounds::lock_collection(std::uint16_t context, shard_id in) {
-  c_.begin_round(open_decision::round::collection, 1, e_.asks + 1);
-  ask_runtime({context, 0, {}}, value::of(crema::lock_collection{}), in);
-  c_.collections.of(context).locked_shards |= kernel::bit_of(in);
+void ask_rounds::search() {
+  const auto& asks = c_.searches->pending.asks;
+  c_.begin_round(open_decision::round::search, asks.size(), e_.asks + 1);
+  for (const auto& [of, in] : asks) ask_runtime({of->what.context->index, 0, {}}, encode_search(of->what), in);
 }
 
 // A shard whose processes have all ended has no valid copy. Its next leader will ask this shard, and learn of the change, because the row
@@ -185,7 +185,11 @@ std::optional<rejection> ask_rounds::handle_reply(open_decision::pending_ask& q,
     c_.on_rejection(q, std::move(*r.rejected), std::move(r.tentative));
     return std::nullopt;
   }
-  if (c_.present == open_decision::round::collection) c_.collections.of(q.context).has_rows |= r.answer.as<collection_contents>()->has_rows;
+  if (c_.present == open_decision::round::search) try {
+      c_.searches->on_reply(static_cast<std::size_t>(&q - c_.pending_asks.data()), r.answer);
+    } catch (const decode_error& e) {
+      return rejection::stopped(std::string("The result of a search in another shard cannot be read: ") + e.what() + ".");
+    }
   if (!c_.rejected) d_.causes.insert(d_.causes.end(), r.causes.begin(), r.causes.end());
   c_.on_answer(q, std::move(r.answer), std::move(r.tentative));
   if (c_.has_revised_replies) e_.note_stored_data(d_);

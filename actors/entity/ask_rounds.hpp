@@ -19,7 +19,8 @@ class ask_rounds {
   static std::int64_t deadline_of_asks(const entity_dependencies& shared, const delivery& d, std::int64_t now_ms);
 
   void ask_for_rule(std::vector<storage::address> receivers, outcome&& o);
-  void lock_collection(std::uint16_t context, shard_id in);
+  /// Sends the asks that the command's searches need.
+  void search();
   /// Returns false if there is no other shard that could answer a lookup.
   bool invalidate_copies(const kernel::row_name& row);
   void prepare(bool will_commit);

@@ -26,7 +26,7 @@ verdict verdict_of(const result<outcome>& o) {
 // An entity that decides a batch of asks never waits, and so cannot ask either.
 bool needs_own_actor(kernel::attempt::effect what) {
   using enum kernel::attempt::effect;
-  return what == wait || what == ask || what == invalidate_row || what == finalize_own_steps;
+  return what == wait || what == ask || what == check_constraints || what == invalidate_row || what == finalize_own_steps;
 }
 
 }  // namespace
@@ -38,7 +38,10 @@ attempt_runner::attempt_runner(entity_context& entity, delivery_ptr& d, decision
       d_(d),
       decision_(decision),
       attempt_(describe_command(), look_at_aggregate(open, queue)),
-      references_(*shared_.references, &shared_.transactions.copies(), decision ? &decision->collections : nullptr) {}
+      references_(*shared_.references, &shared_.transactions.copies(), this),
+      searches_(decision ? decision->searches.get() : nullptr) {
+  if (searches_ != nullptr) searches_->pending = {};
+}
 
 attempt_runner::~attempt_runner() {
   if (begun_) shared_.transactions.abort(*begun_);
@@ -50,7 +53,6 @@ kernel::attempt::command attempt_runner::describe_command() const {
   const auto& d = *d_;
   const auto& context = e_.declaration();
   auto is = d.is<delivery::ask>() ? ask : direct;
-  if (is == ask && d.payload.as<crema::lock_collection>() != nullptr) is = lock_collection;
   if (const auto* const step = is == ask ? d.payload.as<prepare_step>() : nullptr)
     is = step->will_commit ? prepare_for_commit : prepare_for_rejection;
   const bool may_overlap =
@@ -68,7 +70,7 @@ kernel::attempt::situation attempt_runner::look_at_aggregate(const open_decision
           seen,
           open,
           queue,
-          shared_.transactions.is_collection_locked(context.index),
+          shared_.transactions.has_locked_ranges(context.index),
           is_looked_up(context) ? shared_.settings.place.shards : 0};
 }
 
@@ -91,18 +93,14 @@ attempt_runner::next attempt_runner::perform(effect what) {
     case effect::run_rule_on_pending: return run_rule_on_pending();
     case effect::compare_with_intents: return compare_with_intents();
     case effect::check_readers: {
-      next_ = e_.steps().folded(e_.state.fields, decided()->events);
+      if (!next_) next_ = e_.steps().folded(e_.state.fields, decided()->events);
       const auto conflict = conflict_with_readers(e_.state, *decided(), next_);
       return conflict ? *conflict : attempt_.on_done();
     }
     case effect::lock_lookups: return lock_lookups();
     case effect::check_result: return check_result();
+    case effect::check_constraints: return check_constraints();
     case effect::lock_answer: return lock_answer();
-    case effect::lock_collection: {
-      auto blockers =
-          shared_.transactions.with([&](kernel::protocol& shard) { return shard.locks.lock_collection(*own(), e_.declaration().index); });
-      return blockers.empty() ? attempt_.on_done() : attempt_.on_conflict(lock_reason::locked_collection, std::move(blockers));
-    }
     case effect::invalidate_row: return invalidate_row();
     case effect::check_predecessors: return check_predecessors();
     case effect::finalize_own_steps: {
@@ -110,13 +108,16 @@ attempt_runner::next attempt_runner::perform(effect what) {
       return failed == next(progress::done) ? progress::outdated : failed;
     }
     case effect::prepare_own_steps: return prepare_own_steps();
-    case effect::reply_with_collection: return reply_with_collection();
-    case effect::ask: return ask();
+    case effect::ask: return is_searching() ? await_searches() : ask();
     case effect::invalidate_copies:
       return ask_rounds(e_, *d_, ensure_decision()).invalidate_copies(row_name_of(e_.declaration(), e_.self())) ? progress::awaits_replies
                                                                                                                 : progress::outdated;
     case effect::prepare: ask_rounds(e_, *d_, *decision_).prepare(decided() && !decision_->rejected); return progress::awaits_replies;
-    case effect::validate: ask_rounds(e_, *d_, *decision_).validate(); return progress::awaits_replies;
+    case effect::validate:
+      if (e_.declaration().is_searched && decided() && !decided()->events.empty())
+        announce(kernel::announcement::kind::last_step, decided_change());
+      ask_rounds(e_, *d_, *decision_).validate();
+      return progress::awaits_replies;
     case effect::conclude: return conclude();
     case effect::wait: return progress::must_wait;
     case effect::give_up: break;
@@ -142,18 +143,30 @@ attempt_runner::next attempt_runner::run_rule() {
   if (e_.state.version > 0) e_.note_stored_data(d);
   if (decision_ && !past_runs_hold(e_.state, d.payload, d.seed)) return refute();
   now_ = shared_.records.now();
+  rule_time_ = searches_ != nullptr ? searches_->now : now_;
+  const auto round = decision_ ? decision_->replies.size() : 0;
+  if (searches_ != nullptr) references_.repeat_tokens(searches_->tokens_round == round ? searches_->tokens : std::vector<std::string>());
   decided_.emplace(*this);
   if (references_.was_used()) d.has_looked_up = d.uses_stored_data = true;
-  if (const auto& why = references_.failure(); why && !references_.needs()) {
-    if (e_.entry != nullptr) return progress::must_wait;
-    e_.record_handled(d, true, name_of(why->kind));
-    d.is_durable() ? e_.report_failure(std::move(d_), why->detail, handler_failed::cause::participant_unavailable)
-                   : step_recorder(e_).reject(d_, *why);
-    return progress::done;
+  if (searches_ != nullptr) std::tie(searches_->tokens, searches_->tokens_round) = std::tie(references_.tokens(), round);
+  if (const auto& why = search_rejection_ ? search_rejection_ : references_.failure(); why && !is_searching()) {
+    if (is_operational_error(why->kind)) return fail(*why);
+    decided() = *why;
   }
-  const auto is = references_.needs() ? verdict::asks : verdict_of(decided());
-  return attempt_.on_decided(
-      {is, is == verdict::steps && !decided()->events.empty(), !references_.reads().rows.empty(), !references_.was_used()});
+  const auto is = is_searching() ? verdict::asks : verdict_of(decided());
+  if (e_.declaration().checks_steps() && (is == verdict::steps || is == verdict::answers)) checks_ = checks_of_decision();
+  return attempt_.on_decided({is, is == verdict::steps && !decided()->events.empty(), !references_.reads().rows.empty(),
+                              !references_.was_used(), !checks_.empty()});
+}
+
+// Ends the command, because data that it needs cannot be read at present.
+attempt_runner::progress attempt_runner::fail(const rejection& why) {
+  if (e_.entry != nullptr) return progress::must_wait;
+  if (decision_) decision_->abort();
+  e_.record_handled(*d_, true, name_of(why.kind));
+  d_->is_durable() ? e_.report_failure(std::move(d_), why.detail, handler_failed::cause::participant_unavailable)
+                   : step_recorder(e_).reject(d_, why);
+  return progress::done;
 }
 
 // If a participant has rejected an ask, the rule is not run again: the result is that rejection, or the events that the rule has named with
@@ -166,7 +179,7 @@ result<outcome> attempt_runner::run_or_overrule() {
     failure.events = decision_->if_rejected;
     return failure;
   }
-  const auto inputs = inputs_at(now_, decision_ ? decision_->replies.size() : 0, d.seed);
+  const auto inputs = inputs_at(rule_time_, decision_ ? decision_->replies.size() : 0, d.seed);
   if (inputs.replies.empty()) {
     if (auto why = e_.checks().precondition(d)) return std::move(*why);
     // An erasure gives an aggregate a new key, and sends `announce_erasure` to that new key. The message is stored before the key is
@@ -185,10 +198,13 @@ result<outcome> attempt_runner::decide() {
 
 // Whether the rule would have done the same if it had got the final replies at once.
 bool attempt_runner::past_runs_hold(const aggregate_state& state, const value& command, const storage::step_seed& seed) try {
-  return !decision_->has_revised_replies || std::ranges::all_of(decision_->past_runs, [&](const open_decision::past_run& past) {
-    return are_same_outcomes(past.decided, e_.steps().check(state, command, inputs_at(past.at, past.replies, seed))) &&
-           !references_.needs();
+  if (!decision_->has_revised_replies) return true;
+  may_search_ = false;
+  const bool hold = std::ranges::all_of(decision_->past_runs, [&](const open_decision::past_run& past) {
+    return are_same_outcomes(past.decided, e_.steps().check(state, command, inputs_at(past.at, past.replies, seed))) && !is_suspended_;
   });
+  may_search_ = true;
+  return hold;
 } catch (const std::exception&) { return false; }  // an attempt without overlap reports the exception
 
 attempt_runner::progress attempt_runner::refute() {
@@ -205,13 +221,17 @@ attempt_runner::progress attempt_runner::refute() {
 attempt_runner::next attempt_runner::run_rule_on_pending() {
   e_.note_stored_data(*d_);
   auto other_state = std::exchange(e_.state, tentative().pending_state());
+  may_search_ = false;
   auto other = decide();
   if (references_.was_used()) d_->has_looked_up = true;
   if (references_.was_used() || !are_same_kind(decided(), other)) return attempt_.on_conflict(lock_reason::intents);
-  if (d_->is<delivery::ask>())
+  if (d_->is<delivery::ask>()) {
     std::swap(decided(), other);
-  else
+    next_ = {};
+    if (e_.declaration().checks_steps() && decided() && !checks_of_decision().empty()) return attempt_.on_conflict(lock_reason::intents);
+  } else {
     std::swap(e_.state, other_state);
+  }
   // The other decision's state may be the one that the aggregate reaches. It is cheaper to wait for its readers now than to repeat later.
   if (!other || other->events.empty() || !attempt_.seen().has_readers) return attempt_.on_done();
   const auto conflict = conflict_with_readers(other_state, *other, e_.steps().folded(other_state.fields, other->events));
@@ -240,21 +260,21 @@ std::optional<attempt_runner::effect> attempt_runner::conflict_with_readers(cons
     for (const auto& read : transactions.with([&](kernel::protocol&) { return lock_table::readers_of(*e_.lock, own()); }))
       if (!holds_on(*read, change.after, rules)) blockers.push_back(read->owner);
   if (!blockers.empty()) return attempt_.on_conflict(lock_reason::readers, std::move(blockers));
-  if (!transactions.is_collection_locked(rules.context().index)) return std::nullopt;
-  transactions.with([&](kernel::protocol& shard) {
-    auto* const locker = shard.locks.locker_of(rules.context().index, own());
-    if (locker != nullptr && change.changes_collection(e_.lock ? e_.lock->committed : before)) blockers = {locker->shared_from_this()};
-  });
-  return blockers.empty() ? std::nullopt : std::optional(attempt_.on_conflict(lock_reason::locked_collection, std::move(blockers)));
+  if (!transactions.has_locked_ranges(rules.context().index)) return std::nullopt;
+  blockers = transactions.with(
+      [&, subject = e_.self()](kernel::protocol& shard) { return shard.locks.ranges.searchers_of(subject, change, own()); });
+  if (blockers.empty()) return std::nullopt;
+  if (e_.entry == nullptr && !attempt_.seen().has_others) announce(kernel::announcement::kind::step, change);
+  return attempt_.on_conflict(lock_reason::locked_range, std::move(blockers));
 }
 
 // A command that needs no transaction takes no lock. Its commit checks the rows once more instead.
 attempt_runner::next attempt_runner::lock_lookups() {
-  const auto is = references_.needs() ? verdict::asks : verdict_of(decided());
+  const auto is = is_searching() ? verdict::asks : verdict_of(decided());
   const bool changes_row = is == verdict::steps && is_looked_up(e_.declaration()) && !decided()->events.empty();
   // Folded first, because the watchdog could not end the transaction if the application's code did not return.
   if (changes_row && !next_) next_ = e_.steps().folded(e_.state.fields, decided()->events);
-  if (is == verdict::asks || changes_row) ensure_transaction();
+  if (is == verdict::asks || changes_row || !checks_.empty()) ensure_transaction();
   const bool is_shrinking = decision_ && decision_->is_shrinking();
   auto found = shared_.transactions.with([&](kernel::protocol& shard) -> kernel::copy_locks::lookup_result {
     if (is_shrinking && !kernel::copy_locks::holds(*own(), references_.reads())) return {false, {decision_->transaction}};
@@ -389,14 +409,6 @@ attempt_runner::progress attempt_runner::finish_preparation() {
   return progress::done;
 }
 
-// Whether the collection has rows is read from the store, so the reply waits until the collection's last change is durable. Meanwhile, the
-// lock on the collection prevents further changes.
-attempt_runner::next attempt_runner::reply_with_collection() {
-  if (shared_.transactions.last_change_of(e_.declaration().index) >= shared_.journal.durable()) return progress::awaits_commit;
-  step_recorder(e_).reply(*d_, value::of(collection_contents{shared_.references->has_rows(e_.declaration())}));
-  return progress::done;
-}
-
 // Asking and concluding
 
 transaction* attempt_runner::own() const noexcept {
@@ -421,18 +433,17 @@ open_decision& attempt_runner::ensure_decision() {
     ensure_transaction();
     decision_ = std::make_unique<open_decision>(std::move(begun_), &shared_.transactions, decision_path{id, nullptr});
   }
+  decision_->searches = std::move(own_searches_);
   return *decision_;
 }
 
 // All asks are validated before the first is sent, so either all of them are sent or none.
 attempt_runner::next attempt_runner::ask() {
-  if (const auto need = references_.needs()) {
-    ask_rounds(e_, *d_, ensure_decision()).lock_collection(need->context, need->lock_in);
-    return progress::awaits_replies;
-  }
   auto receivers = ask_rounds::receivers_of(e_, *decided());
   auto& c = ensure_decision();
-  if (!c.unprepared.empty()) c.past_runs.push_back({now_, c.replies.size(), decided()});
+  if (e_.declaration().is_referenced && !e_.state.exists() && !std::exchange(c.has_promised, true))
+    announce(kernel::announcement::kind::promise, {{}, {e_.state.fields, 1, 0, {}, false}});
+  if (!c.unprepared.empty()) c.past_runs.push_back({rule_time_, c.replies.size(), decided()});
   ask_rounds(e_, *d_, c).ask_for_rule(std::move(receivers), std::move(*decided()));
   return progress::awaits_replies;
 }
@@ -486,7 +497,7 @@ attempt_runner::next attempt_runner::conclude_ask() {
   auto& d = *d_;
   const bool is_provisional = decision_ && !decision_->unprepared.empty() && verdict_of(decided()) != verdict::fails;
   // The result is copied now, because its events move into the intent.
-  if (is_provisional && !decision_->rejected) decision_->past_runs.push_back({now_, decision_->replies.size(), decided()});
+  if (is_provisional && !decision_->rejected) decision_->past_runs.push_back({rule_time_, decision_->replies.size(), decided()});
   auto answer = decided() ? reply_of(*decided()) : value();
   if (verdict_of(decided()) == verdict::steps) {
     if (!e_.ensure_lock()) return progress::done;
@@ -501,6 +512,10 @@ attempt_runner::next attempt_runner::conclude_ask() {
     // the order of the journal already shows this.
     d.causes.push_back({in.shard, e_.state.last_sequence});
   }
+  if (own()->has_announced)
+    shared_.transactions.with([&](kernel::protocol& shard) {
+      shard.locks.ranges.withdraw(e_.declaration().index, *own(), std::bit_cast<std::uint64_t>(d.span_id));
+    });
   if (is_provisional) keep_provisional_decision(answer);
   if (!decided()) return conclude_rejection();
   recorder.reply(d, std::move(answer));
@@ -520,8 +535,9 @@ void attempt_runner::keep_provisional_decision(value answer) {
 
 attempt_runner::next attempt_runner::conclude_rejection() {
   const bool records_rejection = static_cast<bool>(decided());
-  // A change of reference data is recorded only by a transaction that has invalidated the row, and this one must abort its other steps.
-  const bool needs_transaction = records_rejection && is_looked_up(e_.declaration());
+  // A step is recorded only by a transaction that has invalidated its copies and checked its constraints, and this one must abort its other
+  // steps.
+  const bool needs_transaction = records_rejection && (is_looked_up(e_.declaration()) || !checks_.empty());
   if (needs_transaction && !decision_->replies.empty()) {
     decision_ = decision_->abort_to_record(*decision_->rejected, e_.watcher());
     return progress::outdated;

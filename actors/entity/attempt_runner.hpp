@@ -6,6 +6,7 @@
 
 #include "actors/entity/entity_context.hpp"
 #include "actors/transactions/open_decision.hpp"
+#include "actors/transactions/search/step_checks.hpp"
 #include "actors/transactions/tentative_steps.hpp"
 #include "kernel/attempt.hpp"
 
@@ -13,14 +14,13 @@ namespace crema::actors {
 
 /// Performs the effects of one kernel::attempt: runs the rule, takes the locks, sends the asks, and records the step. The constructor's
 /// arguments must outlive this object. Each method passes on any exception from the application's code.
-class attempt_runner {
+class attempt_runner final : rule_searches {
  public:
   enum class progress : std::uint8_t {
     done,
     must_wait,       ///< see blocked(). For an entry of a batch: the ask needs its aggregate's own actor
     outdated,        ///< nothing was done, and another attempt may succeed
     awaits_replies,  ///< the decision has begun a round of asks
-    awaits_commit,   ///< try again when the last change of the context's collection is durable
     given_up,        ///< this attempt of the transaction cannot commit; its setback is noted
   };
 
@@ -62,7 +62,6 @@ class attempt_runner {
   next prepare_steps(kernel::lock_table::preparation how);
   next prepare_own_steps();
   progress finish_preparation();
-  next reply_with_collection();
   next ask();
   next conclude();
   std::optional<next> rebase_tentative_steps();
@@ -70,6 +69,17 @@ class attempt_runner {
   next conclude_rejection();
   void keep_provisional_decision(value answer);
   progress refute();
+  progress fail(const rejection& why);
+
+  // attempt_searches.cpp
+  std::optional<std::span<const reference_row>> find(const context_declaration& context, search_request request) override;
+  const command_searches::search* advance(shard_search what);
+  bool is_searching() const noexcept { return searches_ != nullptr && searches_->pending.exist; }
+  next await_searches();
+  kernel::state_change decided_change();
+  step_checks checks_of_decision();
+  next check_constraints();
+  void announce(kernel::announcement::kind is, const kernel::state_change& change);
 
   result<outcome>& decided() noexcept { return decided_->decided; }  // NOLINT(*-unchecked-optional-access): the attempt runs the rule first
   transaction* own() const noexcept;
@@ -87,6 +97,14 @@ class attempt_runner {
   transaction_ptr begun_;  // a transaction that this attempt has begun, until a decision takes it over
   reference_data::reading references_;
   timestamp now_;
+  timestamp rule_time_;  // earlier than now_ if the command has searched in an earlier attempt
+  // The searches belong to the decision. An ask that has no decision keeps them only for this attempt.
+  std::unique_ptr<command_searches> own_searches_;
+  command_searches* searches_ = nullptr;
+  bool may_search_ = true;                     // false while the rule runs on a state or with replies that are not the present ones
+  bool is_suspended_ = false;                  // whether a search has ended a run of the rule
+  std::optional<rejection> search_rejection_;  // why the rule's last search has no result
+  step_checks checks_;
   std::optional<rule_result> decided_;
   value next_;  // the aggregate's fields after the decided events; empty until they are needed
 };

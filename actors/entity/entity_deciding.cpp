@@ -75,10 +75,6 @@ bool entity::attempt(delivery_ptr& d, decision_ptr& decision, kernel::blocked_at
   } else if (made == progress::awaits_replies) {
     d->stop_own_time();
     (open_ = std::move(decision))->cause = std::move(d);
-  } else if (made == progress::awaits_commit) {
-    shared_.journal.when_durable(
-        shared_.transactions.last_change_of(e_.declaration().index),
-        [self = address(), message = suspend(std::move(d), nullptr)] { send_to(caf::actor_cast<caf::actor>(self), message); });
   }
   return made != progress::must_wait;
 }

@@ -3,6 +3,7 @@
 
 #include "actors/faults/faults.hpp"
 #include "actors/messaging/admission_policy.hpp"
+#include "actors/transactions/search/shard_searcher.hpp"
 #include "actors/transactions/steps/step_dependencies.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 #include "recovery/protocol/partner_shards.hpp"
@@ -14,6 +15,7 @@ struct entity_dependencies : step_dependencies {
   fault_registry& faults;
   random_source& random;
   transaction_manager& transactions;
+  shard_searcher& searcher;
   const admission_policy& admission;
   std::optional<partner_shards>& partners;  ///< empty if the system has only one shard
 };

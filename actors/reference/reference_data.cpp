@@ -1,7 +1,6 @@
 #include "actors/reference/reference_data.hpp"
 
 #include <algorithm>
-#include <bit>
 
 #include "actors/execution/base_actor.hpp"
 #include "core/base/process/step.hpp"
@@ -9,7 +8,6 @@
 #include "core/declaration/microservices.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/tables/build_state.hpp"
 
 namespace crema::actors {
 
@@ -44,11 +42,6 @@ rejection copy_is_not_current(const system_declaration& system, shard_position o
                                " has not confirmed that the copy of its reference data is current. Nothing was changed; try again later.");
 }
 
-locked_collections::collection& locked_collections::of(std::uint16_t context) {
-  const auto found = std::ranges::find(all, context, &collection::context);
-  return found != all.end() ? *found : all.emplace_back(collection{context});
-}
-
 reference_data::reference_data(const system_declaration& system, const runtime_settings& settings, const clock& time,
                                const storage::store& own, handle_slot& copier)
     : system_(system),
@@ -63,10 +56,6 @@ bool reference_data::is_owner(shard_id shard) const noexcept {
   return std::ranges::any_of(system_.contexts, [&](const context_declaration& c) {
     return c.is_reference_data && c.microservice.shards(settings_.place.shards).contains(shard);
   });
-}
-
-bool reference_data::has_rows(const context_declaration& context) const {
-  return storage::read_number(*own_.read(), storage::table::meta, storage::row_count_key({false, context.id})).value_or(0) > 0;
 }
 
 std::shared_ptr<const void> reference_data::announce_change(storage::reference_address aggregate) {
@@ -232,28 +221,21 @@ const reference_row* reference_data::reading::row_with_key(const record_type& st
 std::string reference_data::reading::random_token() {
   const process::engine_call from_step;
   note_use();
-  if (!token_seed_) return all_.settings_.random_token();
+  if (!token_seed_) {
+    if (tokens_used_ == tokens_.size()) tokens_.push_back(all_.settings_.random_token());
+    return tokens_[tokens_used_++];
+  }
   token_seed_ = token_seed_.derive("next");
   return token_seed_.token();
 }
 
-// Whether any aggregate with this type of state exists. If this shard has such an aggregate, the answer needs no lock, because the
-// aggregate cannot disappear. The exception is a context that can archive its aggregates, which must be locked in this shard. The answer
-// that no aggregate exists needs a lock in every shard.
-bool reference_data::reading::has_any(const record_type& state) {
+std::span<const reference_row> reference_data::reading::search(detail::search_request request) {
   const process::engine_call from_step;
   note_use();
-  const auto& context = context_with(all_.system_, state);
-  if (context.archived && storage::is_rebuilding_states(*all_.own_.read(), context)) failure_ = not_rebuilt(context);
-  const auto known = locked_ != nullptr ? locked_->of(context.index) : locked_collections::collection{};
-  if (known.has_rows) return true;
-  const auto here = all_.settings_.place.shard;
-  const bool has_own_rows = (known.locked_shards & kernel::bit_of(here)) == 0 && all_.has_rows(context);
-  const auto wanted = has_own_rows ? (context.archived ? kernel::bit_of(here) : 0) : owners_of(context, all_.settings_.place.shards);
-  // The shards are locked in ascending order, so two lookups of one collection cannot deadlock.
-  if (const auto missing = wanted & ~known.locked_shards; missing != 0 && !needs_)
-    needs_ = {context.index, static_cast<shard_id>(std::countr_zero(missing))};
-  return has_own_rows;
+  const auto& context = context_with(all_.system_, *request.state);
+  const auto found = searches_ != nullptr ? searches_->find(context, std::move(request)) : std::nullopt;
+  if (!found) throw rule_suspended{};  // NOLINT(*-exception-baseclass): see rule_suspended
+  return *found;
 }
 
 }  // namespace crema::actors

@@ -39,16 +39,16 @@ kernel::row_name row_name_of(const context_declaration& context, const storage::
 /// The rejection for a lookup of a row that only the shard `owner` could make valid.
 rejection copy_is_not_current(const system_declaration& system, shard_position owner);
 
-/// The collections that a decision has locked for `g.any`. A rule may run several times for one decision, and finds them in each run.
-struct locked_collections {
-  struct collection {
-    std::uint16_t context = 0;
-    std::uint64_t locked_shards = 0;  ///< a bit mask, with one bit for each shard
-    bool has_rows = false;
-  };
-  std::vector<collection> all;
+/// Ends a run of a rule whose search is not complete. It is no std::exception, so that the rule does not mistake it for an error.
+struct rule_suspended {};
+/// Performs a rule's searches.
+class rule_searches {
+ public:
+  /// Like lookups::search(), but returns nullopt if the rule must be suspended.
+  virtual std::optional<std::span<const reference_row>> find(const context_declaration& context, detail::search_request request) = 0;
 
-  collection& of(std::uint16_t context);
+ protected:
+  ~rule_searches() = default;
 };
 
 class reference_data {
@@ -92,34 +92,29 @@ class reference_data {
   /// Whether the shard can own aggregates of a reference data context.
   bool is_owner(shard_id shard) const noexcept;
 
-  /// Whether this shard has a durable aggregate of `context`. Propagates the store's exceptions.
-  bool has_rows(const context_declaration& context) const;
-
   /// Implements the lookups for one run of a rule. Propagates the store's exceptions.
   class reading final : public lookups {
    public:
-    /// The lock on a context's collection in one shard, which `g.any` needs before it can answer.
-    struct need {
-      std::uint16_t context = 0;
-      shard_id lock_in = 0;
-    };
-
-    /// `copies` may be null if the caller discards each decision that has used a lookup. `locked` is null until the decision has asked.
-    explicit reading(reference_data& all, const kernel::copy_locks* copies = nullptr, locked_collections* locked = nullptr)
-        : all_(all), copies_(copies), locked_(locked) {}
+    /// `copies` and `searches` may be null if the caller discards each decision that has used a lookup or a search.
+    explicit reading(reference_data& all, const kernel::copy_locks* copies = nullptr, rule_searches* searches = nullptr)
+        : all_(all), copies_(copies), searches_(searches) {}
     reference_rows rows_of(const record_type& state) override;
     const reference_row* row_with_id(const record_type& state, std::uint64_t id) override;
     const reference_row* row_with_key(const record_type& state, std::string_view key) override;
-    bool has_any(const record_type& state) override;
+    std::span<const reference_row> search(detail::search_request request) override;
     std::string random_token() override;
 
     /// Makes random_token() derive its tokens from `seed`, if there is one. Each round of a decision needs a seed of its own.
     void derive_tokens_from(const storage::step_seed& seed) noexcept { token_seed_ = seed; }
+    /// Makes random_token() return these tokens first.
+    void repeat_tokens(std::vector<std::string> earlier) noexcept {
+      tokens_ = std::move(earlier);
+      tokens_used_ = 0;
+    }
+    const std::vector<std::string>& tokens() const noexcept { return tokens_; }
     bool was_used() const noexcept { return was_used_; }
     /// The rows that the rule has looked up. Its result counts only once these are locked.
     kernel::lookup_set& reads() noexcept { return reads_; }
-    /// If this is set, discard the rule's result, and run the rule again once the collection is locked.
-    const std::optional<need>& needs() const noexcept { return needs_; }
     /// If this is set, the decision must be discarded, because it depends on states that are being rebuilt.
     const std::optional<rejection>& failure() const noexcept { return failure_; }
 
@@ -131,12 +126,13 @@ class reference_data {
 
     reference_data& all_;
     const kernel::copy_locks* const copies_;
-    locked_collections* const locked_;
+    rule_searches* const searches_;
     std::shared_ptr<const reference_snapshot> snapshot_;
     kernel::lookup_set reads_;
     bool was_used_ = false;
     storage::step_seed token_seed_;
-    std::optional<need> needs_;
+    std::vector<std::string> tokens_;
+    std::size_t tokens_used_ = 0;
     std::optional<rejection> failure_;
   };
 

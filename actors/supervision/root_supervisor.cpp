@@ -105,7 +105,8 @@ class root_supervisor : public supervisor {
                             {{s, s.locations, s.directory, *network}, s.records, s.contexts, s.dispatcher, s.unreadable, s.admission});
     if (which == "askClient")
       return spawn_ask_client(*this, {s, s.records, s.contexts, s.transactions, s.directory, *network, s.open_circuits});
-    if (which == "askServer") return spawn_ask_server(*this, {s, s.contexts, s.dispatcher, s.transactions, s.spans, s.directory, *network});
+    if (which == "askServer")
+      return spawn_ask_server(*this, {s, s.contexts, s.dispatcher, s.transactions, s.searcher, s.spans, s.directory, *network});
     if (which == "journalServer") return spawn_journal_server(*this, {s, s.invariants, *network});
     if (which == "recovery") {
       const auto notify = [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), may_serve_now{}); };

@@ -103,9 +103,11 @@ struct services : shard_dependencies {
       faults,
       random,
       transactions,
+      searcher,
       admission,
       partners};
   transaction_manager transactions{for_entities, requests, metrics};
+  shard_searcher searcher{for_entities, transactions};
 };
 
 }  // namespace crema::actors

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/transactions/search/command_searches.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 
 namespace crema::actors {
@@ -43,7 +44,8 @@ struct open_decision final : kernel::decision {
 
   transaction_manager* const coordinator_of;
   delivery_ptr cause;
-  locked_collections collections;
+  std::unique_ptr<command_searches> searches;  ///< null until the command searches
+  bool has_promised = false;                   ///< see kernel::announcement::kind::promise
   basis ended_on;
 };
 using decision_ptr = std::unique_ptr<open_decision>;

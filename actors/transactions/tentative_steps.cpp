@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "actors/transactions/search/step_checks.hpp"
 #include "actors/transactions/steps/outcomes.hpp"
 #include "actors/transactions/steps/repeated_step.hpp"
 #include "core/values/nested.hpp"
@@ -64,6 +65,7 @@ struct final_decisions {
       if (!i.change.before.equals(state)) {
         kernel::reach(kernel::probe::step_revised);
         i.change = i.repeated.emplace(repeat_step(shared, i.original, state)).step;
+        if (rules.context().checks_steps() && !step_checks::of(shared.locations, i.original.record.subject, i.change).empty()) return false;
         if (i.repeated->is_refuted || (!rules.context().state->is_flat && exceeds_bounds(state.fields, i.change.after.fields)) ||
             !std::ranges::all_of(readers, [&](const auto& read) { return holds_on(*read, i.change.after, rules); }))
           return false;
@@ -71,6 +73,13 @@ struct final_decisions {
       state = i.change.after;
     }
     return true;
+  }
+
+  // Whether a new decision changes the result of a search, even of its own transaction. Call it within transaction_manager::with().
+  bool disturb_searches(const kernel::range_locks& ranges) const {
+    return std::ranges::any_of(steps, [&](const copied_intent& i) {
+      return i.repeated && !ranges.searchers_of(i.original.record.subject, i.change, nullptr).empty();
+    });
   }
 };
 
@@ -126,11 +135,9 @@ tentative_steps::preparation_result tentative_steps::prepare(transaction& t, loc
     const auto seen = lock_table::view(lock_, &t);
     if (!t.is_open() || !own.base.is_same(lock_table::final_state(lock_)) || (seen.has_prepared && !seen.may_join_chain))
       return preparation_result::outdated;
-    const auto changes_collection = [&](const copied_intent& i) { return i.repeated && i.change.changes_collection(i.change.before); };
-    if (!holds || (shard.locks.locker_of(lock_.subject.context, &t) != nullptr && std::ranges::any_of(own.steps, changes_collection)))
-      return preparation_result::refuted;
+    if (!holds || own.disturb_searches(shard.locks.ranges)) return preparation_result::refuted;
     for (auto& i : own.steps) t.has_revised_steps = i.replace_step() || t.has_revised_steps;
-    shard.locks.prepare(t, lock_, how);
+    lock_table::prepare(t, lock_, how);
     if (how != lock_table::preparation::exclusively && !transactions_.store_intents(shard, t)) t.note(kernel::setback::lost_work);
     return preparation_result::done;
   });
@@ -141,10 +148,10 @@ bool tentative_steps::rebase(transaction& t, std::vector<revised_reply>& revised
   const auto& context = shared_.system.contexts[lock_.subject.context];
   const process::step_label label{"commit", context.name, lock_.subject.id, 0};
   final_decisions own(shared_, transactions_, t, lock_);
-  const auto keeps_collection = [](const copied_intent& i) { return i.change.before.exists() && i.change.after.exists(); };
-  if (!own.decide({shared_, context, label}) || !std::ranges::all_of(own.steps, keeps_collection)) return false;
-  return transactions_.with([&](kernel::protocol&) {
-    if (!t.is_open() || lock_.prepared != 0) return false;
+  const auto keeps_aggregate = [](const copied_intent& i) { return i.change.before.exists() && i.change.after.exists(); };
+  if (!own.decide({shared_, context, label}) || !std::ranges::all_of(own.steps, keeps_aggregate)) return false;
+  return transactions_.with([&](kernel::protocol& shard) {
+    if (!t.is_open() || lock_.prepared != 0 || own.disturb_searches(shard.locks.ranges)) return false;
     // Readers are appended, so the last one shows whether there are new ones. The caller then finds the steps inexact, and tries again.
     const auto last = std::find_if(lock_.readers.rbegin(), lock_.readers.rend(), [&](const auto& read) { return read->owner.get() != &t; });
     if (last != lock_.readers.rend() && std::ranges::count(own.readers, *last) == 0) return true;

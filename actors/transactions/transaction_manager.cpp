@@ -43,7 +43,6 @@ transaction_manager::transaction_manager(const step_dependencies& shared, reques
       dropped_(metrics.make_counter("crema_steps_dropped_total", "Provisional steps (intents) dropped because of an abort")),
       refuted_overlaps_(metrics.make_counter("crema_overlap_violations_total",
                                              "Transactions that ran again without overlap, because a tentative step did not hold")),
-      last_changes_(shared.system.contexts.size()),
       kernel_(shared.settings.place.shard, shared.system.contexts.size(), other_owners_of_lookups(shared),
               process::mix(process::mix(epoch_, shared.settings.place.shard), 0)) {
   for (const auto& c : shared.system.contexts)
@@ -183,7 +182,11 @@ transaction_manager::commit_result transaction_manager::append(std::span<const p
   for (const auto& [lock, request, change] : steps) {
     const auto& r = *request.record;
     if (r.writes_row()) change.after.last_sequence = r.sequence;
-    if (change.changes_collection(change.before)) last_changes_[r.subject.context].store(r.sequence, std::memory_order_relaxed);
+    if (const auto& context = shared_.system.contexts[r.subject.context]; context.is_searched && !r.events.empty()) {
+      kernel_.locks.ranges.note_appended(r.subject, change, r.sequence, shared_.journal.durable());
+      if (context.placement_field && shared_.locations.is_stray(context, change.after.fields))
+        kernel_.locks.ranges.note_stray(context.index);
+    }
     if (lock && r.writes_row()) lock->committed = change.after;
     shared_.dispatcher.dispatch_all(r);
   }
@@ -198,7 +201,7 @@ transaction_manager::commit_result transaction_manager::commit(const commit_requ
     auto& r = *own.request.record;
     if (of && !of->is_open()) return {outdated};
     if (what.has_unprepared_steps && !kernel::lock_table::are_exact(*of)) return {inexact};
-    if (own.changes_collection(own.before) && shard.locks.locker_of(r.subject.context, of.get()) != nullptr) return {outdated};
+    if (has_locked_ranges(r.subject.context) && !shard.locks.ranges.searchers_of(r.subject, own, of.get()).empty()) return {outdated};
     if (lock && (lock->added != what.seen.added || !own.before.is_same(lock->committed))) return {outdated};
     if (what.unlocked_lookups != nullptr && !shard.copies.lock(nullptr, *what.unlocked_lookups).is_locked()) return {outdated};
     if (lock) lock->reset_pending();
@@ -354,8 +357,8 @@ std::vector<transaction_manager::held_lock> transaction_manager::held_locks() {
       for (const auto& read : lock->readers) all.push_back({lock->subject, read->owner, read->at, waiting, oldest});
     }
     for (const auto& context : shared_.system.contexts)
-      if (auto* const locker = shard.locks.locker_of(context.index, nullptr))
-        all.push_back({{context.index, 0, {}}, locker->shared_from_this(), began(*locker), 0, nullptr});
+      for (const auto* const range : shard.locks.ranges.locks_of(context.index))
+        all.push_back({{context.index, 0, {}}, range->owner->shared_from_this(), began(*range->owner), 0, nullptr});
     return all;
   });
 }

@@ -105,10 +105,8 @@ class transaction_manager {
     }
   }
   // These need no mutex.
-  bool is_collection_locked(std::uint16_t context) const noexcept { return kernel_.locks.is_collection_locked(context); }
+  bool has_locked_ranges(std::uint16_t context) const noexcept { return kernel_.locks.ranges.has_locks(context); }
   const kernel::copy_locks& copies() const noexcept { return kernel_.copies; }
-  /// The sequence of the last record that created or removed an aggregate of the context, or 0 if none has since the shard started.
-  std::uint64_t last_change_of(std::uint16_t context) const noexcept { return last_changes_[context]; }
 
   /// Sets the lock's committed state, unless it is already loaded. The caller must have obtained the lock before it read `committed` from
   /// the store; otherwise that state could be stale.
@@ -196,8 +194,7 @@ class transaction_manager {
   std::atomic<std::uint64_t> last_number_{0};
   std::vector<telemetry::counter> waits_;  // counts the waits in each context
   const telemetry::counter repeats_, deadlocks_, dropped_, refuted_overlaps_;
-  std::vector<std::atomic<std::uint64_t>> last_changes_;  // by context
-  alignas(64) mutex mutex_;                               // guards kernel_, each transaction and each aggregate_lock
+  alignas(64) mutex mutex_;  // guards kernel_, each transaction and each aggregate_lock
   kernel::protocol kernel_;
 };
 

@@ -31,18 +31,7 @@ std::span<const std::size_t> inner_path(const finder_declaration& finder, std::s
   return i < finder.inner.size() ? std::span(finder.inner[i]) : std::span<const std::size_t>();
 }
 
-// Collects the values in a row that a finder (a declared query) searches, by following the path `inner` through nested records and lists.
-// An empty list, a null list and a null record contribute no values.
-void gather_values(const field_spec& f, const void* holder, std::span<const std::size_t> inner, std::vector<scalar>& found) {
-  const auto s = f.get(holder);
-  if (!f.has_parts()) return found.push_back(s);
-  const auto* const parts = std::get_if<nested>(&s);
-  if (parts == nullptr) return;
-  if (f.kind == field_kind::record) return gather_values(f.parts[inner.front()], parts->object, inner.subspan(1), found);
-  for (std::size_t i = 0; i < parts->size(); ++i) gather_values(parts->field_at(i), parts->holder_at(i), inner, found);
-}
-
-std::string path_of(const finder_declaration& finder, const record_type& row, std::size_t i, std::string (*name_of)(const field_spec&)) {
+std::string named_path(const finder_declaration& finder, const record_type& row, std::size_t i, std::string (*name_of)(const field_spec&)) {
   const auto* f = &row.fields[finder.fields[i]];
   auto names = name_of(*f);
   for (const auto at : inner_path(finder, i)) {
@@ -109,12 +98,18 @@ const field_spec& finder_declaration::parameter(const record_type& row, std::siz
   return *f;
 }
 
+field_path finder_declaration::path_at(std::size_t i) const {
+  field_path whole{fields[i]};
+  std::ranges::copy(inner_path(*this, i), std::back_inserter(whole));
+  return whole;
+}
+
 std::string finder_declaration::path(const record_type& row, std::size_t i) const {
-  return path_of(*this, row, i, [](const field_spec& f) { return std::string(f.name); });
+  return named_path(*this, row, i, [](const field_spec& f) { return std::string(f.name); });
 }
 
 std::string finder_declaration::stored_path(const record_type& row, std::size_t i) const {
-  return path_of(*this, row, i, [](const field_spec& f) { return f.stored_key(); });
+  return named_path(*this, row, i, [](const field_spec& f) { return f.stored_key(); });
 }
 
 bool finder_declaration::has_nested_path(const record_type& row) const noexcept {
@@ -125,7 +120,10 @@ std::vector<std::vector<scalar>> finder_declaration::arguments_of(const value& r
   std::vector<std::vector<scalar>> all(1);
   for (std::size_t i = 0; i < fields.size(); ++i) {
     std::vector<scalar> values;
-    gather_values(row.type().fields[fields[i]], row.data(), inner_path(*this, i), values);
+    any_value_at(row.type().fields[fields[i]], row.data(), inner_path(*this, i), [&](const scalar& s) {
+      values.push_back(s);
+      return false;
+    });
     std::sort(values.begin(), values.end());
     values.erase(std::unique(values.begin(), values.end()), values.end());
     std::vector<std::vector<scalar>> longer;
@@ -161,10 +159,12 @@ const verb_declaration* context_declaration::impossible_action(const record_type
 }
 
 const command_handler* context_declaration::handler_of(const record_type& command) const noexcept {
-  static const command_handler built_in{&type_of<announce_erasure>(), [](const void*, const void*, const given&) -> result<outcome> {
-                                          return record_event(person_forgotten{});
-                                        }};
-  return &command == built_in.type && state != nullptr ? &built_in : find_by<&command_handler::type>(commands, &command);
+  static const std::vector<command_handler> built_in{
+      {&type_of<announce_erasure>(),
+       [](const void*, const void*, const given&) -> result<outcome> { return record_event(person_forgotten{}); }},
+      {&type_of<check_constraints>(), [](const void*, const void*, const given&) -> result<outcome> { return nothing(); }}};
+  const auto* const own = find_by<&command_handler::type>(commands, &command);
+  return own != nullptr || state == nullptr ? own : find_by<&command_handler::type>(built_in, &command);
 }
 
 bool context_declaration::creates_child(const record_type& command) const noexcept {
@@ -277,8 +277,8 @@ std::vector<const record_type*> system_declaration::all_types() const {
 type_catalog system_declaration::catalog(newer_data newer) const {
   type_catalog types;
   types.newer = newer;
-  for (const auto* t : {&type_of<person_forgotten>(), &type_of<announce_erasure>(), &type_of<lock_collection>(),
-                        &type_of<collection_contents>(), &type_of<prepare_step>(), &type_of<invalidate_row>(), &type_of<validate_reads>()})
+  for (const auto* t : {&type_of<person_forgotten>(), &type_of<announce_erasure>(), &type_of<search_shard>(), &type_of<shard_searched>(),
+                        &type_of<check_constraints>(), &type_of<prepare_step>(), &type_of<invalidate_row>(), &type_of<validate_reads>()})
     types.by_stored_name.emplace(t->stored_name, t);
   for (const auto* t : all_types()) types.by_stored_name.emplace(t->stored_name, t);
   for (const auto& t : removed_types) types.by_stored_name.emplace(t->stored_name, t.get());

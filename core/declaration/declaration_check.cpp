@@ -363,6 +363,7 @@ class declaration_check {
         report(it + "names a member that is not in the field list");
         continue;
       }
+      if (f.is_for_constraint) continue;
       f.is_index ? check_index(*r.row, f, it) : check_finder(*r.row, f, it);
       if (f.sum_of) check_sum(*r.row, f);
     }

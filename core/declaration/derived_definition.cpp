@@ -28,7 +28,7 @@ std::string definition_of(const view_declaration& view) {
 // definition unchanged. The exception is a finder (a declared query) with an upper bound, because its results depend on the order of the
 // literals.
 std::string definition_of(const record_type& row, const finder_declaration& finder) {
-  auto text = std::to_string(row.version) + (finder.up_to ? " up to" : "");
+  auto text = std::to_string(row.version) + (finder.up_to ? " up to" : "") + (finder.ignores_case ? " ignoring case" : "");
   for (std::size_t i = 0; i < finder.fields.size(); ++i) {
     const auto& f = finder.parameter(row, i);
     text += '\n' + finder.stored_path(row, i);

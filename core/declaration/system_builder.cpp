@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/declaration/constraint_declarations.hpp"
 #include "core/declaration/view_placement.hpp"
 #include "core/values/nested.hpp"
 
@@ -27,19 +28,20 @@ std::size_t detail::position_at(const record_type& row, std::size_t offset) {
   return static_cast<std::size_t>(std::ranges::find(row.fields, offset, &field_spec::offset) - row.fields.begin());
 }
 
+field_path detail::path_at(const record_type& row, std::size_t position, std::span<const std::size_t> offsets) {
+  field_path path{position};
+  for (const auto offset : offsets)
+    if (const auto* const f = field_at(row, path))
+      path.push_back(static_cast<std::size_t>(std::ranges::find(f->parts, offset, &field_spec::offset) - f->parts.begin()));
+  return path;
+}
+
 void detail::add_finder(resource_declaration& r, std::string_view name, bool plain_array, positions fields,
                         std::initializer_list<std::span<const std::size_t>> offsets) {
   auto& finder = r.finders.emplace_back(finder_declaration{std::string(name), fields, false, plain_array});
   for (std::size_t i = 0; i < offsets.size() && finder.fields[i] < r.row->fields.size(); ++i) {  // check() reports a missing field
-    const auto* f = &r.row->fields[finder.fields[i]];
-    auto& path = finder.inner.emplace_back();
-    for (const auto offset : offsets.begin()[i]) {
-      const auto& parts = item_of(*f).parts;
-      const auto part = std::ranges::find(parts, offset, &field_spec::offset);
-      path.push_back(static_cast<std::size_t>(part - parts.begin()));
-      if (part == parts.end()) break;
-      f = &*part;
-    }
+    const auto path = path_at(*r.row, finder.fields[i], offsets.begin()[i]);
+    finder.inner.emplace_back(path.begin() + 1, path.end());
   }
 }
 
@@ -281,6 +283,7 @@ void system_builder::removed_types(const std::vector<std::string>& stored_names)
 }
 
 system_declaration system_builder::build() && {
+  complete_constraints(system_);
   system_.identify();
   system_.check();
   for (auto& p : system_.policies) p.receiver = system_.receiver_of(*p.command)->index;

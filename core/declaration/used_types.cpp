@@ -34,6 +34,10 @@ bool detail::register_use(type_use use, const record_type& (*type)(), const std:
   return true;
 }
 
+void detail::throw_missing(std::string_view what, std::string_view type) {
+  throw std::logic_error("a rule requires a " + std::string(what) + " of the type '" + std::string(type) + "', but there is none");
+}
+
 std::span<const used_type> used_types() { return registered_types(); }
 
 void check_used_types(std::span<const system_declaration> systems) {

@@ -9,17 +9,23 @@
 
 namespace crema {
 
-/// Locks a context's collection in one shard, for `g.any`. The ask is addressed to aggregate 0, which never exists.
-struct lock_collection {
-  static constexpr std::string_view type_name = "crema.lock_collection";
-  static field_list fields() { return {}; }
+/// Locks a range of a context's rows in one shard, and reads it. No entity handles this ask. The format of `request`, and of the reply's
+/// `result`, is in actors/transactions/search/search_message.hpp.
+struct search_shard {
+  static constexpr std::string_view type_name = "crema.search_shard";
+  std::string request;
+  static field_list fields() { return {field<&search_shard::request>("request")}; }
+};
+struct shard_searched {
+  static constexpr std::string_view type_name = "crema.shard_searched";
+  std::string result;
+  static field_list fields() { return {field<&shard_searched::result>("result")}; }
 };
 
-/// The reply to lock_collection.
-struct collection_contents {
-  static constexpr std::string_view type_name = "crema.collection_contents";
-  bool has_rows = false;
-  static field_list fields() { return {field<&collection_contents::has_rows>("hasRows")}; }
+/// A request that every aggregate handles. It changes nothing, and is rejected if the aggregate's present state violates a constraint.
+struct check_constraints {
+  static constexpr std::string_view type_name = "crema.check_constraints";
+  static field_list fields() { return {}; }
 };
 
 /// Asks a participant to make a tentative reply final. The reply to this ask replaces the tentative one.

@@ -51,12 +51,13 @@ bool is_in_sum(const record_type& row, const finder_declaration& sum, std::size_
   return is_summed(row, sum, field) || is_group_key(sum, field);
 }
 
-[[gnu::flatten]] bool row_filter::accepts(const scalar& own) const {
-  const auto other = operand.view();
-  if (own == other) return is != comparison::greater && is != comparison::less;
+bool compares(const scalar& own, comparison is, const scalar& operand) {
+  if (own == operand) return is != comparison::greater && is != comparison::less;
   if (is == comparison::equal || own == scalar()) return false;
-  return (own < other) == (is == comparison::less || is == comparison::at_most);
+  return (own < operand) == (is == comparison::less || is == comparison::at_most);
 }
+
+[[gnu::flatten]] bool row_filter::accepts(const scalar& own) const { return compares(own, is, operand.view()); }
 
 result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum) {
   if (rows.empty()) return rows;

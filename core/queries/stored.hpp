@@ -15,6 +15,7 @@
 #include <crema/principal.hpp>
 #include <crema/record.hpp>
 #include <crema/result.hpp>
+#include <crema/search.hpp>
 #include "core/base/telemetry/trace_context.hpp"
 #include "core/values/owned_scalar.hpp"
 
@@ -50,7 +51,9 @@ using shard_mask = std::bitset<64>;
 /// Formats the shard numbers like "0, 3".
 std::string list_shards(shard_mask shards);
 
-enum class comparison : std::uint8_t { equal, greater, at_least, less, at_most };  // FROZEN: sent between nodes
+using detail::comparison;
+/// Whether `own` compares with `operand` in this way. Null passes no range comparison.
+bool compares(const scalar& own, comparison is, const scalar& operand);
 
 struct row_filter {
   std::size_t field = 0;  ///< position in the field list

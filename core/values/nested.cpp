@@ -90,4 +90,21 @@ std::optional<rejection> exceeds_bounds(const value& before, const value& after)
                    "Field '" + now.path + "' would have more than " + std::to_string(now.bound) + " items; remove some first.", now.path};
 }
 
+const field_spec* field_at(const record_type& row, std::span<const std::size_t> path) noexcept {
+  const field_spec* f = nullptr;
+  for (const auto at : path) {
+    const auto& fields = f == nullptr ? row.fields : f->parts;
+    if (at >= fields.size()) return nullptr;
+    f = &item_of(fields[at]);
+  }
+  return f;
+}
+
+std::string name_at(const record_type& row, std::span<const std::size_t> path) {
+  std::string names;
+  for (std::size_t depth = 1; depth <= path.size(); ++depth)
+    names.append(depth > 1 ? "." : "").append(field_at(row, path.first(depth))->name);
+  return names;
+}
+
 }  // namespace crema

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -51,6 +52,24 @@ template <class Visit>
 void for_each_value(const value& v, const Visit& visit) {
   for (const auto& f : v.type().fields) for_each_value({f}, f.get(v.data()), visit);
 }
+
+/// Whether test(const scalar&) holds for any of the single values that the positions `inner` lead to, from the field `f` of `holder`
+/// through nested records and lists. An empty list, a null list and a null record have no values.
+template <class Test>
+bool any_value_at(const field_spec& f, const void* holder, std::span<const std::size_t> inner, const Test& test) {
+  const auto s = f.get(holder);
+  if (!f.has_parts()) return test(s);
+  const auto* const parts = std::get_if<nested>(&s);
+  if (parts == nullptr) return false;
+  if (f.kind == field_kind::record) return any_value_at(f.parts[inner.front()], parts->object, inner.subspan(1), test);
+  for (std::size_t i = 0; i < parts->size(); ++i)
+    if (any_value_at(parts->field_at(i), parts->holder_at(i), inner, test)) return true;
+  return false;
+}
+/// The description of the single values at this path. Returns null if the path names a member that is not a field.
+const field_spec* field_at(const record_type& row, std::span<const std::size_t> path) noexcept;
+/// The names of the fields on a valid path, such as "lines.productId".
+std::string name_at(const record_type& row, std::span<const std::size_t> path);
 
 /// A replacement value: text, or null.
 struct replacement {

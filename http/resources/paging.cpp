@@ -65,7 +65,8 @@ std::optional<rejection> add_sort_keys(std::string_view text, const record_type&
 }
 
 bool ends_an_index(const resource_declaration& resource, std::size_t field) {
-  return std::ranges::any_of(resource.finders, [&](const auto& f) { return (f.is_index || f.up_to) && f.fields.back() == field; });
+  return std::ranges::any_of(resource.finders,
+                             [&](const auto& f) { return !f.is_for_constraint && (f.is_index || f.up_to) && f.fields.back() == field; });
 }
 
 bool has_ranges(const resource_declaration& resource, std::size_t field) {
@@ -257,7 +258,8 @@ std::vector<filter_parameter> filter_parameters(const resource_declaration& reso
 std::vector<sort_key> order_of_range(const resource_declaration& resource, const std::vector<row_filter>& filters) {
   for (const auto& index : resource.finders)
     for (const auto& f : filters)
-      if ((index.is_index || index.up_to) && f.field == index.fields.back() && f.is != comparison::equal) return {{f.field, false}};
+      if (!index.is_for_constraint && (index.is_index || index.up_to) && f.field == index.fields.back() && f.is != comparison::equal)
+        return {{f.field, false}};
   return {};
 }
 

@@ -43,8 +43,8 @@
 #include <crema/bounded_duration.hpp>
 #include <crema/principal.hpp>
 #include <crema/record.hpp>
-#include <crema/reference_rows.hpp>
 #include <crema/result.hpp>
+#include <crema/search.hpp>
 
 namespace crema {
 
@@ -54,17 +54,24 @@ using setting_value = std::variant<bool, std::int64_t, std::string>;
 /// not change while a node runs.
 using system_settings = std::map<std::string, setting_value, std::less<>>;
 
-/// The runtime's implementation of the lookups that `given` offers to a rule. A decision calls decide() several times if it asks other
-/// aggregates; every function here except random_token() returns the same result in each of those calls.
-class lookups {
- public:
-  virtual ~lookups() = default;
-  virtual reference_rows rows_of(const record_type& state) = 0;
-  virtual const reference_row* row_with_id(const record_type& state, std::uint64_t id) = 0;       ///< returns null if there is no such row
-  virtual const reference_row* row_with_key(const record_type& state, std::string_view key) = 0;  ///< returns null if there is no such row
-  virtual bool has_any(const record_type& state) = 0;
-  virtual std::string random_token() = 0;
-};
+namespace detail {
+enum class type_use : std::uint8_t { event, ask, reply, call, search, any };
+
+/// Registers, before main() runs, that some rule uses this type as an event, an ask, a reply or a call, or searches for it. serve() checks
+/// that the declarations list the registered events and asks. Reply types appear in no declaration, so the registry is also used to decode
+/// a reply that arrives from another shard.
+bool register_use(type_use use, const record_type& (*type)(), const std::type_info& cpp_type);
+template <type_use Use, record T>
+inline const bool is_used_as = register_use(Use, &type_of<T>, typeid(T));
+
+/// Throws std::logic_error, whose message says that a rule has required a `what` of this type.
+[[noreturn]] void throw_missing(std::string_view what, std::string_view type);
+template <record T>
+const T& required(const T* found, std::string_view what) {
+  if (found == nullptr) throw_missing(what, T::type_name);
+  return *found;
+}
+}  // namespace detail
 
 /// The inputs of a decision other than the state and the command: the time, the aggregate's id, settings, replies and reference data.
 struct given {
@@ -102,14 +109,23 @@ struct given {
     const auto* const row = look_up->row_with_key(type_of<State>(), key);
     return row != nullptr ? row->state.template as<State>() : nullptr;
   }
-  /// Returns whether any aggregate of this type exists. Its context need not be reference data. The check sees every aggregate whose
-  /// creation was acknowledged before this command arrived.
-  ///
-  /// If no aggregate exists, the collection is locked in all its shards, so that none can be created until the transaction ends. The
-  /// command therefore fails while one of those shards is down. Use any() only for rare commands.
+  /// Like find(), but throws std::logic_error if there is no such row. Use it where a missing row would be a bug.
+  template <record State, class IdOrKey>
+  const State& require(const IdOrKey& aggregate) const {
+    return detail::required(find<State>(aggregate), "row");
+  }
+  /// Begins a search for the aggregates of this type, in all shards (search.hpp). Their context need not be reference data. The search sees
+  /// the steps that this transaction has already made.
+  template <record State>
+  search_builder<State> search() const {
+    (void)&detail::is_used_as<detail::type_use::search, State>;
+    return search_builder<State>(*look_up);
+  }
+  /// Returns whether any aggregate of this type exists, as search<State>().any() does.
   template <record State>
   bool any() const {
-    return look_up->has_any(type_of<State>());
+    (void)&detail::is_used_as<detail::type_use::any, State>;
+    return search_builder<State>(*look_up).any();
   }
   /// Returns 32 unpredictable hexadecimal digits. Each call returns a new token, so store the token in an event if it is needed later. No
   /// other step gets the same token, not even after a restore. If a restore delivers a message or a timer again in a system that calls
@@ -121,6 +137,11 @@ struct given {
     for (const auto& r : replies)
       if (const auto* found = r.as<Event>()) return found;
     return nullptr;
+  }
+  /// Like reply(), but throws std::logic_error if there is no such reply. Use it once the rule has asked, and needs the reply's fields.
+  template <record Event>
+  const Event& require_reply() const {
+    return detail::required(reply<Event>(), "reply");
   }
   /// Returns all replies of this type, in the order of the asks. A participant that returned nothing() without answering() adds no reply.
   template <record Event>
@@ -164,15 +185,6 @@ struct call_request {
 };
 
 namespace detail {
-enum class type_use : std::uint8_t { event, ask, reply, call };
-
-/// Registers, before main() runs, that some rule uses this type as an event, an ask, a reply or a call. serve() checks that the
-/// declarations list the registered events and asks. Reply types appear in no declaration, so the registry is also used to decode a reply
-/// that arrives from another shard.
-bool register_use(type_use use, const record_type& (*type)(), const std::type_info& cpp_type);
-template <type_use Use, record T>
-inline const bool is_used_as = register_use(Use, &type_of<T>, typeid(T));
-
 /// Returns a T that is composed of the fields of `from`. If T is void, `from` is one complete record, which is returned unchanged.
 template <type_use Use, class T, class... From>
 value value_of(From&&... from) {

@@ -105,7 +105,12 @@ struct finder_declaration {
   stored_id id{};  ///< the id under which the finder's index entries are stored; set by system_declaration::identify()
   /// True if declared by index(). The index then only serves the filters and sorting of the collection, and has no search URL of its own.
   bool is_index = false;
+  /// True for an index that system_builder::build() has added for a constraint. It adds nothing to the HTTP API.
+  bool is_for_constraint = false;
+  bool ignores_case = false;  ///< true if the index has its texts case-folded. It then serves only its constraint
 
+  /// Returns the path of the field with which argument `i` is compared.
+  field_path path_at(std::size_t i) const;
   /// Whether a row is indexed if its first searched field has this value. A partial index leaves some values out (see `among`).
   bool finds(const scalar& first) const noexcept;
   /// Returns the field with which argument `i` is compared; for a list, the description of its items. The query parameter has the name of
@@ -171,6 +176,19 @@ struct parent_declaration {
   std::size_t field = 0;  ///< position of the parent's id in the child's state
 };
 
+/// See context_builder::unique.
+struct unique_declaration {
+  std::vector<field_path> fields;
+  bool ignores_case = false;
+};
+
+/// See context_builder::references.
+struct reference_declaration {
+  field_path field;
+  std::string target;         ///< the name of the referenced context
+  std::uint16_t context = 0;  ///< the index of that context; set by system_builder::build()
+};
+
 /// A bounded context: usually one type of aggregate, with its commands, events and HTTP resource.
 struct context_declaration {
   std::string name;                              ///< such as "order"; unique in the system
@@ -213,7 +231,18 @@ struct context_declaration {
   std::vector<rejection_handler> rejections;
   /// The microservice that runs this context, as set by the deployment. An external service belongs to all microservices.
   microservice_position microservice;
+  std::vector<unique_declaration> uniques;
+  std::vector<reference_declaration> references;
+  // system_builder::build() completes the following members.
+  bool is_referenced = false;  ///< whether any context has a reference to this one
+  bool is_searched = false;    ///< whether a rule or a constraint may search the aggregates
+  /// The position of the state's field from which `placement_hash` is computed. It is set only if a search may name that field.
+  std::optional<std::size_t> placement_field;
 
+  /// Whether a step of an aggregate may need a search before it is recorded.
+  bool checks_steps() const noexcept {
+    return is_searched && (!uniques.empty() || !references.empty() || is_referenced || placement_field);
+  }
   bool creates_child(const record_type& command) const noexcept;
   /// Whether the context allocates the ids of new aggregates. If not, an aggregate is addressed by a key, or gets the id to which the
   /// message that creates it was sent.

@@ -26,15 +26,6 @@
 namespace crema {
 
 namespace detail {
-// Returns the position of the row's field that has this byte offset. If there is no such field, returns the number of fields, and
-// system_declaration::check() reports the mistake later.
-std::size_t position_at(const record_type& row, std::size_t offset);
-template <record Row, class T, class Facts>
-requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member) {
-  const auto& type = type_of<Row>();
-  const auto& probe = *static_cast<const Row*>(type.defaults.get());
-  return position_at(type, offset_in(&probe, &(probe.*member)));
-}
 /// Returns the index of the context with this name. If there is no such context, reports a mistake and returns nullopt.
 std::optional<std::uint16_t> context_index(system_declaration& system, std::string_view name);
 
@@ -50,6 +41,8 @@ void add_finder_up_to(resource_declaration& r, std::string_view name, std::size_
 void add_finder_among(resource_declaration& r, std::string_view name, std::size_t field, std::initializer_list<std::string_view> literals,
                       std::optional<std::size_t> up_to, builder_log& log);
 void add_index(resource_declaration& r, positions fields);
+/// Adds a reference for each place in the state at which `member`, the field of a nested record, occurs. Returns false if there is none.
+bool add_references(context_declaration& c, const field_spec& member, std::string_view target);
 void add_sum(resource_declaration& r, std::string_view name, std::string_view finder, positions group_by, builder_log& log);
 void add_grant(resource_declaration& r, std::string_view role, std::optional<std::size_t> own, std::vector<std::string>&& operations);
 void add_verb(resource_declaration& r, verb on, std::string_view status_or_action, const record_type& command);
@@ -58,42 +51,6 @@ void add_types(std::vector<const record_type*>& list, std::initializer_list<cons
 void add_entry(invariant_declaration& b, const record_type& event, invariant_side side, decltype(invariant_entry::amount)&& amount,
                decltype(invariant_entry::id)&& id);
 void add_projection(view_declaration& v, const record_type& event, decltype(projection_declaration::apply)&& apply);
-
-/// The type of a member without its std::optional and std::vector wrappers.
-template <class T>
-struct record_in : std::type_identity<T> {};
-template <class T>
-struct record_in<std::optional<T>> : record_in<T> {};
-template <class T>
-struct record_in<std::vector<T>> : record_in<T> {};
-
-template <class Object>
-void add_offsets(std::vector<std::size_t>&) {}
-template <class Object, class T, class Facts, class... More>
-void add_offsets(std::vector<std::size_t>& offsets, T Facts::*member, More... more) {
-  static_assert(std::derived_from<Object, Facts>, "each member in inside(…) must belong to the record type of the member before it");
-  const Object probe{};
-  offsets.push_back(offset_in(&probe, &(probe.*member)));
-  add_offsets<typename record_in<T>::type>(offsets, more...);
-}
-
-template <class Member>
-struct member_path {
-  Member outermost;
-  std::vector<std::size_t> offsets;
-};
-template <record Row, class Member>
-std::size_t position_of(const member_path<Member>& path) {
-  return position_of<Row>(path.outermost);
-}
-template <class Member>
-std::span<const std::size_t> offsets_inside(const Member&) {
-  return {};
-}
-template <class Member>
-std::span<const std::size_t> offsets_inside(const member_path<Member>& path) {
-  return path.offsets;
-}
 
 template <class T>
 setting_value finder_argument(const T& given) {
@@ -116,15 +73,6 @@ std::function<setting_value(const void*)> erased_argument(Argument argument) {
     return [constant = finder_argument(argument)](const void*) { return constant; };
 }
 }  // namespace detail
-
-/// Lets a finder (a declared query) search a field of a nested record, or of each record in a list. List the members from the outside in:
-/// `inside(&order::lines, &line::product_name)`.
-template <class T, class Facts, class... Member>
-detail::member_path<T Facts::*> inside(T Facts::*outermost, Member... members) {
-  detail::member_path<T Facts::*> path{outermost, {}};
-  detail::add_offsets<typename detail::record_in<T>::type>(path.offsets, members...);
-  return path;
-}
 
 /// The methods that context_builder and view_builder share: they add finders, indexes, sums and grants to a collection.
 template <record Row, class Self>
@@ -325,13 +273,13 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// of placed_by() or colocated_with().
   template <record... Command, class Member>
   context_builder& placed_by(Member member) {
-    return with_placement<Member, Command...>([member](const auto& c) { return placement_hash(std::invoke(member, c)); });
+    return with_placement<Member, Command...>(member, [member](const auto& c) { return placement_hash(std::invoke(member, c)); });
   }
   /// Stores each aggregate in the same shard as another aggregate, whose id is in the member `id` of the command. A transaction between the
   /// two then needs only one commit. List the same commands as for placed_by().
   template <record... Command, class Member>
   context_builder& colocated_with(Member id) {
-    return with_placement<Member, Command...>([id](const auto& c) { return static_cast<std::uint64_t>(std::invoke(id, c)); });
+    return with_placement<Member, Command...>(id, [id](const auto& c) { return static_cast<std::uint64_t>(std::invoke(id, c)); });
   }
   /// Declares the aggregates of this context as children of aggregates in the context `parent`. Each listed command creates a child with a
   /// new id, in the shard of its parent. Only policies on the parent's events may send these commands. `parent_id` is the member, of both
@@ -343,6 +291,39 @@ class context_builder : public resource_builder<State, context_builder<State>> {
           "has child_of and another placement; remove the other placement, because a child is always stored in the shard of its parent");
     if (const auto index = detail::context_index(*this->system_, parent)) self().parent = {*index, detail::position_of<State>(parent_id)};
     return colocated_with<Command...>(parent_id);
+  }
+  /// Declares that no two aggregates have the same values in all these members. A command that would cause a duplicate is rejected as a
+  /// conflict. An aggregate that is archived, or has null in one of the members, is no duplicate. See docs/searches.md.
+  template <class... Member>
+  requires(sizeof...(Member) > 0) context_builder& unique(Member... members) {
+    self().uniques.push_back({{detail::path_of<State>(members)...}, false});
+    return *this;
+  }
+  /// Like unique(), but texts that differ only in letter case are equal.
+  template <class... Member>
+  requires(sizeof...(Member) > 0) context_builder& unique_ignoring_case(Member... members) {
+    self().uniques.push_back({{detail::path_of<State>(members)...}, true});
+    return *this;
+  }
+  /// Declares that the member refers to an aggregate of the context `target`: an integer by its id, and a text by its key. Null refers to
+  /// nothing. A command that would refer to a missing aggregate is rejected as invalid, and a command that would archive a referenced
+  /// aggregate as a conflict.
+  ///
+  /// The member may belong to a nested record, also in a list. Each place at which the state has that field is then a reference; to choose
+  /// one place, use `inside(…)`.
+  template <class T, class Facts>
+  context_builder& references(T Facts::*member, std::string_view target) {
+    const Facts probe{};
+    const auto fields = Facts::fields();
+    const auto found = std::ranges::find(fields, detail::offset_in(&probe, &(probe.*member)), &field_spec::offset);
+    if (found == fields.end() || !detail::add_references(self(), *found, target))
+      this->report("has a reference whose member is not a field of its state");
+    return *this;
+  }
+  template <class Member, class Innermost>
+  context_builder& references(const detail::member_path<Member, Innermost>& member, std::string_view target) {
+    self().references.push_back({detail::path_of<State>(member), std::string(target)});
+    return *this;
   }
   /// Lists the commands that this context's rules send as asks. The participants may be in any shard.
   template <record... Command>
@@ -445,11 +426,13 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   // Stores the function `home`, which computes the number that selects an aggregate's shard from the `Member` of a command. If the state
   // also has that member, `home` is used for the states of existing aggregates, too.
   template <class Member, record... Command, class Home>
-  context_builder& with_placement(Home home) {
+  context_builder& with_placement([[maybe_unused]] Member member, Home home) {
     static_assert(sizeof...(Command) > 0,
                   "list the commands that create or address the aggregate as template arguments, as in placed_by<place_order>(…)");
     this->once("placed_by or colocated_with");
     detail::add_types(self().placed_commands, {&type_of<Command>()...});
+    if constexpr (std::is_member_object_pointer_v<Member> && std::invocable<const Member&, const State&>)
+      self().placement_field = detail::position_of<State>(member);
     self().placement_hash = [home](const value& c) {
       std::optional<std::uint64_t> found;
       (void)((c.as<Command>() != nullptr ? (found = home(*c.as<Command>()), true) : false) || ...);

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <stdexcept>
 
+#include "core/base/text/case_folding.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/layout/implicit_entry.hpp"
@@ -92,6 +93,9 @@ void put_index_values(wire::writer& out, const resource_declaration& resource, c
   }
   for (std::size_t i = 0; i < count; ++i) {
     scalar s = value_at(i);
+    std::string folded;
+    if (const auto* const text = finder.ignores_case ? std::get_if<std::string_view>(&s) : nullptr)
+      s = std::string_view(folded = case_folded(*text));
     // A literal (an enum value) is indexed by its permanent stored id. The exception is a field that is searched with an upper bound: there
     // the order matters, so the literal's position in its enum is used. If those positions change, the index is rebuilt.
     if (const auto* const position = std::get_if<std::int64_t>(&s); position != nullptr && !(range && i + 1 == finder.fields.size()))

@@ -133,7 +133,7 @@ class page_reader {
       return;
     if (add(access_path::of_rows(resource_))) return;
     for (const auto& other : resource_.finders) {
-      if (&other == finder_ || other.has_nested_path(*resource_.row)) continue;
+      if (&other == finder_ || other.ignores_case || other.has_nested_path(*resource_.row)) continue;
       auto path = access_path::of_index(resource_, other, conditions_);
       const auto is_compared = [&](const row_filter& c) { return c.field == other.fields.front(); };
       if (!path || !(is_ordered(*path) || std::ranges::any_of(conditions_, is_compared))) continue;

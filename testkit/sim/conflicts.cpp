@@ -77,8 +77,8 @@ class lookup_order {
     bool is_explained = true;
     if (const auto rows = looked_up.rows.find(context.state); rows != looked_up.rows.end())
       is_explained &= add_all(context.index, rows->second, precedence::reason::lookup_missed);
-    if (const auto any = looked_up.has_any.find(context.state); any != looked_up.has_any.end())
-      is_explained &= any->second ? add_some(context.index) : add_all(context.index, {}, precedence::reason::found_none);
+    for (const auto& [request, found] : looked_up.searches)
+      if (request.state == context.state) is_explained &= add_search(context.index, request, found);
     for (const auto& [name, row] : looked_up.single_rows) {
       if (name.first != context.state) continue;
       const auto* const key = std::get_if<std::string>(&name.second);
@@ -101,11 +101,32 @@ class lookup_order {
     return std::ranges::all_of(seen, [&](const auto& row) { return add_row(context, row.first, row.second, if_missed); });
   }
 
-  bool add_some(std::uint16_t context) const {
-    std::vector<precedence_graph::window> windows;
-    const auto exists = [&](const versioned_state& state) { return history_.exists(context, state); };
-    for (const auto& [who, aggregate] : aggregates_of(context)) add_windows(aggregate, exists, precedence::reason::lookup_missed, windows);
-    return add_choice(std::move(windows));
+  // A search has read every aggregate of its context: it has either found the aggregate, or found it to be outside the range. That orders
+  // it against the steps that add rows, too, which would otherwise be phantoms.
+  bool add_search(std::uint16_t context, const search_request& request, const std::vector<reference_row>& found) const {
+    search_range range(request);
+    if (range.ends_at(found)) range.end_at(found.back());
+    const auto is_known = [&](const reference_row& row) { return history_.aggregates().contains({context, row.id}); };
+    return std::ranges::all_of(found, is_known) && std::ranges::all_of(aggregates_of(context), [&](const auto& entry) {
+             const auto& [who, aggregate] = entry;
+             const auto row = std::ranges::find(found, who.second, &reference_row::id);
+             const auto explains = [&, id = who.second](const versioned_state& state) {
+               const bool is_inside = history_.exists(context, state) && range.contains({id, {}, state.fields});
+               return row == found.end() ? !is_inside : is_inside && (!row->state || testing::same(row->state, state.fields));
+             };
+             return follows_own_step(context, aggregate, explains) ||
+                    add_windows_of(aggregate, explains,
+                                   row == found.end() ? precedence::reason::found_none : precedence::reason::lookup_missed);
+           });
+  }
+
+  // Whether a step of the reader's own transaction leads to a state that explains the read. That step then orders the read.
+  template <class Predicate>
+  bool follows_own_step(std::uint16_t context, const aggregate_history& aggregate, const Predicate& explains) const {
+    const auto own = std::ranges::find(aggregate.changes, reader_, &aggregate_change::transaction);
+    return own != aggregate.changes.end() && std::ranges::any_of(own->steps, [&](const committed_step* s) {
+             return s->record.is_asked() && explains(history_.folded(context, s->before, s->record.events));
+           });
   }
 
   // An empty `row` stands for an aggregate that the lookup has not found.
@@ -115,8 +136,13 @@ class lookup_order {
     const auto shows_row = [&](const versioned_state& state) {
       return is_same_or_both_empty(row, history_.exists(context, state) ? state.fields : value());
     };
+    return add_windows_of(aggregate->second, shows_row, if_missed);
+  }
+
+  template <class Predicate>
+  bool add_windows_of(const aggregate_history& aggregate, const Predicate& matches, precedence::reason if_missed) const {
     std::vector<precedence_graph::window> windows;
-    add_windows(aggregate->second, shows_row, if_missed, windows);
+    add_windows(aggregate, matches, if_missed, windows);
     // Whichever window the lookup was in, it follows the start of the first, and precedes the end of the last.
     if (windows.size() > 1) graph_.add_choice(reader_, {{windows.front().opened, windows.back().closed}});
     return add_choice(std::move(windows));

@@ -1,6 +1,7 @@
 #include "testkit/sim/decision_log.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 #include <tuple>
 #include <utility>
 
@@ -28,7 +29,10 @@ class logging_lookups final : public lookups {
     results.single_rows[{&state, std::string(key)}] = row != nullptr ? *row : reference_row{};
     return row;
   }
-  bool has_any(const record_type& state) override { return results.has_any[&state] = real_.has_any(state); }
+  std::span<const reference_row> search(search_request request) override {
+    const auto found = real_.search(request);
+    return results.searches.emplace_back(std::move(request), std::vector(found.begin(), found.end())).second;
+  }
   std::string random_token() override { return results.tokens.emplace_back(real_.random_token()); }
 
   logged_decision::lookup_results results;
@@ -45,7 +49,11 @@ class logged_lookups final : public lookups {
   const reference_row* row_with_key(const record_type& state, std::string_view key) override {
     return row_named({&state, std::string(key)});
   }
-  bool has_any(const record_type& state) override { return results_.has_any[&state]; }
+  std::span<const reference_row> search(search_request request) override {
+    for (const auto& [logged, found] : results_.searches)
+      if (logged == request) return found;
+    throw std::runtime_error("it searches for other rows");
+  }
   std::string random_token() override { return used_ < results_.tokens.size() ? results_.tokens[used_++] : std::string(); }
 
  private:
@@ -78,7 +86,7 @@ result<outcome> decision_log::run_rule(const actors::rule_call& call) {
   auto decided = call.context.handler_of(call.command.type())->decide(call.state.data(), call.command.data(), g);
   // The runtime discards a decision whose lookups were not current.
   const auto* const read = dynamic_cast<const actors::reference_data::reading*>(call.inputs.look_up);
-  if (read != nullptr && (read->needs() || read->failure())) return decided;
+  if (read != nullptr && read->failure()) return decided;
   by_trace_[call.trace.trace_id].push_back({call.context.index,
                                             call.trace.span_id,
                                             call.state,

@@ -12,6 +12,7 @@
 
 #include <crema/declaration.hpp>
 #include "actors/settings.hpp"
+#include "core/queries/search_range.hpp"
 
 namespace crema::sim {
 
@@ -22,10 +23,10 @@ struct logged_decision {
     std::map<const record_type*, std::vector<reference_row>> rows;
     /// The results of `g.find`. If no row was found, the entry has no state, and for a lookup by key it has no id either.
     std::map<row_name, reference_row> single_rows;
-    std::map<const record_type*, bool> has_any;
+    std::vector<std::pair<search_request, std::vector<reference_row>>> searches;
     std::vector<std::string> tokens;
 
-    bool empty() const noexcept { return rows.empty() && single_rows.empty() && has_any.empty() && tokens.empty(); }
+    bool empty() const noexcept { return rows.empty() && single_rows.empty() && searches.empty() && tokens.empty(); }
   };
 
   std::uint16_t context = 0;

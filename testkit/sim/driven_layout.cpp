@@ -114,7 +114,7 @@ class lookups_with_tokens final : public lookups {
   reference_rows rows_of(const record_type& state) override { return real_.rows_of(state); }
   const reference_row* row_with_id(const record_type& state, std::uint64_t id) override { return real_.row_with_id(state, id); }
   const reference_row* row_with_key(const record_type& state, std::string_view key) override { return real_.row_with_key(state, key); }
-  bool has_any(const record_type& state) override { return real_.has_any(state); }
+  std::span<const reference_row> search(detail::search_request request) override { return real_.search(std::move(request)); }
   std::string random_token() override {
     real_.random_token();  // so that the node knows that the rule has used a token
     return make_token_();

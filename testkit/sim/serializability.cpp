@@ -266,7 +266,6 @@ class serial_replay {
     const auto is_same_row = [](const reference_row& a, const reference_row& b) { return a.id == b.id && testing::same(a.state, b.state); };
     std::map<const record_type*, const std::vector<reference_row>*> first_rows;
     std::map<logged_decision::row_name, reference_row> first_single_rows;
-    std::map<const record_type*, bool> first_any;
     std::set<std::string_view> unstable;
     for (const auto* const round : rounds) {
       for (const auto& [type, rows] : round->looked_up.rows)
@@ -277,8 +276,10 @@ class serial_replay {
         if (const auto& first = first_single_rows.try_emplace(name, row).first->second;
             first.state && row.state ? !is_same_row(first, row) : first.state || row.state)
           unstable.insert(name.first->name);
-      for (const auto& [type, any] : round->looked_up.has_any)
-        if (first_any.try_emplace(type, any).first->second != any) unstable.insert(type->name);
+      for (const auto& [request, found] : round->looked_up.searches)
+        for (const auto& [first_request, first] : rounds.front()->looked_up.searches)
+          if (request == first_request && !std::ranges::equal(first, found, {}, &reference_row::id, &reference_row::id))
+            unstable.insert(request.state->name);
     }
     for (const auto name : unstable)
       found_.add("a lookup is not stable: ", decision_name(*rounds.back()), " looked up '", name,
@@ -315,7 +316,8 @@ class serial_replay {
       case precedence::reason::read_missed: return first + read() + ", before " + then + " recorded " + change();
       case precedence::reason::lookup_saw: return then + " looked up " + context() + " after " + first + " recorded " + change();
       case precedence::reason::lookup_missed: return first + " looked up " + context() + " before " + then + " recorded " + change();
-      case precedence::reason::found_none: return first + " found no " + context() + ", and " + then + " recorded " + change();
+      case precedence::reason::found_none:
+        return first + " searched " + context() + ", and did not find the row for which " + then + " recorded " + change();
       case precedence::reason::caused: return first + " caused " + then + " through a policy, a timer or a call";
       case precedence::reason::responded_before: break;
     }

@@ -15,7 +15,7 @@ constexpr lock_ruling aborts_for(lock_reason why) { return {lock_action::abort, 
 
 constexpr lock_ruling runs{}, decision = waits_for(lock_reason::open_decision), waiter = waits_for(lock_reason::earlier_waiter),
                               chain = waits_for(lock_reason::prepared_steps), steps = waits_for(lock_reason::intents),
-                              readers = waits_for(lock_reason::readers), collection = waits_for(lock_reason::locked_collection),
+                              readers = waits_for(lock_reason::readers), range = waits_for(lock_reason::locked_range),
                               row = waits_for(lock_reason::reference_row), predecessors = waits_for(lock_reason::predecessors),
                               ended = aborts_for(lock_reason::transaction_ended), late = aborts_for(lock_reason::deadline),
                               overload = aborts_for(lock_reason::overload);
@@ -56,7 +56,7 @@ TEST_CASE("lock rules: each situation gives the ruling of the table, for each mo
        {.others_have_exclusive_step = true, .depends_on_steps = true},
        {steps, steps, steps, runs, steps}},
       {"it changes a reader's answer", {.changes_read = true}, always(readers)},
-      {"it changes a locked collection", {.needs_locked_collection = true}, always(collection)},
+      {"it changes a locked range", {.needs_locked_range = true}, always(range)},
       {"it needs a row of reference data", {.needs_reference_row = true}, always(row)},
       {"a predecessor is open", {.has_open_predecessors = true}, always(predecessors)},
       {"a predecessor is open, and it changes a reader's answer", {.changes_read = true, .has_open_predecessors = true}, always(readers)},

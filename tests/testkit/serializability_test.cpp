@@ -128,7 +128,14 @@ class scripted_run : lookups {
   const reference_row* row_with_key(const record_type& state, std::string_view key) override {
     return row_with_id(state, std::stoull(std::string(key)));  // a club has the id of its title
   }
-  bool has_any(const record_type& state) override { return !rows_of(state).empty(); }
+  std::span<const reference_row> search(search_request request) override {
+    const auto rows = rows_of(*request.state);
+    found_.assign(rows.begin(), rows.end());
+    std::erase_if(found_, [&](const reference_row& row) { return !meets_conditions(request, row.state); });
+    sort_and_limit(request, found_);
+    return found_;
+  }
+  std::vector<reference_row> found_;
   std::string random_token() override { return {}; }
 
   outcome run_rule(attempt::step& s, std::size_t missed) {
@@ -421,7 +428,7 @@ TEST_CASE("serializability: given two members that each find no other member, th
   h.lag = GENERATE(0U, 1U);
   h.commit(h.decide(h.send(), 2, join{}));
   if (h.lag > 0)
-    CHECK_THAT(h.violations(), Contains("T2 found no 'member', and T1 recorded MemberJoined"));
+    CHECK_THAT(h.violations(), Contains("T2 searched 'member', and did not find the row for which T1 recorded MemberJoined"));
   else
     CHECK_THAT(h.violations(), passes);
 }

@@ -1,5 +1,6 @@
 #include "actors/transactions/remote/ask_server.hpp"
 
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -84,7 +85,7 @@ class ask_server : public base_actor {
                     replies_->send(std::exchange(early_replies_, {}));
                   },
                   [this](votes_complete) { replies_->send_durable(); },
-                  [this](locks_changed) { invalidations_.remove_if([this](invalidation& i) { return try_to_invalidate(i); }); },
+                  [this](locks_changed) { waiting_.remove_if([this](lock_ask& a) { return try_to_answer(a); }); },
                   [this](const incoming<ask_server_probe>& probe) { probe.respond({replies_->incarnation()}); });
   }
 
@@ -94,7 +95,7 @@ class ask_server : public base_actor {
       taken.transaction->note(kernel::setback::lost_work);
       shared_.transactions.with([&t = *taken.transaction](kernel::protocol& shard) { shard.participant.leave(t); });
     }
-    invalidations_.clear();
+    waiting_.clear();
   }
 
   const char* name() const override { return "crema.ask_server"; }
@@ -108,13 +109,11 @@ class ask_server : public base_actor {
     transaction_ptr transaction;
     ended_span span;
   };
-  // An invalidate_row that waits for the row's readers. No entity handles it, because the row's context may not run in this shard.
-  struct invalidation {
-    std::uint64_t ask = 0;
-    shard_id owner = 0;
-    std::uint16_t context = 0;
-    kernel::row_name row;
+  // An ask that concerns locks instead of an aggregate, so that no entity handles it: an invalidation of a row, or a search.
+  struct lock_ask {
     std::shared_ptr<kernel::lock_wait> wait;
+    ask_reply reply;
+    std::function<std::vector<transaction_ptr>(transaction&, ask_reply&)> attempt;  // returns the transactions that it must wait for
   };
 
   void receive(shard_id from, const ask_message& m) try {
@@ -178,11 +177,12 @@ class ask_server : public base_actor {
     const auto asking_span = std::exchange(d->trace.span_id, serving_span_of(d->trace.span_id));
     ended_span span{"serve", command_name(d->payload), d->to.context, d->to.id, d->trace, asking_span, shared_.time.steady_us()};
     asked_.emplace(ask.number, taken_ask{from, item.ask, ask.transaction, std::move(span)});
-    if (const auto* const row = d->payload.as<invalidate_row>()) {
-      const kernel::row_name name{static_cast<kernel::row_tag>(row->by_id), static_cast<kernel::row_tag>(row->by_key),
-                                  kernel::tag_of_all(shared_.types.contexts[d->to.context])};
-      invalidation i{ask.number, from, d->to.context, name, std::make_shared<kernel::lock_wait>(kernel::lock_wait{ask.transaction})};
-      if (!try_to_invalidate(i)) invalidations_.push_back(std::move(i));
+    const auto is_search = d->payload.as<search_shard>() != nullptr;
+    if (is_search || d->payload.as<invalidate_row>() != nullptr) {
+      lock_ask a{std::make_shared<kernel::lock_wait>(kernel::lock_wait{ask.transaction}),
+                 {.ask = ask.number},
+                 is_search ? search_attempt(*d) : invalidation_attempt(*d, from)};
+      if (!try_to_answer(a)) waiting_.push_back(std::move(a));
       return;
     }
     d->deadline_ms = now_ms + static_cast<std::int64_t>(item.number);
@@ -190,19 +190,46 @@ class ask_server : public base_actor {
     shared_.dispatcher.deliver_ask(std::move(d));
   }
 
+  decltype(lock_ask::attempt) invalidation_attempt(const delivery& d, shard_id owner) const {
+    const auto& row = *d.payload.as<invalidate_row>();
+    const kernel::row_name name{static_cast<kernel::row_tag>(row.by_id), static_cast<kernel::row_tag>(row.by_key),
+                                kernel::tag_of_all(shared_.types.contexts[d.to.context])};
+    return [this, name, owner, context = d.to.context](transaction& t, ask_reply&) {
+      return shared_.transactions.with([&](kernel::protocol& shard) { return shard.copies.invalidate(t, owner, context, name); });
+    };
+  }
+
+  // A search uses no actor of its context, so it also works while an operator has stopped that context. If a search has neither a result
+  // nor blockers, its transaction cannot commit, and on_reply() reports that.
+  decltype(lock_ask::attempt) search_attempt(const delivery& d) const {
+    return [this, &context = shared_.system.contexts[d.to.context], asked = d.payload](transaction& t, ask_reply& reply) {
+      shard_searcher::attempt made;
+      try {
+        if (const auto& status = shared_.contexts[context.index]; !status.stopped && (!status.running || status.partitions_closed > 0))
+          reply.rejected = not_running(context, status);
+        else if (made = shared_.searcher.search(t, decode_search(context, asked)); made.found)
+          reply.answer = encode_result(*made.found);
+      } catch (const decode_error& e) {
+        reply.rejected = rejection::stopped("A shard of '" + context.name + "' cannot read what a search needs: " + e.what() + ".");
+      } catch (const std::exception& e) {
+        telemetry::log(telemetry::level::error, "a search has failed", {{"context", context.name}, {"error", e.what()}});
+        reply.rejected = rejection::failed("A search of '" + context.name + "' has failed. Look for the cause in the node's log.");
+      }
+      if (made.follows != 0) reply.causes = {{shared_.settings.place.shard, made.follows}};
+      return std::move(made.blockers);
+    };
+  }
+
   // Returns true if the ask has got its reply.
-  bool try_to_invalidate(invalidation& i) {
-    const bool has_readers = shared_.transactions.with([&](kernel::protocol& shard) {
-      auto readers = shard.copies.invalidate(*i.wait->waiter, i.owner, i.context, i.row);
-      if (readers.empty()) return false;
-      const kernel::changed_wait changed{i.wait, std::make_shared<const std::vector<transaction_ptr>>(std::move(readers))};
-      shard.waits.add(watcher_, {&changed, 1});
+  bool try_to_answer(lock_ask& a) {
+    auto blockers = a.attempt(*a.wait->waiter, a.reply);
+    if (blockers.empty()) {
+      on_reply(a.reply);
       return true;
-    });
-    if (has_readers) return false;
-    ask_reply reply{.ask = i.ask};
-    on_reply(reply);
-    return true;
+    }
+    const kernel::changed_wait changed{a.wait, std::make_shared<const std::vector<transaction_ptr>>(std::move(blockers))};
+    shared_.transactions.with([&](kernel::protocol& shard) { shard.waits.add(watcher_, {&changed, 1}); });
+    return false;
   }
 
   void on_reply(ask_reply& reply) {
@@ -266,7 +293,7 @@ class ask_server : public base_actor {
   const kernel::watcher_ptr watcher_ = watcher_for(*this);
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, taken_ask> asked_;
-  std::list<invalidation> invalidations_;
+  std::list<lock_ask> waiting_;
   std::vector<kernel::addressed_message> early_replies_;  // sent together when the next barrier is appended
   std::uint64_t next_barrier_ = 1;
   bool is_barrier_due_ = false;

@@ -12,6 +12,7 @@
 #include "actors/execution/base_actor.hpp"
 #include "actors/journal/shard_dependencies.hpp"
 #include "actors/network/requests/request_endpoint.hpp"
+#include "actors/transactions/search/shard_searcher.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 
 namespace crema::actors {
@@ -24,6 +25,7 @@ struct ask_server_dependencies : shard_dependencies {
   const std::vector<context_status>& contexts;
   message_dispatcher& dispatcher;
   transaction_manager& transactions;
+  shard_searcher& searcher;
   span_recorder& spans;
   actors::directory& directory;
   request_endpoint& network;

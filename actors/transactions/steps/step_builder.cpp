@@ -29,6 +29,12 @@ storage::stored_message& add_message(storage::journal_record& r, storage::addres
   return r.messages.back();
 }
 
+// The caller of a suspended rule learns of the suspension from its lookups, and discards the result.
+template <class Rule>
+result<outcome> unless_suspended(const Rule& rule) try {
+  return rule();
+} catch (const rule_suspended&) { return nothing(); }
+
 timestamp due_time_of(const timer_request& t, timestamp set_at) {
   return {std::clamp<std::int64_t>(t.at ? t.at->ms : set_at.ms + detail::bounded_duration(t.after).ms().count(), 1, last_timestamp_ms)};
 }
@@ -53,8 +59,10 @@ result<outcome> step_builder::decide(const aggregate_state& state, const value& 
   inputs.exists = state.exists();
   inputs.settings = &s.system;
   return run([&] {
-    return s.run_rule ? s.run_rule({context_, state.fields, state.version, command, inputs, trace})
-                      : handler->decide(state.fields.data(), command.data(), inputs);
+    return unless_suspended([&] {
+      return s.run_rule ? s.run_rule({context_, state.fields, state.version, command, inputs, trace})
+                        : handler->decide(state.fields.data(), command.data(), inputs);
+    });
   });
 }
 
@@ -62,7 +70,8 @@ result<outcome> step_builder::check(const aggregate_state& state, const value& c
   inputs.local = shared_.settings.local_time(inputs.now);
   inputs.exists = state.exists();
   inputs.settings = &shared_.settings.system;
-  return run([&] { return context_.handler_of(command.type())->decide(state.fields.data(), command.data(), inputs); });
+  const auto rule = [&] { return context_.handler_of(command.type())->decide(state.fields.data(), command.data(), inputs); };
+  return run([&] { return unless_suspended(rule); });
 }
 
 std::optional<result<outcome>> step_builder::decide_hypothetically(std::uint64_t id, const aggregate_state& state, const value& command,

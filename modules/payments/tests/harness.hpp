@@ -72,7 +72,7 @@ struct running : lookups {
   reference_rows rows_of(const record_type&) override { return {}; }
   const reference_row* row_with_id(const record_type&, std::uint64_t) override { return nullptr; }
   const reference_row* row_with_key(const record_type&, std::string_view) override { return nullptr; }
-  bool has_any(const record_type&) override { return false; }
+  std::span<const reference_row> search(crema::detail::search_request) override { return {}; }
   std::string random_token() override { return testing::random_token(++tokens); }
 
   system_settings settings;

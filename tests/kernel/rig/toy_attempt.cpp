@@ -79,7 +79,7 @@ toy_attempt::next toy_attempt::perform(effect what) {
     case effect::conclude: return is_ask() ? conclude_ask() : conclude_request();
     case effect::wait: return progress::must_wait;
     case effect::give_up: return progress::given_up;
-    default: fail_assertion("the toy rules use neither reference data nor collections");
+    default: fail_assertion("the toy rules use neither reference data nor searches");
   }
 }
 

@@ -49,7 +49,7 @@ bool prepare_steps(const scenario& s, protocol& shard, transaction& t, aggregate
     }
     state = i->after;
   }
-  shard.locks.prepare(t, lock, how);
+  lock_table::prepare(t, lock, how);
   return true;
 }
 
