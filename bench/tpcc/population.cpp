@@ -37,7 +37,6 @@ std::string district(row r, int n, const scale& size) {
   r("w_id", n / 10 + 1)("d_id", n % 10 + 1)("name", d.letters(6, 10));
   address(r, d);
   r("tax", d.between(0, 2000))("ytd", 3'000'000)("next_o_id", size.customers + 1);
-  if (r.is_json) r("oldest_o_id", oldest_new_order(size));
   return r.end();
 }
 

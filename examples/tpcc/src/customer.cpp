@@ -1,8 +1,6 @@
 // The rules of a customer. Clause 2.5.2.2 of the specification has those of a payment.
 #include "customer.hpp"
 
-#include "surname.hpp"
-
 namespace domain {
 
 namespace {
@@ -18,7 +16,6 @@ void evolve(customer& s, const customer_paid& e) {
 
 result<outcome> decide(const customer&, const import_customer& c, const given& g) {
   if (g.exists) return rejection::already("customer", "imported");
-  if (g.replies.empty()) return ask<add_namesake>(c);
   return record_event<customer_imported>(c, c_since{g.now});
 }
 

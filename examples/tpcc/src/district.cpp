@@ -5,7 +5,6 @@ namespace domain {
 
 result<outcome> decide(const district&, const import_district& c, const given& g) {
   if (g.exists) return rejection::already("district", "imported");
-  if (g.replies.empty()) return ask<open_backlog>(c);
   return record_event<district_imported>(c);
 }
 

@@ -1,7 +1,7 @@
 // DISTRICT, found by its w_id and d_id. It numbers the orders.
 #pragma once
 
-#include "backlog.hpp"
+#include "fields.hpp"
 
 namespace domain {
 
@@ -17,7 +17,7 @@ struct district_paid : event<"DistrictPaid", amount, payment_no, ytd> {};
 
 struct district : state<"district", district_row> {};
 
-struct import_district : command<"import_district", district_row, oldest_o_id> {};
+struct import_district : command<"import_district", district_row> {};
 struct read_district : command<"read_district", district_id> {};
 struct take_number : command<"take_number", district_id, order_no> {};
 struct pay_district : command<"pay_district", district_id, amount, payment_no> {};

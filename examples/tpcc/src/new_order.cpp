@@ -10,9 +10,8 @@ result<outcome> decide(const new_order& s, const queue_order& c, const given&) {
 
 result<outcome> decide(const new_order& s, const find_order&, const given&) { return nothing().answering<order_address>(s); }
 
-result<outcome> decide(const new_order& s, const dequeue_order&, const given& g) {
-  if (!g.exists) return nothing().answering<order_address>(order_no{0});
-  return record_event<order_dequeued>(status{new_order_status::delivered}).answering<order_address>(s);
+result<outcome> decide(const new_order&, const dequeue_order&, const given&) {
+  return record_event<order_dequeued>(status{new_order_status::delivered});
 }
 
 }  // namespace domain

@@ -37,8 +37,8 @@ result<outcome> record_order(const place_order& c, o_id number, const given& g) 
     stored.lines.push_back(order_line::of(l, price, stocks[n]));
     shown.screen_lines.push_back(screen_line::of(l, price, *its_item, stocks[n], brand));
   }
-  const auto& terms = *g.reply<customer_terms>();
-  const taxes rates{g.reply<warehouse_reply>()->tax, g.reply<district_reply>()->tax};
+  const auto& terms = g.require_reply<customer_terms>();
+  const taxes rates{g.require_reply<warehouse_reply>().tax, g.require_reply<district_reply>().tax};
   const total due{sum_of(stored).total * (10'000 - terms.c_discount) * (10'000 + rates.w_tax + rates.d_tax) / 100'000'000};
   const auto summary = summary_of(c.wanted, c, g);
   return record_event<order_placed>(c, number, summary, stored).answering<order_screen>(c, number, terms, rates, summary, shown, due);

@@ -66,7 +66,7 @@ struct i_ids {
   static field_list fields() { return {field<&i_ids::i_ids>("i_ids").items(0, 15)}; }
 };
 struct order_items : named<"order_items", i_ids> {};
-struct order_bill : named<"order_bill", c_id, total> {};
+struct order_bill : named<"order_bill", order_id, c_id, total> {};
 
 result<outcome> decide(const order&, const place_order&, const given&);
 result<outcome> decide(const order&, const import_order&, const given&);

@@ -9,7 +9,6 @@
 #include "order.hpp"
 #include "payment.hpp"
 #include "stock_check.hpp"
-#include "surname.hpp"
 #include "warehouse.hpp"
 
 namespace domain {
@@ -22,7 +21,6 @@ constexpr auto home = &w_id::w_id;
 std::string warehouse_key(const w_id& c) { return std::to_string(c.w_id); }
 constexpr auto district_key = [](const auto& c) { return warehouse_key(c) + '-' + std::to_string(c.d_id); };
 constexpr auto customer_key = [](const auto& c) { return district_key(c) + '-' + std::to_string(c.c_id); };
-constexpr auto surname_key = [](const auto& c) { return district_key(c) + '-' + c.c_last; };
 constexpr auto order_key = [](const auto& c) { return district_key(c) + '-' + std::to_string(c.o_id); };
 constexpr auto stock_key = [](const auto& c) { return warehouse_key(c) + '-' + std::to_string(c.i_id); };
 
@@ -40,18 +38,14 @@ void declare_participants(system_builder& s) {
 
   keyed<import_district, read_district, take_number, pay_district>(s.context<district>("district", "district", "districts"), district_key)
       .records<district_imported, number_taken, district_paid>()
-      .asks<open_backlog>()
       .overlaps<pay_district>()
       .for_import_only<import_district>();
 
   keyed<import_customer, read_customer, pay_customer, bill_customer>(s.context<customer>("customer", "customer", "customers"), customer_key)
       .records<customer_imported, customer_paid, customer_billed>()
-      .asks<add_namesake>()
       .for_import_only<import_customer>()
       .finder("findByName", &customer::w_id, &customer::d_id, &customer::c_last)
       .sum_all("sumByWarehouse", home);
-
-  keyed<add_namesake, pick_namesake>(s.context<surname>("surname", "surname", "surnames"), surname_key).records<namesake_added>();
 
   s.context<item>("item", "item", "items")
       .handles<import_item>()
@@ -65,11 +59,8 @@ void declare_participants(system_builder& s) {
       .sum_all("sumByWarehouse", home);
 
   keyed<queue_order, find_order, dequeue_order>(s.context<new_order>("neworder", "newOrder", "newOrders"), order_key)
-      .records<order_queued, order_dequeued>();
-
-  keyed<open_backlog, deliver_oldest>(s.context<backlog>("backlog", "backlog", "backlogs"), district_key)
-      .records<backlog_moved>()
-      .asks<dequeue_order, deliver_order, bill_customer>();
+      .records<order_queued, order_dequeued>()
+      .index(&new_order::w_id, &new_order::d_id, &new_order::o_id);
 }
 
 // Order-Status has no coordinator. It is two queries: of a customer, and of the index of the orders.
@@ -86,7 +77,7 @@ void declare_coordinators(system_builder& s) {
   s.context<payment>("payment", "payment", "payments")
       .handles<make_payment, import_payment>()
       .records<payment_made, payment_imported>()
-      .asks<pick_namesake, pay_customer, pay_district, pay_warehouse>()
+      .asks<pay_customer, pay_district, pay_warehouse>()
       .colocated_with<make_payment, import_payment>(home)
       .on_create<make_payment>()
       .for_import_only<import_payment>()
@@ -95,7 +86,7 @@ void declare_coordinators(system_builder& s) {
   s.context<delivery>("delivery", "delivery", "deliveries")
       .handles<deliver>()
       .records<delivery_made>()
-      .asks<deliver_oldest>()
+      .asks<dequeue_order, deliver_order, bill_customer>()
       .colocated_with<deliver>(home)
       .on_create<deliver>();
 
