@@ -13,6 +13,8 @@ inline std::string view(const std::string& path) { return "views/" + path; }
 inline std::string projector(const std::string& context) { return "projector/" + context; }
 /// The name under which the scheduler stores when it last checked the clock. The health report does not list this job.
 inline constexpr char scheduler[] = "scheduler";
+/// The name under which the check of a context's constraints stores what it is waiting for. The health report does not list this job.
+inline std::string constraints(const std::string& context) { return "constraints/" + context; }
 inline std::string schedule(const std::string& name) { return "schedules/" + name; }
 inline std::string fan_outs(const std::string& context) { return "fanOuts/" + context; }
 

@@ -33,7 +33,7 @@ class directory {
   handle_slot& projector(std::uint16_t context) { return projectors_[context]; }
   handle_slot& relay(storage::outbox_queue where) { return relays_[where.context * shards_ + *storage::destination_shard(where)]; }
   handle_slot& global_projector(std::uint16_t view) { return global_projectors_[view]; }
-  handle_slot admission, timers, housekeeper, invariant_checker, builder, fault_injector;
+  handle_slot admission, timers, housekeeper, invariant_checker, builder, constraint_checker, fault_injector;
   /// These actors exist only in a system with several shards.
   handle_slot arrivals, reference_copier, ask_client, ask_server, journal_server, recovery;
   synchronized<suspension_ptr> suspension;
@@ -53,8 +53,8 @@ class directory {
   void clear() {
     for (auto* all : {&partitions_, &bulkheads_, &calls_, &fan_out_senders_, &projectors_, &relays_, &global_projectors_})
       for (auto& slot : *all) slot.set({});
-    for (auto* slot : {&admission, &timers, &housekeeper, &invariant_checker, &builder, &fault_injector, &arrivals, &reference_copier,
-                       &ask_client, &ask_server, &journal_server, &recovery})
+    for (auto* slot : {&admission, &timers, &housekeeper, &invariant_checker, &builder, &constraint_checker, &fault_injector, &arrivals,
+                       &reference_copier, &ask_client, &ask_server, &journal_server, &recovery})
       slot->set({});
   }
 

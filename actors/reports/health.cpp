@@ -198,6 +198,7 @@ health_report shard_health(services& shared, const guarded_clock& time, bool rec
   add_services_health(report, shared);
   add_builds_health(report, readable_builds(shared.store));
   add_states_health(report, shared);
+  add_constraints_health(report, shared);
   add_invariants_health(report, shared);
   add_shards_health(report, shared);
   add_stored_health(report, shared, letters);

@@ -79,6 +79,8 @@ nlohmann::json show_build(const storage::build_state& b);
 /// Adds the component "builds" to the health report, with an entry for each unfinished build of a view or index. Adds nothing if there are
 /// none.
 void add_builds_health(health_report& to, const std::vector<storage::build_state>& builds);
+/// Reports the rows that violate a constraint, and the contexts whose rows have not all been checked yet.
+void add_constraints_health(health_report& to, const services& shared);
 /// Reports the open item (an inconsistency that an operator must settle) with this `id`, or all open items if `id` is empty. If
 /// `may_be_settled` is true, the item is included even if it has already been settled.
 nlohmann::json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id,

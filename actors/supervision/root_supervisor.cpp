@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "actors/background/builder.hpp"
+#include "actors/background/constraint_checker.hpp"
 #include "actors/background/fault_injector.hpp"
 #include "actors/background/housekeeper.hpp"
 #include "actors/background/invariant_checker.hpp"
@@ -22,6 +23,7 @@
 #include "core/declaration/microservices.hpp"
 #include "recovery/protocol/shard_recovery.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/tables/constraint_progress.hpp"
 
 namespace crema::actors {
 
@@ -50,6 +52,8 @@ class root_supervisor : public supervisor {
     const auto fires_here = [&](const auto& schedule) { return fires_in(shared_.system, schedule, shared_.settings.place); };
     if (std::ranges::any_of(shared_.system.schedules, fires_here)) all.push_back({"schedules"});
     all.push_back({"builder", &shared_.directory.builder});
+    if (!storage::constrained_contexts(shared_.system, shared_.settings.place).empty())
+      all.push_back({"constraintChecker", &shared_.directory.constraint_checker});
     if (shared_.settings.faults_enabled) all.push_back({"faults", &shared_.directory.fault_injector});
     // These actors communicate with other shards, so a single shard does not need them.
     if (shared_.settings.place.shards > 1) {
@@ -100,6 +104,7 @@ class root_supervisor : public supervisor {
     if (which == "schedules") return spawn_scheduler(*this, {s, s.random, s.records, s.contexts, s.locations, s.dispatcher, s.jobs});
     if (which == "invariantChecker") return spawn_invariant_checker(*this, {s, s.records, s.invariants, network, s.unreadable, s.jobs});
     if (which == "builder") return spawn_builder(*this, {s, s.jobs});
+    if (which == "constraintChecker") return spawn_constraint_checker(*this, {s, s.dispatcher, s.requests, s.random, s.jobs});
     if (which == "arrivals")
       return spawn_arrivals(*this,
                             {{s, s.locations, s.directory, *network}, s.records, s.contexts, s.dispatcher, s.unreadable, s.admission});

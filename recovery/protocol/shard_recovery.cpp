@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/background/constraint_checker.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/network/shard_requests.hpp"
 #include "core/base/process/assertion.hpp"
@@ -17,6 +18,7 @@
 #include "recovery/protocol/recovery_message.hpp"
 #include "recovery/tables/lost_records.hpp"
 #include "recovery/tables/open_items.hpp"
+#include "storage/tables/constraint_progress.hpp"
 
 namespace crema::actors {
 
@@ -338,7 +340,11 @@ class shard_recovery : public base_actor {
     if (m.what.is_first) shared_.transactions.with([](kernel::protocol& shard) { shard.coordinator.abort_distributed(); });
     append_request fences;
     shared_.open_items.change(m.what.entries, fences);
+    // The loss may have removed an aggregate to which a row of this shard refers, or may have brought back a unique value.
+    const bool checks_again = m.what.is_first && !storage::constrained_contexts(shared_.system, place_).empty();
+    if (checks_again) fences.derived.meta.push_back(storage::request_constraint_checks(*shared_.store.read()));
     shared_.journal.append(std::move(fences));
+    if (checks_again) send_to(shared_.directory.constraint_checker.get(), constraint_checks_requested{});
     if (std::ranges::all_of(m.what.commit_decisions, std::bind_front(&shard_recovery::apply_decision, this)))
       shared_.journal.after_durable(this, inquiry_is_answerable{m});
   }

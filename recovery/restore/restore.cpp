@@ -33,6 +33,7 @@
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/build_state.hpp"
+#include "storage/tables/constraint_progress.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/global_view.hpp"
 #include "storage/tables/reference_part.hpp"
@@ -545,7 +546,8 @@ void replay_if_damaged(const std::function<void()>& step) try { step(); } catch 
 void begin_restored_timeline(store& copy, std::uint64_t timeline) {
   const auto tx = copy.write();
   begin_timeline(*tx, timeline);
-  for (const auto prefix : std::initializer_list<std::string_view>{feed_notes_prefix, "paused:", "reference/", "restored"}) {
+  for (const auto prefix :
+       std::initializer_list<std::string_view>{constraint_keys_prefix, feed_notes_prefix, "paused:", "reference/", "restored"}) {
     const auto at = tx->open(table::meta);
     for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
       tx->erase(table::meta, std::string(at->key()));

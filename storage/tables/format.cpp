@@ -14,6 +14,7 @@
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/not_current.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/tables/constraint_progress.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/stored_schema.hpp"
 
@@ -269,6 +270,7 @@ void prepare(store& s, const system_declaration& system, std::uint16_t partition
     put_initial_metadata(*tx, system, partitions, new_timeline, in);
   }
   record_declaration(*tx, system, in);
+  plan_constraint_checks(*tx, system, in);
   tx->commit();
 }
 
