@@ -351,18 +351,29 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
 }
 
 // Checks the data that spans several shards. With --json it prints a document only if it finds a fault, so that the output for an intact
-// directory has exactly one document per shard.
+// directory has exactly one document per shard. If some shards are on other nodes, only the constraints are checked, as far as possible.
 int verify_across_shards(const system_catalog& systems, const cli::verify_options& options, const storage::shard_set& all) {
   std::vector<std::unique_ptr<storage::store>> shards;
-  while (shards.size() < all.directories().size()) shards.push_back(all.open_source(shards.size(), to_read(options.settings)));
+  std::vector<const storage::store*> by_number(all.directories().size());
+  for (std::size_t s = 0; s < by_number.size(); ++s)
+    if (!lacks_replica(all.directories()[s])) by_number[s] = shards.emplace_back(all.open_source(s, to_read(options.settings))).get();
+  if (shards.empty()) return cli::ok;
   const auto system = system_of_data(systems, options.system, with_latest_declaration(shards));
-  const auto report = storage::verify_across_shards(storage::data_source(shards), system, on_all_cores());
+  const bool has_all_shards = shards.size() == by_number.size();
+  storage::verify_report report;
+  if (has_all_shards)
+    report = storage::verify_across_shards(storage::data_source(shards), system, on_all_cores());
+  else
+    storage::add_violated_constraints(report, by_number, system, on_all_cores());
   if (options.json) {
     if (!report.clean()) std::cout << storage::to_json(report);
   } else {
     for (const auto& note : report.notes) std::cout << "note: " << note << '\n';
     for (const auto& fault : report.faults) std::cout << "FAULT: " << fault << '\n';
-    std::cout << "across shards: keys, invariants and views " << (report.clean() ? "agree" : "disagree") << " with the journals\n";
+    if (has_all_shards)
+      std::cout << "across shards: keys, invariants and views " << (report.faults_total == report.violated_constraints ? "agree" : "disagree")
+                << " with the journals\n";
+    if (!report.advice.empty()) std::cout << report.advice << '\n';
   }
   std::cout << std::flush;
   return report.clean() ? cli::ok : cli::failed;
@@ -525,8 +536,7 @@ int verify_directory(const system_catalog& systems, const cli::verify_options& o
     if (!options.json) std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");
     if (!lacks_replica(shard)) result = std::max(result, verify_shard(systems, options, shard, {&all, s}));
   }
-  const bool has_all_shards = all.directories().size() > 1 && std::ranges::none_of(all.directories(), lacks_replica);
-  return result == cli::ok && has_all_shards ? verify_across_shards(systems, options, all) : result;
+  return result == cli::ok && all.directories().size() > 1 ? verify_across_shards(systems, options, all) : result;
 }
 
 }  // namespace

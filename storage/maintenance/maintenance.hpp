@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -83,6 +84,8 @@ struct verify_report {
   std::uint64_t faults_total = 0;
   /// How many of the faults are failed builds of a view, an index or states. They are not damage: a node starts, and retries the builds.
   std::uint64_t failed_builds = 0;
+  /// How many of the faults are violated constraints. They are not damage either: the rows are corrected on a running node.
+  std::uint64_t violated_constraints = 0;
   /// Whether there are open items: inconsistencies that an operator must resolve after a loss of data. They count as one fault, but are not
   /// damage, and can be resolved only on a running node.
   bool has_open_items = false;
@@ -107,10 +110,15 @@ verify_report verify(const store& s, const system_declaration& system, const job
                      std::size_t aggregates_max = verify_aggregates_max);
 
 /// Checks what cannot be checked within one shard: that each key names only one aggregate, the invariants whose amounts may cross shards,
-/// and the views that are built from all shards. Call this after verify() of each shard. It sets only `faults`, `notes`, `records`,
-/// `view_rows` and `elapsed` in the report.
+/// the constraints, and the views that are built from all shards. Call this after verify() of each shard. Of the report's counts, it sets
+/// only `records` and `view_rows`.
 verify_report verify_across_shards(const data_source& shards, const system_declaration& system,
                                    const job_options& job = progress_to_stderr);
+
+/// Adds the violated constraints to the report as faults. A shard whose data are elsewhere is null in `shards`. verify() does this for a
+/// system with one shard, and verify_across_shards() for any other.
+void add_violated_constraints(verify_report& report, std::span<const store* const> shards, const system_declaration& system,
+                              const job_options& job);
 
 /// Deletes all views, and then projects the whole journal again. No node serves the data until that has finished (see format.hpp). If a
 /// projection throws, this function throws too, and a node later continues to build the unfinished views.

@@ -168,7 +168,8 @@ std::string describe_collection(const std::string& name, const upgrade_report::c
 
 bool upgrade_report::passed() const {
   const auto is_fine = [](const auto& c) { return c.second.errors == 0 && !c.second.keeps_old_rows(); };
-  return startup_error.empty() && differing_invariants.empty() && std::ranges::all_of(collections, is_fine);
+  return startup_error.empty() && differing_invariants.empty() && constraints.violations.empty() &&
+         std::ranges::all_of(collections, is_fine);
 }
 
 upgrade_report check_upgrade(const data_source& from, const system_declaration& system, const job_options& job) {
@@ -178,6 +179,7 @@ upgrade_report check_upgrade(const data_source& from, const system_declaration& 
     for (const auto* const shard : from) shard_upgrade_check(from, *shard, system, job, report).run();
   if (report.startup_error.empty() && from.size() > 1)
     report.differing_invariants.merge(invariants_differing_across_shards(from, system, job));
+  if (report.startup_error.empty()) report.constraints = verify_constraints(from, system, job);
   return report;
 }
 
@@ -188,6 +190,8 @@ std::string to_text(const upgrade_report& report) {
   for (const auto& [name, found] : report.collections) out += describe_collection(name, found);
   for (const auto& invariant : report.differing_invariants)
     out += "PROBLEM: the invariant '" + invariant + "' would keep totals that its events no longer produce. Rename it to count it again.\n";
+  for (const auto& note : report.constraints.notes) out += "note: " + note + "\n";
+  for (const auto& violation : report.constraints.violations) out += "PROBLEM: " + violation + "\n";
   return out + (report.passed() ? "passed: all states, views and invariants would follow from the journal\n"
                                 : "failed: see each PROBLEM above\n");
 }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/maintenance/verify_constraints.hpp"
 #include "storage/states/row_differences.hpp"
 
 namespace crema::storage {
@@ -27,8 +28,9 @@ struct upgrade_report {
   std::map<std::string, collection> collections;
   /// The invariants whose stored sums differ from the journal, and that a node would not count again.
   std::set<std::string> differing_invariants;
+  constraint_report constraints;
 
-  /// Whether a node would start, and all derived data would then match the journal.
+  /// Whether a node would start, all derived data would then match the journal, and no row would violate a constraint.
   bool passed() const;
 };
 

@@ -21,6 +21,7 @@
 #include "storage/maintenance/pipeline_stage.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/record_batch.hpp"
+#include "storage/maintenance/verify_constraints.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/projection.hpp"
@@ -571,6 +572,17 @@ void report_violations(const verify_context& in, const invariant_sums& sums, std
              " has " + std::to_string(d.left) + " " + invariant.left + " and " + std::to_string(d.right) + " " + invariant.right + ".");
 }
 
+void add_violated_constraints(verify_report& report, std::span<const store* const> shards, const system_declaration& system,
+                              const job_options& job) {
+  auto found = verify_constraints(shards, system, job);
+  if (report.clean() && !found.violations.empty())
+    report.advice = "correct these rows on a running node; see docs/errors/node/constraint-violated.md";
+  report.faults_total += report.violated_constraints = found.violations.size();
+  for (auto& violation : found.violations)
+    if (report.faults.size() < verify_report::faults_max) report.faults.push_back(std::move(violation));
+  std::ranges::move(found.notes, std::back_inserter(report.notes));
+}
+
 verify_report verify(const store& s, const system_declaration& system, const job_options& job, std::size_t aggregates_max) {
   const auto began = std::chrono::steady_clock::now();
   verify_report report;
@@ -597,6 +609,9 @@ verify_report verify(const store& s, const system_declaration& system, const job
     in.fault("/" + build.name + " is incomplete, because a step of its build failed: " + build.progress() + ".");
     ++report.failed_builds;
   }
+  in.guarded([&] {
+    if (read_shard_position(*now).shards == 1) add_violated_constraints(report, std::array{&s}, system, job);
+  });
   report.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
   return report;
 }
@@ -619,7 +634,8 @@ void check_integrity(store& s, const system_declaration& system, const job_optio
   const auto integrity_warning = s.integrity_warning();
   if (integrity_warning.empty()) return;
   const auto report = verify(s, system, job);
-  if (report.faults_total > report.failed_builds + (report.has_open_items ? 1 : 0)) throw_integrity_error(integrity_warning, report);
+  if (report.faults_total > report.failed_builds + report.violated_constraints + (report.has_open_items ? 1 : 0))
+    throw_integrity_error(integrity_warning, report);
   s.accept();
 }
 

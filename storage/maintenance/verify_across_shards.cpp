@@ -169,6 +169,7 @@ verify_report verify_across_shards(const data_source& shards, const system_decla
   cross_shard_check all(shards, system, report);
   all.read_journals(job);
   all.check_invariants_and_views();
+  add_violated_constraints(report, shards, system, job);
   report.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
   return report;
 }
