@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/background/builder.hpp"
+#include "actors/background/constraint_checker.hpp"
 #include "actors/background/job_names.hpp"
 #include "actors/calls/call_dispatcher.hpp"
 #include "core/base/telemetry/log.hpp"
@@ -353,6 +354,7 @@ void eraser::resume() {
   redacting_ = nullptr;
   shared_.references.note_erasure();
   send_to(shared_.directory.builder.get(), build_added{});
+  send_to(shared_.directory.constraint_checker.get(), constraint_checks_requested{});
   announce(suspension_ = nullptr);
   for (const auto& r : std::exchange(announcements_, {})) shared_.dispatcher.dispatch_all(*r);
 }

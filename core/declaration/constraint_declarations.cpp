@@ -49,6 +49,20 @@ void require_index(resource_declaration& r, const std::vector<field_path>& paths
   r.finders.push_back(std::move(index));
 }
 
+// Whether an erasure would change the keys of the context. Only the author's function knows what a key contains, so it gets a sample.
+bool has_personal_keys(const context_declaration& c) {
+  constexpr std::string_view sample = "20200229";  // unchanged by a change of case, and by the removal of anything but digits
+  return std::ranges::any_of(c.keyed_commands, [&](const record_type* type) {
+    value command(*type, type->make());
+    const bool has_personal_text = replace_values(command, [&](const field_place& at, const scalar&) {
+      return at.field.personal && at.field.kind == field_kind::text ? std::optional(replacement{std::string(sample)}) : std::nullopt;
+    });
+    try {
+      return has_personal_text && c.key_of(command).find(sample) != std::string::npos;
+    } catch (const std::exception&) { return true; }  // the function rejects the sample, so the key may contain anything
+  });
+}
+
 // Each of the next two functions returns the rest of a sentence that describes a mistake, or an empty string.
 std::string mistake_in(const context_declaration& c, const unique_declaration& u) {
   if (u.fields.size() > unique_fields_max) return "with more than " + std::to_string(unique_fields_max) + " fields";
@@ -71,7 +85,11 @@ std::string mistake_in(const context_declaration& c, const reference_declaration
   const auto in = "in '" + name_at(*c.state, r.field) + "'";
   if (target == nullptr || target->state == nullptr) return in + " to '" + r.target + "', which is not a context with aggregates";
   if (std::ranges::count(c.references, r.field, &reference_declaration::field) > 1) return in + " twice; keep one";
-  if (f->kind == field_kind::integer || (f->kind == field_kind::text && target->key_of)) return {};
+  if (f->kind == field_kind::integer) return {};
+  // Each shard erases at its own time and without locks, so a key and the references to it cannot change together.
+  if (f->kind == field_kind::text && target->key_of && (f->personal || has_personal_keys(*target)))
+    return in + " to '" + r.target + "' by a key that is personal data, which an erasure would replace; refer to it by its id";
+  if (f->kind == field_kind::text && target->key_of) return {};
   return in + ", which must be an integer for an id" + (target->key_of ? ", or a text for a key" : "");
 }
 

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <cctype>
 
+#include "core/base/process/step.hpp"
+#include "core/base/text/case_folding.hpp"
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/reply_codec.hpp"
 #include "core/messages/customer_principal.hpp"
 #include "storage/erasure/person_digest.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::storage {
 
@@ -85,6 +88,7 @@ personal_data::personal_data(const system_declaration& system, const erasure& of
 void personal_data::visit_record(const journal_record& r) {
   collect(r);
   if (!is_first_pass()) follow(r);
+  if (!is_first_pass() && !r.events.empty() && is_reached(r.subject)) find_unique_texts(r);
   if (!r.events.empty() && is_reached(r.subject)) keys_here_.emplace(aggregate_of(r.subject), r.subject.key);
   bool matters = is_affected(r) || is_account_of_person(r.principal, false) || answer_has_personal_text(r);
   for_each_message(r, [&](const stored_message& m) { matters = matters || is_affected(r, m) || is_account_of_person(m.principal, false); });
@@ -162,6 +166,29 @@ bool personal_data::follow(const value& v, const address& holder, bool is_caused
     if (find_component(holder.key, text) != std::string_view::npos) add_finding(key_values_, text);
   });
   return has_value;
+}
+
+// A text that becomes a unique value needs a pseudonym, because the empty texts of two people would be duplicates. Null is no duplicate.
+// Only `evolve` knows where an event's text goes, and it may change the text's case or join it with others. So the state is searched.
+void personal_data::find_unique_texts(const journal_record& r) {
+  const auto& context = system_.contexts[r.subject.context];
+  if (context.uniques.empty()) return;
+  auto& state = unique_states_[aggregate_of(r.subject)];
+  if (r.version == r.events.size()) state = context.state->make();
+  if (!state) return;  // the aggregate was reached after its first event, so another pass follows
+  process::run_step({"erasure", context.name, r.subject.id, r.sequence}, [&] { fold(context, state.get(), r.events); });
+  const auto find_in = [&](const field_path& path, const field_spec& source, std::string_view text) {
+    if (!values_.contains(text) || (source.nullable && field_at(*context.state, path)->nullable)) return;
+    const auto has_text = [&](const scalar& s) {
+      const auto* const unique = std::get_if<std::string_view>(&s);
+      return unique != nullptr && case_folded(*unique).find(case_folded(trimmed(text))) != std::string::npos;
+    };
+    if (any_value_at(context.state->fields[path.front()], state.get(), std::span(path).subspan(1), has_text))
+      mandatory_.insert(digest_of_text(text));
+  };
+  for (const auto& unique : context.uniques)
+    for (const auto& path : unique.fields)
+      for (const auto& event : r.events) for_each_personal_text(event, std::bind_front(find_in, std::cref(path)));
 }
 
 void personal_data::reach(const address& a) {

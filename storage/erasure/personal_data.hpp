@@ -67,6 +67,7 @@ class personal_data final : public journal_scan {
   void follow(const journal_record& r);
   bool follow(const value& v, const address& holder, bool is_caused);
   void reach(const address& a);
+  void find_unique_texts(const journal_record& r);
 
   bool is_own(const address& a) const;
   bool is_own(const journal_record& r, const stored_message& m) const;
@@ -96,6 +97,8 @@ class personal_data final : public journal_scan {
   std::set<std::pair<std::uint16_t, std::string>> own_keys_, reached_keys_;
   text_set values_, identifying_values_, key_values_;
   std::set<std::uint64_t> mandatory_;  // digests of the texts that must not become empty
+  // The states of the reached aggregates that have unique constraints, as of the scan's position.
+  std::map<aggregate_ref, object_ptr> unique_states_;
   // Values that equal the person's, but that an aggregate got from an unrelated request. They are not erased.
   std::set<std::pair<aggregate_ref, std::string>> independent_;
   // The keys of this shard's aggregates that hold any of the person's values.

@@ -9,12 +9,14 @@
 
 #include "core/base/process/step.hpp"
 #include "core/base/text/text.hpp"
+#include "core/queries/constraints.hpp"
 #include "recovery/tables/timeline.hpp"
 #include "storage/erasure/conditional_changes.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/layout/imported_lines.hpp"
 #include "storage/layout/open_records.hpp"
 #include "storage/tables/build_state.hpp"
+#include "storage/tables/constraint_progress.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/write_set.hpp"
@@ -160,7 +162,18 @@ class redaction_planner {
     entries_.replace(now_, table::idempotency, key, idempotency_value(r.idempotency->fingerprint, entry.at, entry.context, entry.id, row));
   }
 
+  // Null and pseudonyms violate no constraint. But `evolve` may derive any other value from them, which then has to be checked.
+  bool may_violate_constraint(const context_declaration& context, std::uint64_t id, const value& after) const {
+    const auto before = context.checks_steps() ? read_row(now_, *context.state, context.resource->id, id) : std::nullopt;
+    const auto has_pseudonym = [](const detail::search_condition& c) {
+      return std::holds_alternative<std::string>(c.with) && std::get<std::string>(c.with).find(pseudonym_prefix) != std::string::npos;
+    };
+    return before && std::ranges::any_of(checks_of_values(system_, context, before->row, {id, {}, after}),
+                                         [&](const auto& check) { return std::ranges::none_of(check.search.conditions, has_pseudonym); });
+  }
+
   void replace_state(const context_declaration& context, std::uint64_t id, const object_ptr& state) {
+    if (may_violate_constraint(context, id, value(*context.state, state))) plan_.changes.meta.push_back(request_constraint_checks(now_));
     for (const auto where : {context.resource->id, archive_of(context.id)})
       replace_row(*context.resource, where, id, value(*context.state, state));
   }
