@@ -7,11 +7,12 @@
 #include <deque>
 #include <memory>
 #include <nlohmann/json.hpp>
-#include <unordered_set>
 
 #include "core/base/process/step.hpp"
 #include "core/import/import_line.hpp"
+#include "core/import/line_footprint.hpp"
 #include "core/import/line_id.hpp"
+#include "core/queries/constraint_violations.hpp"
 #include "http/handlers/handlers.hpp"
 
 namespace crema::http {
@@ -23,6 +24,9 @@ namespace {
 //
 // All lines of a round have the same command type, and go to different aggregates. This preserves the order where it matters: a line runs
 // only after every earlier line that has a different command type, and after every earlier line for the same aggregate.
+//
+// Constraints add two rules. A line waits for the earlier lines that seem to take the same unique value, or to be its reference's target
+// (core/import/line_footprint.hpp). And a rejection that an unfinished earlier line may have caused is not final, so the line runs again.
 //
 // Between rounds, one thread at a time uses this object, and that thread may block. During a round, each response writes only to its own
 // line, so no lock is needed.
@@ -47,7 +51,7 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
   struct line {
     std::uint64_t number = 0;
     command_request request;
-    std::string receiver;  // the id or key of the line's aggregate; empty if the line creates an aggregate
+    line_footprint footprint;
     bool is_sent = false, was_done_before = false;
     std::optional<rejection> rejected = {};
   };
@@ -59,6 +63,12 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
   static bool is_busy(const rejection& why) { return why.kind == rejection_kind::overloaded || why.kind == rejection_kind::timed_out; }
   static bool is_unavailable(const rejection& why) {
     return why.kind == rejection_kind::stopped || why.kind == rejection_kind::outcome_unknown;
+  }
+
+  // The line's own context need not have constraints, because its rule may ask one that has.
+  bool may_depend_on_earlier_line(const line& l) const {
+    return has_constraints_ && &l != &pending_.front() &&
+           (l.rejected->kind == rejection_kind::conflict || l.rejected->kind == rejection_kind::invalid);
   }
 
   void add(line_id id, std::string_view text) {
@@ -75,8 +85,8 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
     request->trace.sampled = false;  // an import's spans would push all other spans out of the ring buffer
     request->principal = principal(principal_kind::node_operator);
     request->time_limit = std::chrono::milliseconds(site_.settings.request_time_limit_ms);
-    auto receiver = receiver_of(*request, id);
-    pending_.push_back({id.number, std::move(*request), std::move(receiver)});
+    auto footprint = footprint_of(site_.facade.system().contexts[request->context], request->command, receiver_of(*request, id));
+    pending_.push_back({id.number, std::move(*request), std::move(footprint)});
   }
 
   std::string receiver_of(const command_request& r, line_id id) const {
@@ -108,13 +118,13 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
     // Lines that name an aggregate id are never sent together with lines that name none. Otherwise two concurrent lines could reach one
     // aggregate: one line by its id, and the other by a key or a newly assigned id.
     const auto kind_of = [](const line& l) { return std::pair(&l.request.command.type(), l.request.id.has_value()); };
-    std::unordered_set<std::string_view> receivers;
+    earlier_lines earlier;
     std::size_t sent = 0;
     unanswered_ = 1;  // the extra count keeps the round open until all its lines are sent
-    for (window_ = 0; window_ < std::min(pending_.size(), window_lines_max) && sent < round_lines_max; ++window_) {
+    for (window_ = 0; window_ < std::min(pending_.size(), window_lines_max) && sent < round_lines_; ++window_) {
       auto& next = pending_[window_];
       if (kind_of(next) != kind_of(pending_.front())) break;
-      next.is_sent = next.receiver.empty() || receivers.insert(next.receiver).second;
+      next.is_sent = earlier.add(next.footprint);
       if (!next.is_sent) continue;
       ++sent;
       ++unanswered_;
@@ -143,22 +153,27 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
   void conclude_round() {
     const auto window_end = pending_.begin() + static_cast<std::ptrdiff_t>(window_);
     std::optional<rejection> busy, unavailable;
-    bool has_progress = false;
+    std::size_t completed = 0;
+    bool has_premature_line = false;
     for (auto l = pending_.begin(); l != window_end; ++l) {
       if (!l->is_sent) continue;
       if (l->rejected && is_busy(*l->rejected)) {
         if (!busy) busy = l->rejected;
       } else if (l->rejected && is_unavailable(*l->rejected)) {
         if (!unavailable) unavailable = l->rejected;
+      } else if (l->rejected && may_depend_on_earlier_line(*l)) {
+        has_premature_line = true;
       } else {
-        has_progress = true;
+        ++completed;
         if (!l->rejected) ++(l->was_done_before ? skipped_ : imported_);
         if (l->rejected && (!stop_ || l->number < stop_->line)) stop_ = stop{l->number, *l->rejected};
       }
     }
     pending_.erase(std::remove_if(pending_.begin(), window_end, [](const line& l) { return l.is_sent && !l.rejected; }), window_end);
     while (stop_ && !pending_.empty() && pending_.back().number >= stop_->line) pending_.pop_back();
-    if (!pending_.empty() && (unavailable || !has_progress)) interrupt(unavailable ? *unavailable : *busy);
+    if (!pending_.empty() && (unavailable || completed == 0)) interrupt(unavailable ? *unavailable : *busy);
+    // If each line depends on the one before it, full rounds would run each line hundreds of times.
+    round_lines_ = std::clamp<std::size_t>(has_premature_line ? completed : 2 * round_lines_, 1, round_lines_max);
   }
 
   void interrupt(rejection why) {
@@ -182,6 +197,8 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
   const std::function<void(make_response)> done_;
   std::deque<line> pending_;  // in the order of the file
   std::size_t window_ = 0;    // the current round includes only lines before this index of pending_
+  std::size_t round_lines_ = round_lines_max;
+  const bool has_constraints_ = has_constraints(site_.facade.system());
   std::atomic<std::size_t> unanswered_ = 0;
   std::uint64_t imported_ = 0, skipped_ = 0;
   std::optional<stop> stop_;
