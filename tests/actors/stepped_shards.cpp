@@ -57,6 +57,15 @@ void stepped_shards::restart(shard_id shard) {
   nodes_.at(shard)->start();
 }
 
+void stepped_shards::restart_with(system_declaration system) {
+  const auto time = now();
+  message_route_.clear();
+  nodes_.clear();
+  if (!system_.microservices.empty()) split_into_microservices(system, {});
+  system_ = std::move(system);
+  start(std::exchange(stores_, {}), time);
+}
+
 storage::restore_report stepped_shards::restore(shard_id shards, const storage::restore_target& upto,
                                                 const std::vector<std::string>& forget) {
   for (auto& n : nodes_) n->crash();

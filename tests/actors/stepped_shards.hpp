@@ -47,6 +47,8 @@ class stepped_shards {
   void kill(shard_id shard);
   void restart(shard_id shard);
 
+  /// Starts another version of the system on the committed data. No actor has run yet.
+  void restart_with(system_declaration system);
   /// Restores the committed data. They are verified and served, but no actor has run yet.
   storage::restore_report restore(shard_id shards, const storage::restore_target& upto = {}, const std::vector<std::string>& forget = {});
 
