@@ -4,15 +4,15 @@
 #include <cstdlib>
 #include <iterator>
 #include <limits>
+#include <optional>
 #include <stdexcept>
 
 #include "core/base/text/text.hpp"
+#include "core/values/rounding.hpp"
 
 namespace crema {
 
 namespace {
-
-__extension__ using int128 = __int128;
 
 constexpr int decimal_places = 6;
 constexpr int int128_digits = 38;                   // an int128 can hold any number with this many digits
@@ -101,21 +101,77 @@ bool to_decimal(int128 millionths, decimal& out) {
   return true;
 }
 
+int128 in_millionths(decimal d) { return static_cast<int128>(d.whole) * millionths_end + d.millionths; }
+
+// A number with twelve decimal places: millionths + rest / 1,000,000 millionths. As in a decimal, the rest is never negative.
+struct exact_product {
+  int128 millionths = 0;
+  std::uint32_t rest = 0;
+};
+
+// Returns nullopt if the product is far out of range. A product that is only slightly out of range is returned, because rounding may still
+// bring it into range.
+std::optional<exact_product> product_of(decimal a, decimal b) {
+  // a × b = a × b.whole + a × b.millionths / 1,000,000. The second term stays below 2^83 millionths, so it cannot cancel a huge first one.
+  constexpr auto far_out_of_range = static_cast<int128>(1) << 100;
+  const auto factor = in_millionths(a);
+  int128 by_whole = 0;
+  if (__builtin_mul_overflow(factor, b.whole, &by_whole) || by_whole > far_out_of_range || by_whole < -far_out_of_range) return {};
+  const auto by_fraction = factor * b.millionths;
+  const auto rest = (by_fraction % millionths_end + millionths_end) % millionths_end;
+  return exact_product{by_whole + (by_fraction - rest) / millionths_end, static_cast<std::uint32_t>(rest)};
+}
+
+rejection decimal_overflow() {
+  return rejection::invalid({}, "The integer part of a calculated number does not fit in 64 bits; use smaller numbers.");
+}
+
+result<decimal> checked(int128 millionths) {
+  decimal d;
+  if (!to_decimal(millionths, d)) return decimal_overflow();
+  return d;
+}
+
+decimal or_overflow_error(const result<decimal>& r) {
+  if (!r) throw std::overflow_error(r.why().detail);
+  return *r;
+}
+
 }  // namespace
 
-decimal operator*(decimal a, std::int64_t times) {
-  // The product in millionths could overflow even 128 bits, so the integer part is multiplied and checked first.
-  decimal product;
-  const auto whole = static_cast<int128>(a.whole) * times;
-  const auto parts_of_one = static_cast<int128>(a.millionths) * times;
-  const auto carried = whole + parts_of_one / millionths_end;
-  if (!fits_64_bits(carried) || !to_decimal(carried * millionths_end + parts_of_one % millionths_end, product))
-    throw std::overflow_error("a product of decimals overflows 64 bits");
-  return product;
+result<decimal> add(decimal a, decimal b) { return checked(in_millionths(a) + in_millionths(b)); }
+result<decimal> subtract(decimal a, decimal b) { return checked(in_millionths(a) - in_millionths(b)); }
+result<decimal> multiply(decimal a, std::int64_t times) { return multiply(a, decimal(times)); }
+
+result<decimal> multiply(decimal a, decimal b) {
+  const auto product = product_of(a, b);
+  if (!product) return decimal_overflow();
+  auto exact = checked(product->millionths);
+  if (exact && product->rest != 0)
+    return rejection::invalid({}, "A product has more than six decimal places; use numbers with fewer decimal places.");
+  return exact;
+}
+
+result<decimal> multiply(decimal a, decimal b, rounding mode) {
+  const auto product = product_of(a, b);
+  if (!product) return decimal_overflow();
+  return checked(rounded(product->millionths, product->rest, mode));
+}
+
+decimal operator+(decimal a, decimal b) { return or_overflow_error(add(a, b)); }
+decimal operator-(decimal a, decimal b) { return or_overflow_error(subtract(a, b)); }
+decimal operator*(decimal a, std::int64_t times) { return or_overflow_error(multiply(a, times)); }
+
+decimal operator*(decimal a, decimal b) {
+  const auto exact = multiply(a, b);
+  if (exact) return *exact;
+  // If the rounded product does not fit either, the error is an overflow.
+  (void)or_overflow_error(multiply(a, b, rounding::floor));
+  throw std::domain_error(exact.why().detail);
 }
 
 void append_text(std::string& out, decimal d) {
-  auto value = static_cast<int128>(d.whole) * millionths_end + d.millionths;
+  auto value = in_millionths(d);
   if (value < 0) {
     out.push_back('-');
     value = -value;

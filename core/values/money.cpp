@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "core/values/currency_codes.hpp"
+#include "core/values/rounding.hpp"
 
 namespace crema {
 
@@ -84,6 +85,17 @@ result<money> subtract(const money& a, const money& b) {
 result<money> multiply(const money& a, std::int64_t times) {
   money product{0, a.currency};
   if (__builtin_mul_overflow(a.amount, times, &product.amount)) return amount_overflow();
+  return product;
+}
+
+result<money> multiply(const money& a, decimal factor, rounding mode) {
+  // An integer times a decimal has at most six decimal places, so it is exact. It may exceed a decimal's range and still round into range.
+  const auto by_fraction = static_cast<int128>(a.amount) * factor.millionths;
+  const auto rest = (by_fraction % millionths_end + millionths_end) % millionths_end;
+  const auto below = static_cast<int128>(a.amount) * factor.whole + (by_fraction - rest) / millionths_end;
+  const auto amount = rounded(below, static_cast<std::uint32_t>(rest), mode);
+  money product{static_cast<std::int64_t>(amount), a.currency};
+  if (product.amount != amount) return amount_overflow();
   return product;
 }
 

@@ -1,13 +1,17 @@
 // Exact decimal numbers with six decimal places. Parsing, arithmetic and formatting use no binary floating point.
 //
-// Pure and thread-safe. The integer part has 64 bits. Multiplication throws on overflow, so declare limits for the fields that are
-// multiplied.
+// The integer part has 64 bits. Arithmetic never overflows or rounds silently. For values from a client, use add(), subtract() and
+// multiply(), which return a rejection. The operators throw instead, so use them only for fields whose limits rule out an error. Pure and
+// thread-safe.
 #pragma once
 
 #include <compare>
+#include <concepts>
 #include <cstdint>
 #include <string>
 #include <string_view>
+
+#include <crema/result.hpp>
 
 namespace crema {
 
@@ -23,9 +27,46 @@ struct decimal {
 
 inline constexpr std::uint32_t millionths_end = 1'000'000;
 
-/// Multiplies exactly. Throws std::overflow_error if the integer part of the result does not fit in 64 bits.
+/// How to round a product that its type cannot store. The modes have the same meanings as those of Java's RoundingMode.
+enum class rounding : std::uint8_t {
+  half_even,  ///< to the nearest value, and a tie to the even one: 2.5 becomes 2, and 3.5 becomes 4
+  half_up,    ///< to the nearest value, and a tie away from zero: 2.5 becomes 3, and -2.5 becomes -3
+  half_down,  ///< to the nearest value, and a tie toward zero: 2.5 becomes 2, and -2.5 becomes -2
+  up,         ///< away from zero
+  down,       ///< toward zero
+  ceiling,    ///< toward positive infinity
+  floor,      ///< toward negative infinity
+};
+
+/// These functions return an `invalid` rejection if the integer part of the result does not fit in 64 bits.
+result<decimal> add(decimal a, decimal b);
+result<decimal> subtract(decimal a, decimal b);
+result<decimal> multiply(decimal a, std::int64_t times);
+/// Multiplies exactly. A product with more than six decimal places is also rejected.
+result<decimal> multiply(decimal a, decimal b);
+/// Rounds the product to six decimal places.
+result<decimal> multiply(decimal a, decimal b, rounding mode);
+
+/// The operators are exact. They throw std::overflow_error if the integer part of the result does not fit in 64 bits.
+decimal operator+(decimal a, decimal b);
+decimal operator-(decimal a, decimal b);
 decimal operator*(decimal a, std::int64_t times);
+/// Also throws std::domain_error if the product has more than six decimal places.
+decimal operator*(decimal a, decimal b);
+inline decimal operator*(std::int64_t times, decimal a) { return a * times; }
 inline decimal operator-(decimal a) { return a * -1; }
+inline decimal& operator+=(decimal& a, decimal b) { return a = a + b; }
+inline decimal& operator-=(decimal& a, decimal b) { return a = a - b; }
+inline decimal& operator*=(decimal& a, decimal b) { return a = a * b; }
+template <std::integral Times>
+decimal& operator*=(decimal& a, Times times) {
+  return a = a * times;
+}
+
+/// A factor such as 0.9 would be converted to the integer 0. Write 0.9_dec instead.
+result<decimal> multiply(decimal, std::floating_point auto) = delete;
+decimal operator*(decimal, std::floating_point auto) = delete;
+decimal operator*(std::floating_point auto, decimal) = delete;
 
 /// Converts to the nearest double. Use it for probabilities and ratios, never for money.
 inline double to_double(decimal d) { return static_cast<double>(d.whole) + static_cast<double>(d.millionths) / millionths_end; }

@@ -11,10 +11,12 @@
 #pragma once
 
 #include <compare>
+#include <concepts>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include <crema/decimal.hpp>
 #include <crema/record.hpp>
 #include <crema/result.hpp>
 
@@ -40,10 +42,12 @@ int minor_digits(std::string_view currency) noexcept;
 /// Formats the amount in major units, followed by the currency: "12.50 EUR", "-1250 KRW".
 std::string to_text(const money& m);
 
-/// These three functions return an `invalid` rejection if the currencies differ, or if the result does not fit in 64 bits.
+/// These functions return an `invalid` rejection if the currencies differ, or if the result does not fit in 64 bits.
 result<money> add(const money& a, const money& b);
 result<money> subtract(const money& a, const money& b);
 result<money> multiply(const money& a, std::int64_t times);
+/// Rounds the exact product once, to a whole number of minor units. There is no operator for this, because it could not name the mode.
+result<money> multiply(const money& a, decimal factor, rounding mode);
 
 /// The operators throw std::domain_error if the currencies differ, or if the result does not fit in 64 bits.
 money operator+(const money& a, const money& b);
@@ -54,5 +58,9 @@ inline money& operator+=(money& a, const money& b) { return a = a + b; }
 inline money& operator-=(money& a, const money& b) { return a = a - b; }
 /// Throws std::domain_error if the currencies differ.
 std::weak_ordering operator<=>(const money& a, const money& b);
+
+/// A factor such as 0.9 would be converted to the integer 0. Write multiply(a, 0.9_dec, mode) instead.
+result<money> multiply(const money&, std::floating_point auto) = delete;
+money operator*(const money&, std::floating_point auto) = delete;
 
 }  // namespace crema
