@@ -9,10 +9,9 @@ namespace crema::breakfast {
 result<outcome> decide(const order&, const place_order& c, const given& g) {
   if (g.exists) return rejection::already("order", "placed");
   if (!g.reply<customer_joined>()) return ask<check_customer>().at(c.customer_id);
-  const auto* taken = g.reply<stock_changed>();
   const for_order id{g.id};
-  if (taken == nullptr) return ask<take_stock>(c, id).at(c.catalog_id);
-  if (!g.reply<paid>()) return ask<approve_pay>(c, amount{taken->price * c.qty});
+  if (!g.reply<stock_changed>()) return ask<take_stock>(c, id).at(c.catalog_id);
+  if (!g.reply<paid>()) return ask<approve_pay>(c, amount{g.require_reply<stock_changed>().price * c.qty});
   return record_event<ordered>(c, reported_status{});
 }
 

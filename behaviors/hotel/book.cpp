@@ -38,13 +38,13 @@ result<outcome> decide(const book&, const place_booking& c, const given& g) {
   const booking id{g.id};
   const book_id client_id{c.book_id.value_or(g.id)};
 
-  const auto* room = g.reply<room_registered>();
-  if (!room) {
+  if (!g.reply<room_registered>()) {
     if (auto why = c.is_trusted() ? std::nullopt : check_guest_input(c, g)) return std::move(*why);
     return ask<check_room>(must_be_registered{!c.is_trusted()}).at(c.room_id);
   }
-  const host_id host{room->host_id || !c.is_trusted() ? room->host_id : c.host_id};
-  const auto due = price_of(c, *room);
+  const auto& room = g.require_reply<room_registered>();
+  const host_id host{room.host_id || !c.is_trusted() ? room.host_id : c.host_id};
+  const auto due = price_of(c, room);
   if (!due) return due.why();
 
   const in_calendar reserved{g.reply<stay_reserved>() != nullptr};

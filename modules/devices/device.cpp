@@ -105,9 +105,8 @@ result<outcome> decide(const device& s, const sign_in_device& c, const given& g)
   const bool is_open = is_invited(s, g) && g.now.ms < s.link_expires_at.ms && s.timeline == c.timeline;
   if (!is_open || !equal_in_constant_time(s.key_digest, c.link_digest)) return rejection::no_such("link");
   if (!s.issuers.empty()) {
-    const auto* const issuer = g.reply<issuer_checked>();
-    if (issuer == nullptr) return ask_issuer(s.issuers.back());
-    if (!issuer->exists) return rejection::no_such("link");
+    if (!g.reply<issuer_checked>()) return ask_issuer(s.issuers.back());
+    if (!g.require_reply<issuer_checked>().exists) return rejection::no_such("link");
   }
   auto signed_in = record_event<device_signed_in>(s, status{device_status::active}, link_times{s.link_expires_at, g.now},
                                                   last_seen_at{g.now}, key_digest{c.key_digest});
