@@ -84,6 +84,11 @@ json example_body(const verb_declaration& verb);
 /// an `enum`, so `x-extensible-enum` is used instead.
 void allow_additions(json& schema);
 
+/// Adds the resource's references to the schema of its rows: their links, and a description of each field that is a reference.
+void describe_references(json& row_schema, const system_declaration& system, const resource_declaration& resource);
+/// Adds to the description of a write operation which constraints can reject the command, and with which status.
+void describe_violations(json& operation, const system_declaration& system, const context_declaration& context, verb on);
+
 /// The response schemas of the operator endpoints, for components/schemas.
 json operator_schemas();
 

@@ -161,7 +161,7 @@ operation with_filters(operation o, const resource_declaration& r, const finder_
 json indexed_fields(const resource_declaration& r) {
   auto names = json::array();
   for (const auto& f : r.finders)
-    if (f.up_to && f.fields.size() == 1) names.push_back(r.row->fields[f.fields.front()].name);
+    if (f.up_to && !f.is_for_constraint && f.fields.size() == 1) names.push_back(r.row->fields[f.fields.front()].name);
   return names;
 }
 
@@ -355,6 +355,14 @@ void add_response_header(json& paths, const resource_declaration& r, const char*
     if (offers(r, on)) add(paths[on == verb::create ? all : item][method]);
   for (const auto& v : r.verbs)
     if (v.on == verb::action) add(paths[item + "/" + v.action]["post"]);
+}
+
+void add_violations(json& paths, const system_declaration& system, const context_declaration& c) {
+  const auto all = "/" + c.resource->collection, item = all + "/{id}";
+  for (const auto& [on, method] : verb_methods)
+    if (offers(*c.resource, on)) describe_violations(paths[on == verb::create ? all : item][method], system, c, on);
+  for (const auto& v : c.resource->verbs)
+    if (v.on == verb::action) describe_violations(paths[item + "/" + v.action]["post"], system, c, v.on);
 }
 
 // Adds the response header Crema-Pending-Shards to each operation that reads rows of the context's collection. For reference data, which is
@@ -777,6 +785,8 @@ void add_webhooks(json& document, const system_declaration& system, const system
 void add_paths(json& document, std::span<const fixed_path> rows, const system_declaration& system, const server_settings& settings) {
   for (const auto& c : system.contexts)
     if (c.resource) add_collection(document, system, *c.resource, "Resources and their commands.");
+  for (const auto& c : system.contexts)
+    if (c.resource) add_violations(document["paths"], system, c);
   for (const auto& c : system.contexts)
     if (c.resource && c.is_pending) add_waiting(document["paths"], *c.resource);
   for (const auto& c : system.contexts)

@@ -183,6 +183,7 @@ json row_schema(const system_declaration& system, const resource_declaration& r)
   for (const auto& f : r.row->fields)
     if (!f.hidden && !taken_by_a_command(r, f.name)) properties[std::string(f.name)]["readOnly"] = true;
   properties["_links"] = with(map_of(link_schema()), "readOnly", true);
+  describe_references(schema, system, r);
   return system.is_spring_compatible ? schema : with_id(schema);
 }
 

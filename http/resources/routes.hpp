@@ -13,6 +13,7 @@
 
 #include "core/ports/query_port.hpp"
 #include "http/message/problem.hpp"
+#include "http/resources/reference_links.hpp"
 
 namespace crema::http {
 
@@ -85,6 +86,7 @@ struct resource_entry {
   std::vector<named_action> actions = {};
   std::string collection_allow = {}, item_allow = {};  ///< the values of the Allow header for the collection and for one row
   const resource_declaration* parent = nullptr;        ///< for a child aggregate, the resource of its parent
+  std::vector<reference_link> references = {};
 
   /// Returns the declaration for this verb, or nullptr. A PATCH may send different commands, depending on the "status" in its body; pass
   /// that value as `status`.

@@ -154,7 +154,13 @@ void append_resource(std::string& out, const resource_entry& entry, std::string_
     href();
     links.append("/").append(a.declared->action);
   }
-  links.append("\"}}}").flush();
+  if (entry.references.empty()) {
+    links.append("\"}}}").flush();
+    return;
+  }
+  links.append("\"}").flush();
+  append_reference_links(out, entry.references, base, row.row);
+  out.append("}}");
 }
 
 void append_plain_row(std::string& out, const resource_entry& entry, const stored_row& row) {

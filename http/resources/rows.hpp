@@ -39,8 +39,8 @@ void append_link(std::string& out, std::string_view name, std::string_view url);
 /// Percent-encodes what is valid in a target but would break a JSON text or a URI (a quote, a backslash, non-ASCII bytes).
 std::string safe_in_json(std::string_view query);
 
-/// Appends a HAL resource, `{"id":1,fields…,"_links":{"self":…,"<singular>":…}}`, with a link for each action that its state allows. A
-/// Spring-compatible system omits `id`.
+/// Appends a HAL resource, `{"id":1,fields…,"_links":{"self":…,"<singular>":…}}`, with a link for each action that its state allows, and
+/// the links of its references. A Spring-compatible system omits `id`.
 void append_resource(std::string& out, const resource_entry& entry, std::string_view base, const stored_row& row);
 /// Appends an element of a plain array: `{"id":1,fields…}`.
 void append_plain_row(std::string& out, const resource_entry& entry, const stored_row& row);

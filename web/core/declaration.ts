@@ -234,7 +234,10 @@ const filtersOf = (field: FieldType, list: Operation | undefined): Filter[] =>
 
 function listsIn({ items, properties = {} }: Schema, path: readonly string[] = []): string[] {
   if (items) return [path.join("."), ...listsIn(items, items.items ? [...path, "value"] : path)];
-  return Object.entries(properties).flatMap(([name, part]) => listsIn(part, [...path, name]));
+  // An array of links is not a list of the row, and has no CSV file.
+  return Object.entries(properties).flatMap(([name, part]) =>
+    name === "_links" ? [] : listsIn(part, [...path, name]),
+  );
 }
 
 // A collection has a paged list, and rows addressed by id.

@@ -191,3 +191,20 @@ test("fields that a row may omit are shown too, after the others", () => {
   const names = readDeclaration(document).collections[0]?.fields.map(field => field.name);
   assert.deepEqual(names, ["weight", "builtAt", "degrees", "gas", "maker", "since", "status"]);
 });
+
+test("an array of links is neither a field nor a list of the row", () => {
+  const heat = {
+    properties: {
+      _links: { properties: { ovens: { type: "array", items: { properties: { href: { type: "string" } } } } } },
+      ovenIds: { type: "array", items: { type: "integer" } },
+    },
+  };
+  const schemas = { ...ovens.components.schemas, heat };
+  const { collections } = readDeclaration({ ...ovens, components: { schemas } });
+  const heats = collections.find(({ name }) => name === "heats");
+  assert.deepEqual(heats?.lists, ["ovenIds"]);
+  assert.deepEqual(
+    heats?.fields.map(({ name }) => name),
+    ["ovenIds"],
+  );
+});
