@@ -1,6 +1,6 @@
 // An erasure rewrites rows without locks, and must keep the constraints true by itself.
 #include "tests/actors/disk_image.hpp"
-#include "tests/constraints/mail_order.hpp"
+#include "tests/constraints/shop.hpp"
 
 namespace crema::mail_order {
 

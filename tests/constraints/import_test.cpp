@@ -2,7 +2,7 @@
 #include <crema/testing/test_node.hpp>
 #include "core/encoding/json.hpp"
 #include "core/import/line_footprint.hpp"
-#include "tests/constraints/mail_order.hpp"
+#include "tests/constraints/shop.hpp"
 
 namespace crema::mail_order {
 

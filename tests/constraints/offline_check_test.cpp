@@ -4,7 +4,7 @@
 #include "storage/maintenance/upgrade_report.hpp"
 #include "storage/maintenance/verify_constraints.hpp"
 #include "tests/actors/disk_image.hpp"
-#include "tests/constraints/mail_order.hpp"
+#include "tests/constraints/shop.hpp"
 
 namespace crema::mail_order {
 

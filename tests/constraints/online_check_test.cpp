@@ -2,7 +2,7 @@
 #include "actors/supervision/services.hpp"
 #include "storage/tables/constraint_progress.hpp"
 #include "tests/actors/disk_image.hpp"
-#include "tests/constraints/mail_order.hpp"
+#include "tests/constraints/shop.hpp"
 
 namespace crema::mail_order {
 
@@ -36,6 +36,7 @@ TEST_CASE("online check: given violating rows, when constraints are added, then 
   CHECK_THAT(report, Contains(name_of("order", by_id) + ": 'lines.productId' refers to an aggregate that does not exist."));
   CHECK_THAT(report, Contains(name_of("order", by_key) + ": 'gift' refers") && !Contains("@x") && !Contains("gone"));
 
+  n.change(ann, "ann@x");  // a step that keeps the violating value is accepted
   n.change(twin, "twin@x");
   n.wait(11s, 1s);
   CHECK(n.violators() == names{name_of("order", by_id), name_of("order", by_key)});
@@ -80,6 +81,7 @@ TEST_CASE("online check: a crash loses little progress, a finished check is not 
   CHECK(n.violators().size() == 2);
   n.wait(1s);
   CHECK(n[0].shared().active == 2);  // only the listed rows were activated
+  CHECK(n[0].shared().traces.recent(10, {}).empty());
 }
 
 TEST_CASE("online check: given more violating rows than the list holds, then they are counted, and listed as others are corrected") {
@@ -135,9 +137,7 @@ TEST_CASE("online check: when another shard loses a referenced aggregate, then t
   testing::put_back(products, backup);
   testing::recover(products);
   n.wait(10s);
-  // The order has read the lost record, so it may be fenced. It is then reported as not checked.
-  CHECK_THAT(n.reported(condition_type::constraint_violated) + n.reported(condition_type::constraints_unchecked),
-             Contains(name_of("order", dangling)));
+  CHECK(n.violators() == names{name_of("order", dangling)});
 }
 
 TEST_CASE("online check: when a shard loses the change that freed a unique value, then both shards report the duplicate") {
@@ -151,8 +151,7 @@ TEST_CASE("online check: when a shard loses the change that freed a unique value
   testing::put_back(hers, backup);
   testing::recover(hers);
   n.wait(10s);
-  CHECK_THAT(n.reported(condition_type::constraint_violated) + n.reported(condition_type::constraints_unchecked),
-             Contains(name_of("customer", ann)) && Contains(name_of("customer", heir)));
+  CHECK(n.violators() == names{name_of("customer", ann), name_of("customer", heir)});
 }
 
 TEST_CASE("restore: constraints are checked again and stay enforced in another number of shards, where old ids need the shard map") {
