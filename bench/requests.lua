@@ -2,6 +2,8 @@
 --   post                an order with a random phone number
 --   again PHONES        an order from one of PHONES returning customers, chosen at random
 --   transfer ACCOUNTS EXPRESS   a transfer of examples/bank between two of ACCOUNTS accounts; EXPRESS is true or false
+--   address CUSTOMERS   a new e-mail address for one of the wholesaler's first CUSTOMERS customers (tests/support/wholesale.hpp)
+--   search CATEGORIES   a job of the wholesaler that searches for the five dearest products in one of CATEGORIES categories
 --   orders PATH COUNT [PHONES]   COUNT orders at PATH; with PHONES, that many customers take turns in a fixed, scattered order
 -- ORDER in the environment replaces the body of the cafeteria's order.
 -- The last line of output is JSON, with latencies in ms. Errors are responses with status 400 or higher, and failed connections.
@@ -44,6 +46,13 @@ local ask = {
     return wrk.format("POST", "/orders", headers, string.format(body, math.random(0, highest - 1)))
   end,
   orders = counted_order,
+  address = function()
+    local email = string.format('{"email":"c%d.%d@a.org"}', math.random(0, 9999999), math.random(0, 99999999))
+    return wrk.format("PUT", "/customers/" .. math.random(1, highest), headers, email)
+  end,
+  search = function()
+    return wrk.format("POST", "/jobs", headers, string.format('{"kind":2,"category":"c%d","price":9,"total":5}', math.random(0, highest - 1)))
+  end,
   transfer = function()
     local payer = math.random(0, highest - 1)
     local payee = (payer + math.random(1, highest - 1)) % highest

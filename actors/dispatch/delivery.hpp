@@ -167,6 +167,9 @@ struct delivery {
   kernel::transaction_age age;
   /// If true, no step of the transaction overlaps, because a tentative step of an earlier attempt has not held.
   bool forbids_overlap = false;
+  /// If true, the transaction's searches are for update, because an earlier attempt was the victim of a deadlock. Otherwise many
+  /// transactions that search and then write would all deadlock again, each time that one of them commits.
+  bool was_deadlocked = false;
   /// True if the rule has looked up reference data. Running the rule again on the same state could then give a different result.
   bool has_looked_up = false;
   std::array<std::uint8_t, 8> span_id{};  ///< the id of the span in which the delivery is handled

@@ -145,6 +145,7 @@ delivery_ptr ask_rounds::make_ask(ask_batch::entry&& what, bool continues_work) 
   a->sender = d_.sender;
   a->uses_stored_data = d_.uses_stored_data;
   a->forbids_overlap = d_.forbids_overlap;
+  a->was_deadlocked = d_.was_deadlocked;
   a->trace = e_.own_span;
   a->trace.span_id = what.span_id;
   a->deadline_ms = deadline_of_asks(shared_, d_, c_.pending_asks.front().began_us / 1000);

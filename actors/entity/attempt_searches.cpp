@@ -20,6 +20,7 @@ const command_searches::search* attempt_runner::advance(shard_search what) {
 
 std::optional<std::span<const reference_row>> attempt_runner::find(const context_declaration& context, search_request request) {
   if (!context.is_searched) throw std::logic_error("a rule searches '" + context.name + "', but was loaded after the system was declared");
+  request.is_for_update = request.is_for_update || d_->was_deadlocked;
   const auto* const found = is_suspended_ ? nullptr : advance({&context, std::move(request)});
   if (found != nullptr && !found->rejected) return found->rows;
   if (found != nullptr) search_rejection_ = found->rejected;

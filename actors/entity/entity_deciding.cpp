@@ -154,6 +154,7 @@ void entity::fail_decision(decision_ptr failed, rejection why) {
       shared_.transactions.count_refuted_overlap();
       [[fallthrough]];
     case retry:
+      d->was_deadlocked = d->was_deadlocked || t.setback == kernel::setback::deadlock;
       shared_.transactions.count_repeat();
       shared_.spans.mark(mark_kind::repeat, *d);
       d->span_id = new_span_id(e_.random);

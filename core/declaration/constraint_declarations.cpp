@@ -19,12 +19,6 @@ bool is_registered(const context_declaration& c, detail::type_use use) {
   });
 }
 
-bool is_in_list(const record_type& row, const field_path& path) {
-  const auto* fields = &row.fields;
-  return std::ranges::any_of(path,
-                             [&](std::size_t at) { return std::exchange(fields, &(*fields)[at].parts)->at(at).kind == field_kind::list; });
-}
-
 // A finder or an index of the author that has exactly these fields serves the constraint, too.
 void require_index(resource_declaration& r, const std::vector<field_path>& paths, bool ignores_case) {
   const auto has_paths = [&](const finder_declaration& f) {

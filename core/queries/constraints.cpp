@@ -34,12 +34,13 @@ void add_reference_checks(const context_declaration& context, const reference_de
                           const value& before, const row_view& after, std::vector<constraint_check>& all) {
   const auto& outermost = context.state->fields[reference.field.front()];
   if (before && outermost.get(before.data()) == outermost.get(after.state.data())) return;
+  const bool is_hidden = is_hidden_at(*context.state, reference.field);
   std::set<scalar> known;
   if (before) for_each_reference(reference, before, [&](const std::string&, const scalar& s) { known.insert(s); });
   if (&target == &context) known.insert({scalar(static_cast<std::int64_t>(after.id)), scalar(after.key)});
   for_each_reference(reference, after.state, [&](const std::string& place, const scalar& s) {
     if (!known.insert(s).second) return;
-    auto& search = all.emplace_back(constraint_check{kind::reference, &target, search_for_any(target), place}).search;
+    auto& search = all.emplace_back(constraint_check{kind::reference, &target, search_for_any(target), is_hidden ? "" : place}).search;
     if (const auto* const key = std::get_if<std::string_view>(&s))
       search.key = *key;
     else
@@ -52,16 +53,21 @@ void add_reference_checks(const context_declaration& context, const reference_de
 rejection constraint_check::violation(const context_declaration& context) const {
   const auto& other = searched->resource->singular;
   if (is == kind::reference) {
+    if (field.empty()) return rejection::invalid({}, "This " + context.resource->singular + " refers to a missing " + other + ".");
     const auto which = search.id ? other + " " + std::to_string(static_cast<std::int64_t>(*search.id)) : other + " with that key";
     return rejection::invalid(field, "Field " + in_quotes(field) + " refers to a missing " + other + ": there is no " + which + ".");
   }
-  std::string names;
-  for (const auto& c : search.conditions) names += (names.empty() ? "" : " and ") + in_quotes(name_at(*search.state, c.path));
+  std::string names, first;
+  for (const auto& c : search.conditions) {
+    if (is_hidden_at(*search.state, c.path)) continue;
+    if (first.empty()) first = name_at(*search.state, c.path);
+    names += (names.empty() ? "" : " and ") + in_quotes(name_at(*search.state, c.path));
+  }
   if (is == kind::unreferenced)
-    return rejection::conflict("Field " + names + " of at least one of the " + searched->resource->collection + " refers to this " +
-                               context.resource->singular + ", so it must continue to exist.");
-  return {rejection_kind::conflict, "Another " + other + " has the same " + names + ".",
-          name_at(*search.state, search.conditions.front().path)};
+    return rejection::conflict("This " + context.resource->singular + " must continue to exist, because " +
+                               (names.empty() ? "another resource" : "field " + names + " in " + searched->resource->collection) +
+                               " refers to it.");
+  return {rejection_kind::conflict, "Another " + other + " has the same " + (names.empty() ? "unique value" : names) + ".", first};
 }
 
 std::vector<constraint_check> checks_of_values(const system_declaration& system, const context_declaration& context, const value& before,

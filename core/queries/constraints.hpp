@@ -23,10 +23,10 @@ struct constraint_check {
   kind is = kind::unique;
   const context_declaration* searched = nullptr;
   search_request search;
-  std::string field;  ///< for a reference: its place in the state, such as "lines[2].productId"
+  std::string field;  ///< for a reference: its place in the state, such as "lines[2].productId"; empty if it is hidden
 
   bool is_violated(bool has_found) const noexcept { return has_found != (is == kind::reference); }
-  /// The rejection of a step of an aggregate of `context` that violates the constraint. It contains no values of other rows.
+  /// The rejection of a step of an aggregate of `context` that violates the constraint. It names no hidden field, and no other row.
   rejection violation(const context_declaration& context) const;
 };
 

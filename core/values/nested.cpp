@@ -100,6 +100,22 @@ const field_spec* field_at(const record_type& row, std::span<const std::size_t> 
   return f;
 }
 
+namespace {
+
+bool any_field_on(const field_list& fields, std::span<const std::size_t> path, bool (*test)(const field_spec&)) {
+  return !path.empty() && (test(fields[path.front()]) || any_field_on(item_of(fields[path.front()]).parts, path.subspan(1), test));
+}
+
+}  // namespace
+
+bool is_hidden_at(const record_type& row, std::span<const std::size_t> path) {
+  return any_field_on(row.fields, path, [](const field_spec& f) { return f.hidden; });
+}
+
+bool is_in_list(const record_type& row, std::span<const std::size_t> path) {
+  return any_field_on(row.fields, path, [](const field_spec& f) { return f.kind == field_kind::list; });
+}
+
 std::string name_at(const record_type& row, std::span<const std::size_t> path) {
   std::string names;
   for (std::size_t depth = 1; depth <= path.size(); ++depth)

@@ -71,6 +71,10 @@ const field_spec* field_at(const record_type& row, std::span<const std::size_t> 
 /// The names of the fields on a valid path, such as "lines.productId".
 std::string name_at(const record_type& row, std::span<const std::size_t> path);
 
+/// Whether a field on a valid path is hidden, or is a list.
+bool is_hidden_at(const record_type& row, std::span<const std::size_t> path);
+bool is_in_list(const record_type& row, std::span<const std::size_t> path);
+
 /// A replacement value: text, or null.
 struct replacement {
   std::optional<std::string> text;

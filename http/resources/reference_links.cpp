@@ -11,18 +11,6 @@ namespace crema::http {
 
 namespace {
 
-// Whether `test` holds for the field at the end of the path, or for a record or a list that contains that field.
-template <class Test>
-bool any_field_on(const record_type& row, const field_path& path, const Test& test) {
-  const auto* fields = &row.fields;
-  for (const auto at : path) {
-    const auto& f = (*fields)[at];
-    if (test(f)) return true;
-    fields = &item_of(f).parts;
-  }
-  return false;
-}
-
 // "customerId" becomes "customer", and "tag_ids" becomes "tags".
 std::string without_id_suffix(const std::string& field) {
   for (const std::string_view suffix : {"Id", "Ids", "_id", "_ids"}) {
@@ -60,10 +48,6 @@ std::string path_of_target(const scalar& target) {
 
 }  // namespace
 
-bool is_hidden_at(const record_type& row, const field_path& path) {
-  return any_field_on(row, path, [](const field_spec& f) { return f.hidden; });
-}
-
 std::vector<reference_link> reference_links(const system_declaration& system, const context_declaration& context) {
   std::vector<reference_link> links;
   if (context.references.empty()) return links;
@@ -71,7 +55,7 @@ std::vector<reference_link> reference_links(const system_declaration& system, co
   std::set<std::string> field_names;
   for (const auto& r : context.references) {
     if (is_hidden_at(row, r.field)) continue;
-    const bool is_array = any_field_on(row, r.field, [](const field_spec& f) { return f.kind == field_kind::list; });
+    const bool is_array = is_in_list(row, r.field);
     links.push_back({name_at(row, r.field), &r, &*system.contexts[r.context].resource, is_array, refers_to_parent(context, r)});
     field_names.insert(links.back().name);
   }

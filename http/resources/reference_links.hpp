@@ -19,9 +19,6 @@ struct reference_link {
   bool is_parent = false;  ///< the link that every child has to its parent is also the link of this reference
 };
 
-/// Whether responses omit the field at this path.
-bool is_hidden_at(const record_type& row, const field_path& path);
-
 /// Returns a link for each reference of the context, except for those in hidden fields.
 std::vector<reference_link> reference_links(const system_declaration& system, const context_declaration& context);
 

@@ -73,7 +73,8 @@ class cross_shard_check {
     if (r.subject.key.empty() || r.events.empty() || r.version != r.events.size() ||
         r.subject.key.find(pseudonym_prefix) != std::string::npos)
       return;
-    const auto [first, is_new] = keys_.try_emplace(checksum(r.subject.key, r.subject.context), shard, r.subject.id);
+    // The context is not the seed, because short keys with similar seeds often have the same checksum.
+    const auto [first, is_new] = keys_.try_emplace(checksum(r.subject.key, 0) + r.subject.context, shard, r.subject.id);
     if (!is_new && first->second.first != shard)
       in_->fault(in_->name_of(r.subject.context, first->second.second) + " and " + in_->name_of(r.subject.context, r.subject.id) +
                  " have the same key in different shards: the placement of their context does not follow from the key.");

@@ -5,6 +5,7 @@
 #include <crema/calendar.hpp>
 #include "core/encoding/json.hpp"
 #include "testkit/rules/differences.hpp"
+#include "testkit/rules/given_constraints.hpp"
 #include "testkit/rules/given_lookups.hpp"
 #include "testkit/rules/map_rows.hpp"
 
@@ -171,13 +172,13 @@ detail::decision_inputs::decision_inputs(const decision_inputs&) = default;
 detail::decision_inputs& detail::decision_inputs::operator=(const decision_inputs&) = default;
 detail::decision_inputs::~decision_inputs() = default;
 
-decision detail::decision_inputs::run(result<outcome> (*rule)(const void*, const void*, const given&), const void* state,
-                                      const void* command) const {
+decision detail::decision_inputs::run(result<outcome> (*rule)(const void*, const void*, const given&), const value& state,
+                                      const value& command) const {
   given_lookups known;
-  for (const auto& [other, key] : references) {
+  for (const auto& [other, its_key] : references) {
     auto& of_type = known.rows[&other.type()];
     of_type.push_back({of_type.size() + 1, other});
-    if (!key.empty()) known.ids_by_key[{&other.type(), key}] = of_type.size();
+    if (!its_key.empty()) known.ids_by_key[{&other.type(), its_key}] = of_type.size();
   }
   given g;
   g.now = now;
@@ -188,7 +189,10 @@ decision detail::decision_inputs::run(result<outcome> (*rule)(const void*, const
   g.settings = &settings;
   g.replies = replies;
   g.look_up = &known;
-  return rule(state, command, g);
+  auto decided = rule(state.data(), command.data(), g);
+  if (!constrained_by || !decided || decided->events.empty()) return decided;
+  const auto why = violation_of(*constrained_by, {id, key, state}, exists, decided->events, known);
+  return why ? result<outcome>(*why) : std::move(decided);
 }
 
 std::vector<sent_command> policy_commands(const system_declaration& system, const any_record& event, std::uint64_t id) {

@@ -173,7 +173,7 @@ void simulated_clients::record_links(const json& body) {
   if (std::ranges::count(path, '/') != 2) return;
   forget_links(path);
   for (const auto& [name, link] : body["_links"].items())
-    if (link["href"] == self + "/" + name) known_.offering[{collection_of(path), name}].insert(id_at_end(path));
+    if (link.is_object() && link["href"] == self + "/" + name) known_.offering[{collection_of(path), name}].insert(id_at_end(path));
 }
 
 // Checks that the response has a status that a correct client may receive.

@@ -18,8 +18,8 @@ struct amount {
   std::int64_t amount = 0;
   static field_list fields() { return {field<&amount::amount>("amount")}; }
 };
-/// `verb`: "r" reads a row, "w" writes it, "i" writes the last value read plus 1, "p" counts the rows that are multiples of 3, "a" rejects,
-/// "c" commits, and "-" lets one turn pass.
+/// `verb`: "r" reads a row, "w" writes it, "i" writes the last value read plus 1, "p" counts the rows of at least 30 with a search,
+/// "l" does so with a lookup, "a" rejects, "c" commits, and "-" lets one turn pass.
 struct instruction {
   std::string verb;
   std::int64_t row = 0, amount = 0;
@@ -59,11 +59,14 @@ result<outcome> decide(const session&, const run& c, const given& g) {
   results seen_results;
   for (const auto& s : g.replies_of<seen>()) seen_results.results.push_back(s.amount);
   const auto& next = c.operations.at(g.replies.size());
-  const auto is_multiple = [](const reference_row& r) { return r.state.as<cell>()->amount % 3 == 0; };
+  const auto is_large = [](const reference_row& r) { return r.state.as<cell>()->amount >= 30; };
   if (next.verb == "r") return ask(read_cell{}).at(next.row);
   if (next.verb == "w") return ask<write_cell>(amount{next.amount}).at(next.row);
   if (next.verb == "i") return ask<write_cell>(amount{seen_results.results.back() + 1}).at(next.row);
-  if (next.verb == "p") return ask<echo>(amount{std::ranges::count_if(g.all<cell>(), is_multiple)});
+  // A repeated search would only return its first result, so each search has an upper bound of its own.
+  const auto bound = 1000 + std::ssize(g.replies);
+  if (next.verb == "p") return ask<echo>(amount{g.search<cell>().at_least(&cell::amount, 30).at_most(&cell::amount, bound).count()});
+  if (next.verb == "l") return ask<echo>(amount{std::ranges::count_if(g.all<cell>(), is_large)});
   if (next.verb == "a") return rejection::conflict("Aborted.");
   if (next.verb == "c") return record_event<ran>(seen_results);
   return ask(pass_turn{});
@@ -71,7 +74,7 @@ result<outcome> decide(const session&, const run& c, const given& g) {
 
 system_declaration declare() {
   system_builder s("hermitage");
-  s.context<cell>("cell", "cell", "cells").handles<write_cell, read_cell>().records<written>().is_reference_data();
+  s.context<cell>("cell", "cell", "cells").handles<write_cell, read_cell>().records<written>().is_reference_data().index(&cell::amount);
   s.context<timekeeper>("timekeeper", "timekeeper", "timekeepers").handles<pass_turn, echo>();
   s.context<session>("session", "session", "sessions")
       .handles<run>()
@@ -103,7 +106,7 @@ std::vector<script> scripts_of(const std::string& history) {
     for (char number = '1'; auto& s : all) {
       const bool is_own = word[1] == number++;
       if (is_own) s.operations.push_back({{own}});
-      if (!is_own || own.verb != "p") s.operations.push_back({{instruction{"-"}}});
+      if (!is_own || (own.verb != "p" && own.verb != "l")) s.operations.push_back({{instruction{"-"}}});
     }
   }
   return all;
@@ -120,7 +123,7 @@ bool has_serial_order(const std::vector<script>& scripts, const execution& actua
       for (const auto& o : scripts[t].operations) {
         if (o.verb == "r") read.push_back(rows.at(o.row));
         if (o.verb == "w" || o.verb == "i") rows[o.row] = o.verb == "w" ? o.amount : read.back() + 1;
-        if (o.verb == "p") read.push_back(std::ranges::count_if(rows, [](const auto& r) { return r.second % 3 == 0; }));
+        if (o.verb == "p" || o.verb == "l") read.push_back(std::ranges::count_if(rows, [](const auto& r) { return r.second >= 30; }));
         if (o.verb == "c") std::tie(serial.results[t], serial.rows) = std::pair(read, rows);
       }
     }
@@ -184,10 +187,13 @@ TEST_CASE("hermitage: no anomaly occurs, and docs/transactions.md has the result
       {"G1c, circular information flow", "w1(x=11) w2(y=22) r1(y) r2(x) c1 c2"},
       {"OTV, observed transaction vanishes", "w1(x=11) w1(y=19) w2(x=12) c1 r3(x) w2(y=18) r3(y) c2 r3(y) r3(x) c3"},
       {"PMP, predicate-many-preceders", "p1 w2(z=30) c2 p1 c1"},
+      {"PMP, with a lookup", "l1 w2(z=30) c2 l1 c1"},
+      {"G-single, with a predicate", "p1 w2(x=31) w2(y=19) c2 r1(y) p1 c1"},
       {"P4, lost update", "r1(x) r2(x) w1(x+1) w2(x+1) c1 c2"},
       {"G-single, read skew", "r1(x) r2(x) r2(y) w2(x=12) w2(y=18) c2 r1(y) c1"},
       {"G2-item, write skew", "r1(x) r1(y) r2(x) r2(y) w1(x=11) w2(y=21) c1 c2"},
-      {"G2, anti-dependency cycle", "p1 p2 w1(z=30) w2(u=42) c1 c2"}};
+      {"G2, anti-dependency cycle", "p1 p2 w1(z=30) w2(u=42) c1 c2"},
+      {"G2, with a lookup", "l1 l2 w1(z=30) w2(u=42) c1 c2"}};
   std::string table = "| anomaly | attempted order | result | |\n| --- | --- | --- | --- |\n";
   for (const auto& [name, history] : anomalies) {
     CAPTURE(shards, name, history);

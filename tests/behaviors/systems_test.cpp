@@ -126,7 +126,7 @@ TEST_CASE("systems: every declaration is sound, its receivers handle what they a
       INFO(p.event->name << " tells " << p.command->name);
       CHECK(system.contexts.at(p.receiver).handler_of(*p.command) != nullptr);
     }
-    CHECK(system.catalog().by_stored_name.size() == system.all_types().size() + 7);  // built-in types
+    CHECK(system.catalog().by_stored_name.size() == system.all_types().size() + 8);  // built-in types
   }
 }
 

@@ -21,7 +21,8 @@ namespace crema::sim {
 namespace {
 
 bool has_looked_up(const logged_decision& d, const record_type* state) {
-  return d.looked_up.rows.contains(state) || d.looked_up.has_any.contains(state) ||
+  return d.looked_up.rows.contains(state) ||
+         std::ranges::any_of(d.looked_up.searches, [&](const auto& search) { return search.first.state == state; }) ||
          std::ranges::any_of(d.looked_up.single_rows, [&](const auto& row) { return row.first.first == state; });
 }
 

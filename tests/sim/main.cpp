@@ -16,6 +16,7 @@
 #include "tests/sim/probes.hpp"
 #include "tests/sim/recovery.hpp"
 #include "tests/sim/shards.hpp"
+#include "tests/sim/wholesale.hpp"
 
 namespace {
 
@@ -41,6 +42,7 @@ Examples:
   crema-sim --recovery --seeds 50 --verbose       the bank loses disks under load, and is recovered or restored
   crema-sim --payments                            orders that are paid at providers that lie; also with --nodes and --shards
   crema-sim --system market --shards 3 --unplaced wrong declarations of overlap, and lookups of a catalogue that changes
+  crema-sim --system wholesale --shards 3         searches, unique values and references
   crema-sim --probes                              fails unless its seeds reach each rare branch of transactions
   crema-sim --system hotel --replay 17            one seed, with the faults that it draws, twice
   crema-sim --system hotel --replay 17 --faults crash@300:1,kill-entity@512:7
@@ -189,7 +191,7 @@ int main(int argc, char** argv) {
   std::uint64_t replay = 0;
   bool log = false, payments = false, liveness = false, backup = false, recovery = false, probes = false;
   const auto paying = cafe::paying_workload();
-  std::vector<std::string> systems{"cafe", "market"};
+  std::vector<std::string> systems{"cafe", "market", "wholesale"};
   for (const auto& s : all_workloads()) systems.emplace_back(s.system);
   auto canaries = canary_names();
   for (const auto& [name, rule] : paying.canaries) canaries.push_back(name);
@@ -231,8 +233,9 @@ int main(int argc, char** argv) {
     if (paying.canaries.contains(broken)) c.broken_rule = broken;
     if (!c.broken_rule.empty() || (c.broken && needs_services(*c.broken))) payments = true;
     if (c.system == "market") c.workloads = {market::simulated_workload()};
+    if (c.system == "wholesale") c.workloads = {wholesale_workload()};
     if (payments) c.workloads = {paying};
-    const bool is_system_of_shards = c.shards > 0 && !payments && !c.unplaced && !c.microservices;
+    const bool is_system_of_shards = c.shards > 0 && !payments && !c.unplaced && !c.microservices && c.system != "wholesale";
     check_combination(c, broken, is_system_of_shards);
     if (replay > 0) {
       c.first = c.last = replay;

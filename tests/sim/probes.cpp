@@ -8,6 +8,7 @@
 #include "tests/sim/campaign.hpp"
 #include "tests/sim/market.hpp"
 #include "tests/sim/shards.hpp"
+#include "tests/sim/wholesale.hpp"
 
 namespace crema::sim {
 
@@ -21,11 +22,11 @@ fault_list frequent_handovers() {
 }
 
 // The seeds follow those of CI (tests/CMakeLists.txt).
-bool passes_market(std::ostream& out) {
+bool passes_campaigns(const workload& of, std::ostream& out) {
   for (auto c : {campaign{.first = 101, .last = 300}, campaign{.first = 41, .last = 300, .unplaced = true, .shards = 3},
                  campaign{.first = 21, .last = 100, .microservices = true},
                  campaign{.first = 11, .last = 50, .faults = frequent_handovers(), .nodes = 3, .unplaced = true, .shards = 3}}) {
-    c.workloads = {market::simulated_workload()};
+    c.workloads = {of};
     if (run_campaign(c, out)) return false;
   }
   return true;
@@ -53,7 +54,8 @@ void report_probes(std::ostream& out) {
 }
 
 bool reaches_all_probes(std::ostream& out) {
-  if (!passes_market(out) || !passes_shards(out)) return false;
+  if (!passes_campaigns(market::simulated_workload(), out) || !passes_campaigns(wholesale_workload(), out) || !passes_shards(out))
+    return false;
   report_probes(out);
   bool has_reached_all = true;
   for (std::size_t i = 0; i < kernel::probe_names.size(); ++i) {

@@ -23,7 +23,7 @@ BINARY = pathlib.Path(os.environ.get("CREMA_BIN", REPOSITORY / "build" / "releas
 CAFE = BINARY.with_name("cafe")
 # By system, if it is not in `crema`
 PROGRAMS = {"bank": BINARY.with_name("bank"), "cafe": CAFE, "tpcc": BINARY.with_name("tpcc"),
-            **{name: BINARY.parent / "tests" / name for name in ("lists", "warehouse")}}
+            **{name: BINARY.parent / "tests" / name for name in ("lists", "warehouse", "wholesale")}}
 
 # The timeouts of all tests that are not about time. They are generous, so only a defect reaches them. A test with the marker `timed` runs
 # alone, and its nodes have the timeouts of production (conftest.py).

@@ -46,7 +46,8 @@ nav:
           - docs/library.md
           - docs/testing.md
           - docs/nested-fields.md
-          - docs/sagas.md
+          - docs/searches.md
+      - docs/sagas.md
           - docs/views.md
           - docs/time.md
           - docs/schema-evolution.md

@@ -94,6 +94,7 @@ std::string encode_ask(const delivery& d, const type_catalog& types) {
   out.byte(d.uses_stored_data);
   out.byte(ask.continues_work);
   out.byte(d.forbids_overlap);
+  out.byte(d.was_deadlocked);
   put_age(out, ask.transaction->age);
   put_path(out, *ask.asker, types);
   return out.str();
@@ -108,6 +109,7 @@ transaction_head decode_ask(std::string_view body, const type_catalog& types, de
   into.uses_stored_data = in.byte() != 0;
   ask.continues_work = in.byte() != 0;
   into.forbids_overlap = in.byte() != 0;
+  into.was_deadlocked = in.byte() != 0;
   const auto age = read_age(in);
   const auto coordinator = read_decision(in, types);
   ask.asker = std::make_shared<const decision_path>(decision_path{coordinator, nullptr});

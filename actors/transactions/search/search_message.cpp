@@ -37,14 +37,15 @@ field_path read_field_path(wire::reader& in, const record_type& state) {
 }
 
 template <class Enum>
-Enum read_enum(wire::reader& in, Enum last) {
+Enum read_search_kind(wire::reader& in, Enum last) {
   const auto number = in.varint();
   if (number > static_cast<std::uint64_t>(last)) throw decode_error("a search is of an unknown kind");
   return static_cast<Enum>(number);
 }
 
 detail::search_condition read_condition(wire::reader& in, const record_type& state) {
-  detail::search_condition c{read_field_path(in, state), read_enum(in, comparison::at_most), operand_from(read_scalar(in)), in.byte() != 0};
+  detail::search_condition c{read_field_path(in, state), read_search_kind(in, comparison::at_most), operand_from(read_scalar(in)),
+                             in.byte() != 0};
   if (c.path.empty()) throw decode_error("a condition of a search has no field");
   const auto& f = *field_at(state, c.path);
   if (auto* const id = f.kind == field_kind::literal ? std::get_if<std::int64_t>(&c.with) : nullptr)
@@ -77,9 +78,9 @@ value encode_search(const shard_search& search) {
 shard_search decode_search(const context_declaration& context, const value& ask) {
   if (!context.is_searched) throw decode_error("no rule or constraint of that version searches '" + context.name + "'");
   wire::reader in(ask.as<search_shard>()->request);
-  shard_search search{&context, {context.state}, read_enum(in, search_purpose::stray_notice)};
+  shard_search search{&context, {context.state}, read_search_kind(in, search_purpose::stray_notice)};
   auto& r = search.request;
-  r.wants = read_enum(in, search_for::any);
+  r.wants = read_search_kind(in, search_for::any);
   r.limit = in.varint();
   if (r.limit == 0) throw decode_error("a search has the limit 0");
   r.except_id = in.varint();

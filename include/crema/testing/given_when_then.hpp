@@ -87,14 +87,16 @@ struct decision_inputs {
 
   timestamp now = default_time;
   std::uint64_t id = default_id;
+  std::string key;
   bool exists = false;
   crema::principal principal;
   system_settings settings;
   std::vector<value> replies;
   std::vector<std::pair<value, std::string>> references;  ///< the rows of reference data, each with its key or an empty string
   std::string time_zone = "UTC";
+  std::shared_ptr<const system_declaration> constrained_by;
 
-  decision run(result<outcome> (*rule)(const void*, const void*, const given&), const void* state, const void* command) const;
+  decision run(result<outcome> (*rule)(const void*, const void*, const given&), const value& state, const value& command) const;
 };
 
 }  // namespace detail
@@ -152,10 +154,18 @@ class aggregate_fixture {
   aggregate_fixture with(const any_record& reply) const {
     return changed([&](aggregate_fixture& h) { h.given_.replies.push_back(reply); });
   }
-  /// Adds an aggregate that `given::find`, `given::all` and `given::any` can see. The aggregates of each type get the ids 1, 2, 3 … in the
-  /// order in which they are added. Pass `key` if the aggregate's context is declared with keyed_by().
+  /// Adds an aggregate that the rule's lookups and searches can see. The aggregates of each type get the ids 1, 2, 3 … in the order in
+  /// which they are added. Pass `key` if the aggregate's context is declared with keyed_by().
   aggregate_fixture with_reference(const any_record& other, const std::string& key = {}) const {
     return changed([&](aggregate_fixture& h) { h.given_.references.emplace_back(other, key); });
+  }
+  /// Rejects a decision that violates a unique value or a reference of this system, as a node would. The other aggregates are those of
+  /// with_reference(). Pass `key` if this aggregate is keyed, and others refer to it by that key.
+  aggregate_fixture with_constraints_of(system_declaration system, const std::string& key = {}) const {
+    return changed([&](aggregate_fixture& h) {
+      h.given_.constrained_by = std::make_shared<const system_declaration>(std::move(system));
+      h.given_.key = key;
+    });
   }
   /// Sets all of the system's settings, as in `with_settings(defaults_of(tickets()))`. A fixture has no settings unless this method or
   /// where() sets them.
@@ -189,7 +199,7 @@ class aggregate_fixture {
     const auto rule = [](const void* s, const void* c, const given& g) -> result<outcome> {
       return decide(*static_cast<const State*>(s), *static_cast<const Command*>(c), g);
     };
-    return given_.run(rule, &state, &command);
+    return given_.run(rule, value::of(state), value::of(command));
   }
 
  private:
