@@ -19,6 +19,11 @@ bool is_changed(const search_range& range, const storage::address& subject, cons
   return range.is_changed_by({subject.id, subject.key, row_in(step.before)}, row_in(step.after));
 }
 
+bool holds_back(const range_lock& lock, const transaction* writer) {
+  if (lock.is_queued) return false;
+  return lock.awaited.empty() || writer == nullptr || (lock.owner->age < writer->age && std::ranges::count(lock.awaited, writer->id) == 0);
+}
+
 void add_blocker(std::vector<transaction_ptr>& all, transaction& t) {
   if (std::ranges::count(all, &t, &transaction_ptr::get) == 0) all.push_back(t.shared_from_this());
 }
@@ -50,25 +55,22 @@ std::vector<transaction_ptr> range_locks::searchers_of(const storage::address& s
                                                        const transaction* own) const {
   std::vector<transaction_ptr> all;
   for (const auto* const lock : contexts_[subject.context].locks)
-    if (lock->owner != own && is_changed(lock->range, subject, step) && (own == nullptr || std::ranges::count(lock->awaited, own->id) == 0))
-      add_blocker(all, *lock->owner);
+    if (lock->owner != own && holds_back(*lock, own) && is_changed(lock->range, subject, step)) add_blocker(all, *lock->owner);
   if (!all.empty()) reach(probe::step_waits_for_search);
   return all;
 }
 
-// An intent that was recovered after a restart has no states, so it may be in any range.
-std::vector<transaction_ptr> range_locks::rivals_of(const context_ranges& in, const transaction& t, const search_request& request,
-                                                    search_purpose purpose) {
-  std::vector<transaction_ptr> all;
-  if (request.is_for_update || purpose == search_purpose::stray_notice)
-    for (const auto* const lock : in.locks) {
-      const auto& other = lock->range.request();
-      const bool is_rival = request.is_for_update ? other.is_for_update && other.conditions == request.conditions : lock->assumes_no_strays;
-      if (is_rival && lock->owner != &t) add_blocker(all, *lock->owner);
-    }
-  for (const auto* const i : in.intents)
-    if (!i->before.fields && i->owner != &t) add_blocker(all, *i->owner);
-  return all;
+// Searches for update take their turns oldest first. Each waits only for the one directly before it, so that a commit wakes one waiter.
+transaction* range_locks::turn_before(const context_ranges& in, const transaction& t, const search_request& request) {
+  transaction *holder = nullptr, *queued = nullptr;
+  for (const auto* const lock : in.locks) {
+    if (!lock->range.request().is_for_update || lock->range.request().conditions != request.conditions) continue;
+    if (!lock->is_queued)
+      holder = lock->owner;
+    else if (lock->owner->age < t.age && (queued == nullptr || queued->age < lock->owner->age))
+      queued = lock->owner;
+  }
+  return holder == &t ? nullptr : queued != nullptr ? queued : holder;
 }
 
 range_view range_locks::lock(transaction& t, std::uint16_t context, const search_request& request, search_purpose purpose,
@@ -76,19 +78,32 @@ range_view range_locks::lock(transaction& t, std::uint16_t context, const search
   auto& in = contexts_[context];
   range_view view;
   if (!t.is_open()) return view;
-  in.may_have_strays = in.may_have_strays || purpose == search_purpose::stray_notice;
-  view.blockers = rivals_of(in, t, request, purpose);
-  if (!view.blockers.empty() || purpose == search_purpose::stray_notice) return view;
+  if (purpose == search_purpose::stray_notice) {
+    in.may_have_strays = true;
+    for (const auto* const lock : in.locks)
+      if (lock->owner != &t && lock->assumes_no_strays && !lock->is_queued) add_blocker(view.blockers, *lock->owner);
+    return view;
+  }
+  // An intent that was recovered after a restart has no states, so it may be in any range.
+  for (const auto* const i : in.intents)
+    if (!i->before.fields && i->owner != &t) add_blocker(view.blockers, *i->owner);
+  if (!view.blockers.empty()) return view;
 
+  auto* const before = request.is_for_update ? turn_before(in, t, request) : nullptr;
   std::erase_if(t.ranges, [&](const auto& earlier) {
-    if (earlier->awaited.empty() || earlier->range.request() != request) return false;
+    if ((earlier->awaited.empty() && !earlier->is_queued) || earlier->range.request() != request) return false;
     remove(*earlier);
     return true;
   });
-  view.lock = t.ranges.emplace_back(
-      std::make_shared<range_lock>(range_lock{&t, context, search_range(request), !in.may_have_strays, {}, in.locks.size()}));
-  in.locks.push_back(view.lock.get());
+  const auto& lock = t.ranges.emplace_back(std::make_shared<range_lock>(
+      range_lock{&t, context, search_range(request), !in.may_have_strays, {}, in.locks.size(), before != nullptr}));
+  in.locks.push_back(lock.get());
   in.has_locks = true;
+  if (before != nullptr) {
+    add_blocker(view.blockers, *before);
+    return view;
+  }
+  view.lock = lock;
   while (!in.appended.empty() && in.appended.front().first < durable) in.appended.pop_front();
   // Which record has last changed the context before this leader began is not known.
   view.last_change = in.last_change != 0 ? in.last_change : durable - 1;
@@ -126,8 +141,8 @@ void range_locks::add_announcements(const context_ranges& in, const transaction&
   const bool is_for_aggregate = range.request().id || range.request().key;
   for (const auto& [owner, command, is, c] : in.announced) {
     if (owner != &t) {
-      const auto is_awaited = [&, &change = c](const auto& held) {
-        return held != view.lock && held->context == view.lock->context && held->awaited.empty() && change.changes(held->range);
+      const auto is_awaited = [&, &change = c, other = owner](const auto& held) {
+        return held != view.lock && held->context == view.lock->context && holds_back(*held, other) && change.changes(held->range);
       };
       // A search for update has its turn, and the transactions that wait for theirs may have announced their steps already.
       const bool goes_first = is == announcement::kind::last_step || (is == announcement::kind::step && owner->age < t.age);

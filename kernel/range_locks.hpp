@@ -31,9 +31,11 @@ struct range_lock {
   std::uint16_t context = 0;
   search_range range;
   bool assumes_no_strays = false;  ///< true if the search may have left out the other shards
-  /// The transactions for which the search waits. If there are any, it will be repeated, and the lock only keeps others from overtaking it.
+  /// The transactions for which the search waits. If there are any, the search will be repeated, and the lock only keeps the steps of
+  /// younger transactions from starving it.
   std::vector<storage::transaction_id> awaited = {};
   std::size_t place = 0;
+  bool is_queued = false;  ///< true if this is no lock yet, but the place of a search for update that waits for its turn
 };
 
 /// A step as a search sees it. A state is empty while the aggregate does not exist.
@@ -109,8 +111,7 @@ class range_locks {
     bool may_have_strays = false;
   };
 
-  static std::vector<transaction_ptr> rivals_of(const context_ranges& in, const transaction& t, const search_request& request,
-                                                search_purpose purpose);
+  static transaction* turn_before(const context_ranges& in, const transaction& t, const search_request& request);
   static void add_changes(const context_ranges& in, transaction& t, search_purpose purpose, range_view& view);
   static void add_announcements(const context_ranges& in, const transaction& t, search_purpose purpose, range_view& view);
   void remove(range_lock& lock);

@@ -90,10 +90,10 @@ TEST_CASE("search: a price rise for a category is one transaction") {
   wholesaler w(GENERATE(testing::layouts()));
   for (int n = 0; n < 40; ++n) w.add(n % 4 == 0 ? "rice" : "tea", 100);
   std::vector<request> rises;
-  for (int n = 0; n < 5; ++n) rises.push_back(w.create("job", compose<raise_category>(category{"tea"}, price{1})));
+  for (int n = 0; n < 40; ++n) rises.push_back(w.create("job", compose<raise_category>(category{"tea"}, price{1})));
   for (const auto& r : rises) CHECK(w.accepted(r).row.as<job>()->ids.size() == 30);
   w.system.wait(100ms);
-  for (const auto& [id, p] : w.system.rows<product>("product")) CHECK(p.price == (p.category == "tea" ? 105 : 100));
+  for (const auto& [id, p] : w.system.rows<product>("product")) CHECK(p.price == (p.category == "tea" ? 140 : 100));
 }
 
 TEST_CASE("search: concurrent jobs serve the oldest orders first, and each order once") {
