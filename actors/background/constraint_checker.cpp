@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/background/job_names.hpp"
+#include "actors/dispatch/constraint_checks_requested.hpp"
 #include "core/base/process/backoff.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/messages/transaction_commands.hpp"

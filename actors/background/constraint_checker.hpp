@@ -14,9 +14,6 @@
 
 namespace crema::actors {
 
-/// Tells the checker that storage::request_constraint_checks() may have been appended to the journal.
-struct constraint_checks_requested {};
-
 struct constraint_checker_dependencies : shard_dependencies {
   message_dispatcher& dispatcher;
   const request_counts& requests;

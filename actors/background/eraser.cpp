@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "actors/background/builder.hpp"
-#include "actors/background/constraint_checker.hpp"
 #include "actors/background/job_names.hpp"
 #include "actors/calls/call_dispatcher.hpp"
+#include "actors/dispatch/constraint_checks_requested.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/messages/forgotten.hpp"

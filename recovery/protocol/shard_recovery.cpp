@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-#include "actors/background/constraint_checker.hpp"
+#include "actors/dispatch/constraint_checks_requested.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/network/shard_requests.hpp"
 #include "core/base/process/assertion.hpp"

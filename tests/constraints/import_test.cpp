@@ -99,7 +99,7 @@ TEST_CASE("import: lines that share only unconstrained values, or the target of 
   const std::vector all{footprint(2, "a@x"), footprint(3, "b@x"), footprint(4, "A@x"), footprint(1, "c@x"), footprint(3, "d@x")};
   earlier_lines earlier;
   std::vector<bool> are_independent;
-  for (const auto& next : all) are_independent.push_back(earlier.add(next));
+  std::ranges::transform(all, std::back_inserter(are_independent), [&](const line_footprint& next) { return earlier.add(next); });
   CHECK(are_independent == std::vector{true, true, false, false, false});
 }
 

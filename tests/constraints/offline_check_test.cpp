@@ -31,7 +31,7 @@ TEST_CASE("check-upgrade: it lists the rows that would violate a new constraint,
       "A constraint is violated by " + name_of("order", by_id) + ": 'lines.productId' refers to an aggregate that does not exist."};
   const auto report = storage::check_upgrade(storage::data_source(n.disks()), next, quiet);
   CHECK(report.constraints.violations == expected);
-  CHECK(report.constraints.notes == sentences{});
+  CHECK(report.constraints.notes.empty());
   CHECK_THAT(storage::to_text(report), Contains("PROBLEM: " + expected[0]) && Contains("failed: "));
 
   n.upgrade();
@@ -60,7 +60,8 @@ TEST_CASE("check-upgrade: it checks the states that a new version of the context
       .records<signed_up, email_changed>()
       .version(2)
       .unique(&trimming::customer::email);
-  CHECK(storage::verify_constraints(n.disks(), std::move(next).build(), quiet).violations ==
+  const auto system = std::move(next).build();
+  CHECK(storage::verify_constraints(n.disks(), system, quiet).violations ==
         sentences{"A constraint is violated by customer/1, customer/2: another customer has the same 'email'."});
 }
 
@@ -71,7 +72,7 @@ TEST_CASE("verify: given only one microservice's shards, then it says which refe
   std::ranges::replace_if(
       disks, [&](const storage::store* s) { return s != n.shard_of("order").disk().get(); }, nullptr);
   const auto report = storage::verify_constraints(disks, n[0].system(), quiet);
-  CHECK(report.violations == sentences{});
+  CHECK(report.violations.empty());
   CHECK(report.notes ==
         sentences{"the references from /orders to /products were not checked, because shards of their targets are on other nodes"});
 }
@@ -86,7 +87,7 @@ TEST_CASE("verify: given a copy of one shard that is older than the others, then
   for (const auto* const code : {"a", "b", "c", "d"}) n.add_order(n.add_product(code));
   testing::put_back(hers, earlier);
   const auto report = storage::verify_constraints(n.disks(), n[0].system(), quiet);
-  CHECK(report.violations == sentences{});
+  CHECK(report.violations.empty());
   CHECK_THAT(report.notes.at(0), Contains("1 row of /customers were not checked"));
 }
 
@@ -135,7 +136,7 @@ TEST_CASE("verify: at no moment of a transaction across shards does it report a 
           ->email;
     };
     had_duplicate = had_duplicate || email_of(ann) == email_of(heir);
-    REQUIRE(storage::verify_constraints(rows, n[0].system(), quiet).violations == sentences{});
+    REQUIRE(storage::verify_constraints(rows, n[0].system(), quiet).violations.empty());
   }
   CHECK(sent->ok());
   CHECK(had_duplicate);

@@ -42,7 +42,7 @@ TEST_CASE("online check: given violating rows, when constraints are added, then 
   CHECK(n.violators() == names{name_of("order", by_id), name_of("order", by_key)});
   n.add_product("gone");
   n.wait(11s, 1s);
-  CHECK(n.reported(condition_type::constraint_violated) == "");
+  CHECK(n.reported(condition_type::constraint_violated).empty());
   n.check_at_rest();
 }
 
@@ -121,7 +121,7 @@ TEST_CASE("online check: while a referenced microservice is down, the check wait
   n.wait(30s, 500ms);
   CHECK_THAT(n.reported(condition_type::constraints_unchecked),
              Contains("constraints of order") && Contains("The check is waiting: ") && !Contains("constraints of customer"));
-  CHECK(n.reported(condition_type::constraint_violated) == "");
+  CHECK(n.reported(condition_type::constraint_violated).empty());
   n.restart(products);
   n.finish_check();
   CHECK(n.violators() == names{name_of("order", dangling)});

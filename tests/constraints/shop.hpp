@@ -86,7 +86,7 @@ class shop : public testing::stepped_shards {
   void finish_check() {
     run_until_idle();
     for (int i = 0; i < 300 && !is_checked(); ++i) wait(100ms);
-    REQUIRE(reported(condition_type::constraints_unchecked) == "");
+    REQUIRE(reported(condition_type::constraints_unchecked).empty());
   }
   void upgrade(edition e = {}) {
     restart_with(declare(e));

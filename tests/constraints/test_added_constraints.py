@@ -5,7 +5,7 @@ import json
 import pytest
 
 from cluster import answered
-from crema import BINARY, Node, id_of, run, wait_until
+from crema import BINARY, id_of, run, wait_until
 from layouts import in_layout
 
 PROGRAM = BINARY.parent / "tests" / "mail_order"
