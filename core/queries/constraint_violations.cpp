@@ -12,7 +12,6 @@ bool has_constraints(const system_declaration& system) noexcept {
 }
 
 std::optional<std::string> violated_constraint(const rejection& why) {
-  if (why.field.empty()) return std::nullopt;
   if (why.kind == rejection_kind::conflict && why.detail.ends_with('.')) {
     auto clause = why.detail.substr(0, why.detail.size() - 1);
     clause.front() = static_cast<char>(std::tolower(static_cast<unsigned char>(clause.front())));
@@ -22,7 +21,7 @@ std::optional<std::string> violated_constraint(const rejection& why) {
   // The detail of a reference quotes the field's value. The positions in lists are dropped too, so that all rows share one description.
   auto field = why.field;
   for (auto open = field.find('['); open != std::string::npos; open = field.find('[')) field.erase(open, field.find(']', open) - open + 1);
-  return in_quotes(field) + " refers to an aggregate that does not exist";
+  return (field.empty() ? "a hidden field" : in_quotes(field)) + " refers to an aggregate that does not exist";
 }
 
 std::string list_rows_by_id(const context_declaration& context, std::span<const std::uint64_t> ids, std::uint64_t count) {

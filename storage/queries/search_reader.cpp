@@ -144,10 +144,10 @@ result<std::vector<reference_row>> search_rows(const snapshot& s, const derived_
 }
 
 rejection search_is_too_large(const context_declaration& context) {
-  return rejection::conflict("A search of this request covers more than " + std::to_string(search_rows_max) + " " +
-                             context.resource->collection + ", or more than " + std::to_string(search_bytes_max >> 20U) +
-                             " MiB of them, which is too much for one transaction. Nothing was changed. The rule must narrow its search, "
-                             "or reach that many aggregates with tell_all.");
+  return rejection::conflict("A search of " + context.resource->collection + " is too large for one transaction: it may return " +
+                             std::to_string(returned_rows_max) + " rows or " + std::to_string(search_bytes_max >> 20U) + " MiB, and read " +
+                             std::to_string(search_rows_max) +
+                             " rows. Nothing was changed. The rule must narrow its search, or reach that many aggregates with tell_all.");
 }
 
 }  // namespace crema::storage

@@ -20,6 +20,8 @@ namespace crema::storage {
 result<std::vector<reference_row>> search_rows(const snapshot& s, const derived_catalog& catalog, const context_declaration& context,
                                                const search_request& request, std::span<const std::uint64_t> skipped = {});
 
+/// The most rows with states that a search may return. A rule can ask that many in one transaction, also across shards.
+inline constexpr std::size_t returned_rows_max = 1000;
 /// The most bytes of rows that a search may return from one shard. The rows may have to travel in one message.
 inline constexpr std::size_t search_bytes_max = 16U << 20U;
 rejection search_is_too_large(const context_declaration& context);

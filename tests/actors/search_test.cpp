@@ -167,19 +167,24 @@ TEST_CASE("search: by the placement's field, it needs only that shard, until a r
 }
 
 TEST_CASE("search: over more rows than the limit, it is rejected and points to tell_all") {
-  actors::runtime_settings settings;
-  wholesaler w(GENERATE(shard_id{1}, shard_id{2}), settings);
+  wholesaler w(GENERATE(shard_id{1}, shard_id{2}));
   for (std::size_t n = 1; n <= search_rows_max; ++n) {
-    w.create("product", compose<add_product>(category{"tea"}, price{1}));
+    w.create("product", compose<add_product>(category{"tea"}, price{n <= 1000 ? 1 : 2}));
+    w.joining({}, 1);
     if (n % 100 == 0) w.system.run_until_idle();
   }
-  const auto all = compose<list_dearest>(category{"tea"}, price{1}, total{1'000'000});
-  CHECK(w.run(all).ids.size() == search_rows_max);
+  const auto is_too_large = [&](const auto& command) {
+    const auto why = w.rejected(w.create("job", command));
+    return why.kind == rejection_kind::conflict && why.detail.find("tell_all") != std::string::npos;
+  };
+  const auto cheap = compose<list_dearest>(category{"tea"}, price{1}, total{1'000'000});
+  CHECK(w.run(cheap).ids.size() == 1000);
+  CHECK(w.count_in(1) == 10'000);
   w.add("tea", 1);
-  const auto why = w.rejected(w.create("job", all));
-  CHECK(why.kind == rejection_kind::conflict);
-  CHECK_THAT(why.detail, Contains("more than 10000 products") && Contains("tell_all"));
-  CHECK(w.run(compose<list_dearest>(category{"tea"}, price{1}, total{3})).ids.size() == 3);
+  w.accepted(w.joining({}, 1));
+  CHECK(is_too_large(cheap));
+  CHECK(is_too_large(compose<count_region>(region{1})));
+  CHECK(w.run(compose<list_dearest>(category{"tea"}, price{2}, total{3})).ids.size() == 3);
 }
 
 TEST_CASE("unique: of 100 clients that race for one address, exactly one gets it") {

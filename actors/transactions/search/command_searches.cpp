@@ -90,7 +90,8 @@ void command_searches::add_result(search& s, shard_id from, shard_result found) 
 void command_searches::complete(search& s) {
   s.is_complete = true;
   if (!std::has_single_bit(s.answered)) sort_and_limit(s.what.request, s.rows);
-  if (s.rows.size() > search_rows_max) s.rejected = storage::search_is_too_large(*s.what.context);
+  if (s.rows.size() > (s.what.request.wants == search_for::rows ? storage::returned_rows_max : search_rows_max))
+    s.rejected = storage::search_is_too_large(*s.what.context);
   // An unfinished index is a temporary condition, so a durable message must be delivered again.
   if (s.rejected && s.rejected->kind == rejection_kind::building)
     s.rejected = rejection::overloaded("This request needs a search of '" + s.what.context->name + "'. " + s.rejected->detail +
