@@ -71,7 +71,7 @@ toy_attempt::next toy_attempt::perform(effect what) {
       return attempt_.on_done();
     case effect::check_predecessors: return check_predecessors();
     case effect::finalize_own_steps:
-      return prepare_steps(world_.of, kernel_, *own(), lock_, preparation::exclusively) ? progress::outdated : refute();
+      return prepare_steps(world_.of, *own(), lock_, preparation::exclusively) ? progress::outdated : refute();
     case effect::prepare_own_steps: return prepare_own_steps();
     case effect::ask: return ask();
     case effect::prepare: return prepare(decided_ && !decision_->rejected);
@@ -152,7 +152,7 @@ toy_attempt::next toy_attempt::prepare_own_steps() {
   if (const auto step = std::ranges::find(t.intents, command_.token, &intent::token); step != t.intents.end()) {
     const auto guess = (*step)->answer;
     if ((*step)->is == intent::stage::tentative) {
-      if (!prepare_steps(world_.of, kernel_, t, lock_, will_commit ? preparation::for_commit : preparation::for_rejection)) return refute();
+      if (!prepare_steps(world_.of, t, lock_, will_commit ? preparation::for_commit : preparation::for_rejection)) return refute();
       entity_.shard.store_intents(t);
     }
     command_.reply({.answer = world_.has(bug::no_revised_reply) ? guess : (*step)->answer});

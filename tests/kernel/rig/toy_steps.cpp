@@ -33,7 +33,7 @@ std::vector<transaction_ptr> disturbed_readers(const scenario& s, const aggregat
   return all;
 }
 
-bool prepare_steps(const scenario& s, protocol& shard, transaction& t, aggregate_lock& lock, lock_table::preparation how) {
+bool prepare_steps(const scenario& s, transaction& t, aggregate_lock& lock, lock_table::preparation how) {
   auto state = lock_table::final_state(lock);
   for (const auto& i : t.intents) {
     if (i->lock.get() != &lock || i->is != intent::stage::tentative) continue;

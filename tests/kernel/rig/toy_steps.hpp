@@ -21,6 +21,6 @@ bool holds_on(const scenario& s, const read_lock& read, const aggregate_state& s
 std::vector<transaction_ptr> disturbed_readers(const scenario& s, const aggregate_lock& lock, const transaction* own,
                                                const aggregate_state& state);
 /// Decides the transaction's tentative steps again, and makes them final. Returns false if one of them does not hold.
-bool prepare_steps(const scenario& s, protocol& shard, transaction& t, aggregate_lock& lock, lock_table::preparation how);
+bool prepare_steps(const scenario& s, transaction& t, aggregate_lock& lock, lock_table::preparation how);
 
 }  // namespace crema::kernel::rig
