@@ -14,6 +14,7 @@ namespace crema::actors {
 
 /// Performs the effects of one kernel::attempt: runs the rule, takes the locks, sends the asks, and records the step. The constructor's
 /// arguments must outlive this object. Each method passes on any exception from the application's code.
+// NOLINTNEXTLINE(cppcoreguidelines-virtual-class-destructor): the class is final, and its base is private
 class attempt_runner final : rule_searches {
  public:
   enum class progress : std::uint8_t {

@@ -80,7 +80,7 @@ TEST_CASE("search: each index gives the result of a scan") {
   std::vector<reference_row> all;
   for (int n = 0; n < 150; ++n) {
     const auto response = node.ask("sample", {}, some_sample(random));
-    REQUIRE(response.rejected.value_or(rejection{}).detail == "");
+    if (response.rejected) FAIL(response.rejected->detail);
     const auto& stored = response.resource;
     all.push_back({stored.id, stored.row});
   }
@@ -88,6 +88,7 @@ TEST_CASE("search: each index gives the result of a scan") {
   const auto now = node.disk()->read();
   const auto ids_of = [](const std::vector<reference_row>& rows) {
     std::vector<std::uint64_t> ids;
+    ids.reserve(rows.size());
     for (const auto& row : rows) ids.push_back(row.id);
     return ids;
   };

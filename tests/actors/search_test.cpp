@@ -90,6 +90,7 @@ TEST_CASE("search: a price rise for a category is one transaction") {
   wholesaler w(GENERATE(testing::layouts()));
   for (int n = 0; n < 40; ++n) w.add(n % 4 == 0 ? "rice" : "tea", 100);
   std::vector<request> rises;
+  rises.reserve(40);
   for (int n = 0; n < 40; ++n) rises.push_back(w.create("job", compose<raise_category>(category{"tea"}, price{1})));
   for (const auto& r : rises) CHECK(w.accepted(r).row.as<job>()->ids.size() == 30);
   w.system.wait(100ms);
@@ -102,6 +103,7 @@ TEST_CASE("search: concurrent jobs serve the oldest orders first, and each order
   std::map<std::int64_t, std::int64_t> by_rank;
   for (const auto at : {7, 3, 9, 1, 5, 8, 2, 6, 4}) by_rank[at] = w.id_of(w.ordering({tea}, at));
   std::vector<request> jobs;
+  jobs.reserve(4);
   for (int n = 0; n < 4; ++n) jobs.push_back(w.create("job", compose<serve_first>(total{2})));
   std::set<id_list> served;
   for (const auto& j : jobs) served.insert(w.accepted(j).row.as<job>()->ids);
@@ -190,6 +192,7 @@ TEST_CASE("search: over more rows than the limit, it is rejected and points to t
 TEST_CASE("unique: of 100 clients that race for one address, exactly one gets it") {
   wholesaler w(GENERATE(testing::layouts()));
   std::vector<request> racers;
+  racers.reserve(100);
   for (int n = 0; n < 100; ++n) racers.push_back(w.joining(n % 2 == 0 ? "straße@a.org" : "STRASSE@A.ORG", n));
   int winners = 0;
   for (const auto& r : racers) {
