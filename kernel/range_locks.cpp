@@ -144,9 +144,10 @@ void range_locks::add_announcements(const context_ranges& in, const transaction&
       const auto is_awaited = [&, &change = c, other = owner](const auto& held) {
         return held != view.lock && held->context == view.lock->context && holds_back(*held, other) && change.changes(held->range);
       };
-      // A search for update has its turn, and the transactions that wait for theirs may have announced their steps already.
-      const bool goes_first = is == announcement::kind::last_step || (is == announcement::kind::step && owner->age < t.age);
-      if (!range.request().is_for_update && goes_first && c.changes(range) && std::ranges::none_of(t.ranges, is_awaited))
+      // The check of a unique value has its turn, and its rivals have announced their steps before they queued for theirs.
+      const bool has_turn = purpose == search_purpose::check && range.request().is_for_update;
+      const auto lets_pass = [&, other = owner] { return !has_turn && other->age < t.age && std::ranges::none_of(t.ranges, is_awaited); };
+      if (c.changes(range) && (is == announcement::kind::last_step || (is == announcement::kind::step && lets_pass())))
         view.uncommitted.emplace_back(owner->shared_from_this(), c);
     } else if (purpose != search_purpose::rule) {
       const bool is_found = range.contains({c.id, c.key, c.after});
@@ -170,13 +171,17 @@ std::vector<transaction_ptr> range_locks::settle(range_view& view, std::span<con
   return blockers;
 }
 
-void range_locks::announce(std::uint16_t context, announcement what) {
+bool range_locks::announce(std::uint16_t context, announcement what) {
   auto& t = *what.owner;
-  if (!t.is_open()) return;
+  if (!t.is_open()) return true;
+  const auto is_in_the_way = [&](const range_lock* l) { return l->owner != &t && holds_back(*l, &t) && what.change.changes(l->range); };
+  const bool must_wait = what.is == announcement::kind::last_step && std::ranges::any_of(contexts_[context].locks, is_in_the_way);
+  if (must_wait) what.is = announcement::kind::step;
   withdraw(context, t, what.command);
   if (std::ranges::count(t.announced_in, context) == 0) t.announced_in.push_back(context);
   t.has_announced = true;
   contexts_[context].announced.push_back(std::move(what));
+  return !must_wait;
 }
 
 void range_locks::withdraw(std::uint16_t context, const transaction& t, std::uint64_t command) {

@@ -51,8 +51,9 @@ struct row_change {
 /// A step that a command has decided, but has not recorded or made an intent yet.
 struct announcement {
   enum class kind : std::uint8_t {
-    step,       ///< searches of younger transactions wait for it, so that they cannot starve it
-    last_step,  ///< its transaction can wait no longer, so all searches wait for it
+    step,  ///< searches of younger transactions wait for it, so that they cannot starve it
+    /// The step's exclusive lock, which a coordinator needs before it releases its shared locks in other shards. All searches wait for it.
+    last_step,
     /// The aggregate does not exist, but has begun to ask. Its participants may refer to it, because it checks that when it concludes.
     promise,
   };
@@ -90,7 +91,8 @@ class range_locks {
   /// are none, the result holds until the lock is released.
   static std::vector<transaction_ptr> settle(range_view& view, std::span<const reference_row> found);
 
-  void announce(std::uint16_t context, announcement what);
+  /// Returns false if a last step would change another transaction's search. It is then announced as an ordinary step.
+  bool announce(std::uint16_t context, announcement what);
   void withdraw(std::uint16_t context, const transaction& t, std::uint64_t command);
   void add_intent(intent& i);
   void remove_intent(intent& i);

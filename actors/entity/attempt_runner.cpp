@@ -114,8 +114,7 @@ attempt_runner::next attempt_runner::perform(effect what) {
                                                                                                                 : progress::outdated;
     case effect::prepare: ask_rounds(e_, *d_, *decision_).prepare(decided() && !decision_->rejected); return progress::awaits_replies;
     case effect::validate:
-      if (e_.declaration().is_searched && decided() && !decided()->events.empty())
-        announce(kernel::announcement::kind::last_step, decided_change());
+      if (!lock_last_step()) return progress::outdated;
       ask_rounds(e_, *d_, *decision_).validate();
       return progress::awaits_replies;
     case effect::conclude: return conclude();

@@ -80,7 +80,9 @@ class attempt_runner final : rule_searches {
   kernel::state_change decided_change();
   step_checks checks_of_decision();
   next check_constraints();
-  void announce(kernel::announcement::kind is, const kernel::state_change& change);
+  bool lock_last_step();
+  void keep_inputs();
+  bool announce(kernel::announcement::kind is, const kernel::state_change& change);
 
   result<outcome>& decided() noexcept { return decided_->decided; }  // NOLINT(*-unchecked-optional-access): the attempt runs the rule first
   transaction* own() const noexcept;

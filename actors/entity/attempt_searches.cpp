@@ -7,13 +7,19 @@
 
 namespace crema::actors {
 
-// A coordinator's locks belong to its decision at once, so that the watchdog can release them if the rule does not return.
-const command_searches::search* attempt_runner::advance(shard_search what) {
-  if (may_search_ && !d_->is<delivery::ask>()) ensure_decision();
+// Later runs of the rule get the time and the tokens of this run.
+void attempt_runner::keep_inputs() {
   if (searches_ == nullptr) {
     auto& owner = decision_ ? decision_->searches : own_searches_;
     searches_ = (owner = std::make_unique<command_searches>(shared_, shared_.searcher, rule_time_)).get();
   }
+  std::tie(searches_->tokens, searches_->tokens_round) = std::pair(references_.tokens(), decision_ ? decision_->replies.size() : 0);
+}
+
+// A coordinator's locks belong to its decision at once, so that the watchdog can release them if the rule does not return.
+const command_searches::search* attempt_runner::advance(shard_search what) {
+  if (may_search_ && !d_->is<delivery::ask>()) ensure_decision();
+  if (searches_ == nullptr) keep_inputs();
   const bool may_lock = may_search_ && !(decision_ && decision_->is_shrinking());
   return searches_->advance(std::move(what), may_lock ? own() : nullptr, *d_);
 }
@@ -72,7 +78,7 @@ attempt_runner::next attempt_runner::check_constraints() {
         why = found->rejected ? *found->rejected : check.violation(e_.declaration());
       if (why || !searches_->pending.blockers.empty()) break;
     }
-  std::tie(searches_->tokens, searches_->tokens_round) = std::pair(references_.tokens(), decision_ ? decision_->replies.size() : 0);
+  keep_inputs();
   if (is_searching()) return attempt_.on_searching();
   if (!why) return attempt_.on_checked(accepted);
   if (is_operational_error(why->kind)) return fail(*why);
@@ -80,11 +86,19 @@ attempt_runner::next attempt_runner::check_constraints() {
   return attempt_.on_checked(verdict::rejects);
 }
 
+// The rule runs once more after the validation, and must then decide the step that was announced.
+bool attempt_runner::lock_last_step() {
+  if (!e_.declaration().is_searched || !decided() || decided()->events.empty()) return true;
+  keep_inputs();
+  return announce(kernel::announcement::kind::last_step, decided_change());
+}
+
 // An announcement lasts as long as its transaction, which must therefore outlive this attempt.
-void attempt_runner::announce(kernel::announcement::kind is, const kernel::state_change& change) {
+bool attempt_runner::announce(kernel::announcement::kind is, const kernel::state_change& change) {
   if (!d_->is<delivery::ask>()) ensure_decision();
   kernel::announcement what{own(), std::bit_cast<std::uint64_t>(d_->span_id), is, kernel::row_change::of(e_.self(), change)};
-  shared_.transactions.with([&](kernel::protocol& shard) { shard.locks.ranges.announce(e_.declaration().index, std::move(what)); });
+  return shared_.transactions.with(
+      [&](kernel::protocol& shard) { return shard.locks.ranges.announce(e_.declaration().index, std::move(what)); });
 }
 
 }  // namespace crema::actors

@@ -271,10 +271,6 @@ static std::optional<shard_id> find_shard(const services& shared, const context_
   return std::nullopt;
 }
 
-static bool is_circuit_open(const services& shared, shard_id to) {
-  return (shared.open_circuits >> to & 1U) != 0 || shared.is_shard_down(to);
-}
-
 // Returns an unreachable shard that runs the context `participant`. Returns nullopt if all are reachable, or if no context of this shard
 // sends requests to `participant`.
 static std::optional<shard_id> unreachable_shard(const services& shared, const context_declaration& participant) {
@@ -283,7 +279,7 @@ static std::optional<shard_id> unreachable_shard(const services& shared, const c
            std::ranges::any_of(caller.asks, [&](const record_type* command) { return participant.handler_of(*command) != nullptr; });
   };
   if (participant.microservice.count == 1 || std::ranges::none_of(shared.system.contexts, asks_it)) return std::nullopt;
-  return find_shard(shared, participant, std::bind_front(is_circuit_open, std::cref(shared)));
+  return find_shard(shared, participant, std::bind_front(&services::is_circuit_open, &shared));
 }
 
 json circuit_breakers_report(const services& shared) {

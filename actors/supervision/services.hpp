@@ -49,6 +49,8 @@ struct services : shard_dependencies {
 
   /// Whether the shard's microservice is known to be down.
   bool is_shard_down(shard_id shard) const { return partners && partners->network().is_down(shard); }
+  /// Whether asks to the shard are rejected at once.
+  bool is_circuit_open(shard_id to) const { return (open_circuits >> to & 1U) != 0 || is_shard_down(to); }
   /// The shards that a background job waits for, and for how long (actors/network/unresponsive_shards.hpp).
   std::map<shard_id, milliseconds> shards_awaited_by(std::string_view job) const;
 
@@ -107,7 +109,7 @@ struct services : shard_dependencies {
       admission,
       partners};
   transaction_manager transactions{for_entities, requests, metrics};
-  shard_searcher searcher{for_entities, transactions};
+  shard_searcher searcher{for_entities, transactions, [this](shard_id to) { return is_circuit_open(to); }};
 };
 
 }  // namespace crema::actors

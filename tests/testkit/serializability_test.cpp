@@ -405,10 +405,10 @@ TEST_CASE("serializability: given a lookup of a row that never commits, then tha
 TEST_CASE("serializability: given members that each find another member, then one of them must have been the first") {
   scripted_run h;
   h.commit(h.decide(h.send(), 1, join{}));
-  const auto first = h.decide(h.send(), 2, join{}), second = h.decide(h.send(), 3, join{});
+  const auto second = h.decide(h.send(), 2, join{});
   h.journal.clear();
-  h.commit(first);
   h.commit(second);
+  h.commit(h.decide(h.send(), 1, join{}));
   CHECK_THAT(h.violations(), Contains("looked up 'member' after T"));
 }
 

@@ -40,7 +40,9 @@ std::uint64_t command_searches::missing_shards(const search& s) const {
     if (request.wants == search_for::any && owners.contains(place.shard)) return bit_of(place.shard);
   }
   if (s.home && s.home_proof != 0 && s.home_proof == here_.confirmed_proof(*context, *s.home)) return 0;
-  return all & ~s.answered;
+  // One row in any shard answers the question whether there is one, so an unreachable shard is asked last.
+  const auto first = request.wants == search_for::any ? here_.reachable(all & ~s.answered) : 0;
+  return first != 0 ? first : all & ~s.answered;
 }
 
 const command_searches::search* command_searches::advance(shard_search what, transaction* t, delivery& d) {

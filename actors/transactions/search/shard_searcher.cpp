@@ -28,9 +28,11 @@ std::optional<shard_id> home_of(const shard_search& search, shard_id shards) {
   return std::nullopt;
 }
 
-shard_searcher::shard_searcher(const step_dependencies& shared, transaction_manager& transactions)
+shard_searcher::shard_searcher(const step_dependencies& shared, transaction_manager& transactions,
+                               std::function<bool(shard_id)> is_unreachable)
     : shared_(shared),
       transactions_(transactions),
+      is_unreachable_(std::move(is_unreachable)),
       catalog_(shared.system),
       confirmed_(shared.system.contexts.size() * shared.settings.place.shards),
       scans_(shared.system.contexts.size()) {
@@ -72,6 +74,12 @@ shard_searcher::attempt shard_searcher::search(transaction& t, const shard_searc
     found.placement_proof = proof_;
   }
   return {std::move(found), {}, view.last_change};
+}
+
+std::uint64_t shard_searcher::reachable(std::uint64_t shards) const {
+  for (shard_id shard = 0; shard < shared_.settings.place.shards; ++shard)
+    if (shard != shared_.settings.place.shard && is_unreachable_(shard)) shards &= ~kernel::bit_of(shard);
+  return shards;
 }
 
 // The kernel knows of each stray that a step has made since this leader began.

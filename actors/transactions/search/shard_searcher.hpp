@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -30,11 +31,13 @@ class shard_searcher {
     std::uint64_t follows = 0;  ///< the sequence of a record that must be durable before the result is shown; may be 0
   };
 
-  shard_searcher(const step_dependencies& shared, transaction_manager& transactions);
+  shard_searcher(const step_dependencies& shared, transaction_manager& transactions, std::function<bool(shard_id)> is_unreachable);
 
   /// Throws std::logic_error if no index serves the search, and passes on the store's exceptions.
   attempt search(transaction& t, const shard_search& what);
 
+  /// Those of the shards, given as one bit for each, that are not known to be unreachable.
+  std::uint64_t reachable(std::uint64_t shards) const;
   /// The placement proof of the shard `home` that all other shards have confirmed, or 0.
   std::atomic<std::uint64_t>& confirmed_proof(const context_declaration& context, shard_id home) noexcept {
     return confirmed_[std::size_t{context.index} * shared_.settings.place.shards + home];
@@ -51,6 +54,7 @@ class shard_searcher {
 
   const step_dependencies& shared_;
   transaction_manager& transactions_;
+  const std::function<bool(shard_id)> is_unreachable_;
   const storage::derived_catalog catalog_;
   std::vector<std::atomic<std::uint64_t>> confirmed_;
   mutex mutex_;

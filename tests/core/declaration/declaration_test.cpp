@@ -93,7 +93,7 @@ TEST_CASE("declaration: a valid system is built, with receivers, finders and typ
   CHECK(system.policies.at(0).receiver == 1);
   CHECK(system.contexts[0].resource->finders.at(0).fields == std::vector<std::size_t>{0});
   CHECK(system.catalog().by_stored_name.at("poured") == &type_of<poured>());
-  CHECK(system.all_types().size() + 7 == system.catalog().by_stored_name.size());  // built-in types
+  CHECK(system.all_types().size() + 8 == system.catalog().by_stored_name.size());  // built-in types
 
   const poured e{21};
   const auto told = system.policies[0].commands_for(&e, {}).at(0).command;
