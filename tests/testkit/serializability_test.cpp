@@ -133,6 +133,8 @@ class scripted_run : lookups {
     found_.assign(rows.begin(), rows.end());
     std::erase_if(found_, [&](const reference_row& row) { return !meets_conditions(request, row.state); });
     sort_and_limit(request, found_);
+    for (auto& row : found_)
+      if (request.wants != search_for::rows) row.state = {};
     return found_;
   }
   std::vector<reference_row> found_;
