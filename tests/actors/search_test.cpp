@@ -86,6 +86,21 @@ TEST_CASE("search: finds rows by equality and range, in order and up to a limit"
   CHECK(dearest(40, 2) == id_list{by_price[30], by_price[20]});
 }
 
+TEST_CASE("search: a stopped context cannot be searched, like a microservice that is down") {
+  wholesaler w(GENERATE(testing::layouts()));
+  w.accepted(w.joining("ann@a.org", 1));
+  const auto switch_customers = [&](bool running) {
+    for (shard_id shard = 0; shard < w.system.size(); ++shard)
+      if (w.system[shard].system().context_named("customer").microservice.shards(w.system.size()).contains(shard))
+        w.system[shard].node().switch_context("customer", running, [](const auto&) {});
+    w.system.run_until_idle();
+  };
+  switch_customers(false);
+  CHECK(w.rejected(w.create("job", compose<count_region>(region{1}))).kind == rejection_kind::stopped);
+  switch_customers(true);
+  CHECK(w.count_in(1) == 1);
+}
+
 TEST_CASE("search: a price rise for a category is one transaction") {
   wholesaler w(GENERATE(testing::layouts()));
   for (int n = 0; n < 40; ++n) w.add(n % 4 == 0 ? "rice" : "tea", 100);

@@ -199,13 +199,12 @@ class ask_server : public base_actor {
     };
   }
 
-  // A search uses no actor of its context, so it also works while an operator has stopped that context. If a search has neither a result
-  // nor blockers, its transaction cannot commit, and on_reply() reports that.
+  // If a search has neither a result nor blockers, its transaction cannot commit, and on_reply() reports that.
   decltype(lock_ask::attempt) search_attempt(const delivery& d) const {
     return [this, &context = shared_.system.contexts[d.to.context], asked = d.payload](transaction& t, ask_reply& reply) {
       shard_searcher::attempt made;
       try {
-        if (const auto& status = shared_.contexts[context.index]; !status.stopped && (!status.running || status.partitions_closed > 0))
+        if (const auto& status = shared_.contexts[context.index]; !status.running || status.partitions_closed > 0)
           reply.rejected = not_running(context, status);
         else if (made = shared_.searcher.search(t, decode_search(context, asked)); made.found)
           reply.answer = encode_result(*made.found);

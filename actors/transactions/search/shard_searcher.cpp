@@ -47,6 +47,9 @@ shard_searcher::shard_searcher(const step_dependencies& shared, transaction_mana
 
 shard_searcher::attempt shard_searcher::search(transaction& t, const shard_search& what) {
   const auto& [context, request, purpose] = what;
+  // A search needs no actor. It is refused all the same, so that a stopped context behaves like a microservice that is down.
+  if (const auto& status = shared_.contexts[context->index]; status.stopped)
+    return {shard_result{.rejected = not_running(*context, status)}};
   auto view = transactions_.with([&, durable = shared_.journal.durable()](kernel::protocol& shard) {
     return shard.locks.ranges.lock(t, what.context->index, what.request, what.purpose, durable);
   });
