@@ -490,7 +490,7 @@ place place_of_seed(std::uint64_t seed, std::size_t nodes) {
 
 void remove_placements(system_declaration& system) {
   for (auto& c : system.contexts)
-    if (!c.parent) c.placement_hash = nullptr;
+    if (!c.parent) std::tie(c.placement_hash, c.placement_field) = std::pair(nullptr, std::nullopt);
   for (auto& v : system.views)
     if (v.placement && (v.placement->kind == placement_kind::placed_by || v.placement->kind == placement_kind::colocated_with))
       v.placement.reset();

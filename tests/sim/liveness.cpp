@@ -240,6 +240,7 @@ class liveness_check {
   }
   void damage_all_replicas_alike() {
     order_product("lost-special");
+    endure();  // no leader can start if the journal's last block is damaged
     tell("all replicas have the same damaged order");
     restart_first_shard([&](machine& m) { flip_bits_in(first_replica_of(m) / storage::data_file_name, "lost-special"); });
     live(20s);
