@@ -127,6 +127,7 @@ attempt_runner::next attempt_runner::perform(effect what) {
 // The rule
 
 given attempt_runner::inputs_at(timestamp at, std::size_t replies, const storage::step_seed& seed) {
+  if (searches_ != nullptr) searches_->rewind();
   if (seed) references_.derive_tokens_from(seed.derive("tokens " + std::to_string(replies)));
   const auto seen = decision_ ? std::span<const value>(decision_->replies).first(replies) : std::span<const value>();
   return {at, {}, static_cast<std::int64_t>(e_.identity.id), false, nullptr, seen, &references_, d_->principal};

@@ -21,7 +21,7 @@ const command_searches::search* attempt_runner::advance(shard_search what) {
   if (may_search_ && !d_->is<delivery::ask>()) ensure_decision();
   if (searches_ == nullptr) keep_inputs();
   const bool may_lock = may_search_ && !(decision_ && decision_->is_shrinking());
-  return searches_->advance(std::move(what), may_lock ? own() : nullptr, *d_);
+  return searches_->advance(std::move(what), decision_ ? decision_->replies.size() : 0, may_lock ? own() : nullptr, *d_);
 }
 
 std::optional<std::span<const reference_row>> attempt_runner::find(const context_declaration& context, search_request request) {

@@ -147,7 +147,8 @@ rejection search_is_too_large(const context_declaration& context) {
   return rejection::conflict("A search of " + context.resource->collection + " is too large for one transaction: it may return " +
                              std::to_string(returned_rows_max) + " rows or " + std::to_string(search_bytes_max >> 20U) + " MiB, and read " +
                              std::to_string(search_rows_max) +
-                             " rows. Nothing was changed. The rule must narrow its search, or reach that many aggregates with tell_all.");
+                             " rows. Nothing was changed. The rule must narrow its search, use an index that serves all its conditions, or "
+                             "reach that many aggregates with tell_all.");
 }
 
 }  // namespace crema::storage

@@ -50,9 +50,12 @@ class logged_lookups final : public lookups {
     return row_named({&state, std::string(key)});
   }
   std::span<const reference_row> search(search_request request) override {
-    for (const auto& [logged, found] : results_.searches)
-      if (logged == request) return found;
-    throw std::runtime_error("it searches for other rows");
+    auto& left = results_.searches;
+    const auto logged = std::ranges::find(left, request, [](const auto& s) { return s.first; });
+    if (logged == left.end()) throw std::runtime_error("it searches for other rows");
+    found_ = std::move(logged->second);
+    left.erase(logged);
+    return found_;
   }
   std::string random_token() override { return used_ < results_.tokens.size() ? results_.tokens[used_++] : std::string(); }
 
@@ -63,6 +66,7 @@ class logged_lookups final : public lookups {
   }
 
   logged_decision::lookup_results results_;
+  std::vector<reference_row> found_;
   std::size_t used_ = 0;
 };
 

@@ -276,10 +276,13 @@ class serial_replay {
         if (const auto& first = first_single_rows.try_emplace(name, row).first->second;
             first.state && row.state ? !is_same_row(first, row) : first.state || row.state)
           unstable.insert(name.first->name);
-      for (const auto& [request, found] : round->looked_up.searches)
-        for (const auto& [first_request, first] : rounds.front()->looked_up.searches)
-          if (request == first_request && !std::ranges::equal(first, found, {}, &reference_row::id, &reference_row::id))
-            unstable.insert(request.state->name);
+      const auto& first_searches = rounds.front()->looked_up.searches;
+      for (std::size_t call = 0; call < std::min(first_searches.size(), round->looked_up.searches.size()); ++call) {
+        const auto& [request, found] = round->looked_up.searches[call];
+        const auto& [first_request, first] = first_searches[call];
+        if (request == first_request && !std::ranges::equal(first, found, {}, &reference_row::id, &reference_row::id))
+          unstable.insert(request.state->name);
+      }
     }
     for (const auto name : unstable)
       found_.add("a lookup is not stable: ", decision_name(*rounds.back()), " looked up '", name,

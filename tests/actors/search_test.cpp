@@ -133,6 +133,15 @@ TEST_CASE("search: sees the earlier steps of its own transaction") {
   CHECK(w.run(compose<move_and_count>(ids{moved}, region{3})).total == 3);
 }
 
+TEST_CASE("search: a call before the asks keeps its result, and an equal call after them sees their steps") {
+  wholesaler w(GENERATE(testing::layouts()));
+  const id_list moved{w.id_of(w.joining({}, 1)), w.id_of(w.joining({}, 3))};
+  w.accepted(w.joining({}, recounted_region));
+  const auto done = w.run(compose<move_and_count>(ids{moved}, region{recounted_region}));
+  CHECK(done.ids == id_list{1, 1});
+  CHECK(done.total == 3);
+}
+
 TEST_CASE("search: a product with open orders cannot be discontinued") {
   wholesaler w(GENERATE(testing::layouts()));
   const auto tea = w.add("tea", 1), rice = w.add("rice", 1);

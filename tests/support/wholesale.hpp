@@ -203,9 +203,13 @@ inline result<outcome> decide(const job&, const list_dearest& c, const given& g)
 inline result<outcome> decide(const job&, const count_region& c, const given& g) {
   return record_event<job_done>(total{g.search<customer>().where(&customer::region, c.region).count()});
 }
+/// This region is also counted before the move.
+inline constexpr std::int64_t recounted_region = 2;
 inline result<outcome> decide(const job&, const move_and_count& c, const given& g) {
+  const auto count = [&] { return g.search<customer>().where(&customer::region, c.region).count(); };
+  const auto before = c.region == recounted_region ? std::vector{count(), count()} : std::vector<std::int64_t>();
   if (g.replies.empty()) return ask_each(c.ids, [&](std::int64_t id) { return ask<change_customer>(c, email{}).at(id); });
-  return record_event<job_done>(total{g.search<customer>().where(&customer::region, c.region).count()});
+  return record_event<job_done>(ids{before}, total{count()});
 }
 inline result<outcome> decide(const job&, const share_email& c, const given& g) {
   if (g.replies.empty()) return ask_each(c.ids, [&](std::int64_t id) { return ask<change_customer>(c, region{1}).at(id); });

@@ -45,10 +45,23 @@ std::uint64_t command_searches::missing_shards(const search& s) const {
   return first != 0 ? first : all & ~s.answered;
 }
 
-const command_searches::search* command_searches::advance(shard_search what, transaction* t, delivery& d) {
+void command_searches::rewind() noexcept {
+  for (auto& s : all_) s.calls_in_run = 0;
+}
+
+// A run first repeats the calls of the earlier runs. A further call with the same request is a new search if asks have come in between,
+// because their steps may have changed the result.
+command_searches::search& command_searches::next_call(shard_search what, std::size_t round) {
+  auto known =
+      std::ranges::find_if(all_, [&](const search& s) { return (s.calls_in_run < s.calls || s.round == round) && s.what == what; });
+  auto& s = known != all_.end() ? *known : all_.emplace_back(search{.what = std::move(what), .round = round});
+  s.calls = std::max(s.calls, ++s.calls_in_run);
+  return s;
+}
+
+const command_searches::search* command_searches::advance(shard_search what, std::size_t round, transaction* t, delivery& d) {
   const auto place = shared_.settings.place;
-  const auto known = std::ranges::find(all_, what, &search::what);
-  auto& s = known != all_.end() ? *known : all_.emplace_back(search{.what = std::move(what)});
+  auto& s = next_call(std::move(what), round);
   if (s.is_complete) return &s;
   if (s.answered == 0) s.home = home_of(s.what, place.shards);
   auto missing = missing_shards(s);

@@ -1,5 +1,5 @@
 // The searches of one command. This class chooses the shards that each search needs, and merges their results. The command's rule may run
-// several times, and gets the same results in each run. Only the command's entity uses this object.
+// several times, and each of its calls gets the same result in each run. Only the command's entity uses this object.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,9 @@ class command_searches {
  public:
   struct search {
     shard_search what;
+    std::size_t round = 0;  ///< the number of replies that the command had when it made the search
+    std::size_t calls = 1;  ///< how many of the rule's calls share the result
+    std::size_t calls_in_run = 0;
     std::vector<reference_row> rows = {};
     std::optional<rejection> rejected = {};
     bool is_complete = false;
@@ -40,7 +43,9 @@ class command_searches {
 
   /// Returns the search if it is complete. Otherwise searches this shard if that is due, and adds what is still missing to `pending`. If
   /// `t` is null, the command may take no further lock. Notes in `d` on which records the result depends.
-  const search* advance(shard_search what, transaction* t, delivery& d);
+  const search* advance(shard_search what, std::size_t round, transaction* t, delivery& d);
+  /// Call this before each run of the rule.
+  void rewind() noexcept;
   /// Takes the reply to one of `pending.asks`. Throws decode_error.
   void on_reply(std::size_t ask, const value& reply);
 
@@ -51,6 +56,7 @@ class command_searches {
   std::size_t tokens_round = 0;  ///< the number of replies that the run with `tokens` had
 
  private:
+  search& next_call(shard_search what, std::size_t round);
   std::uint64_t missing_shards(const search& s) const;
   void add_result(search& s, shard_id from, shard_result found);
   void complete(search& s);
