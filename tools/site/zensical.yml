@@ -47,7 +47,7 @@ nav:
           - docs/testing.md
           - docs/nested-fields.md
           - docs/searches.md
-      - docs/sagas.md
+          - docs/sagas.md
           - docs/views.md
           - docs/time.md
           - docs/schema-evolution.md
