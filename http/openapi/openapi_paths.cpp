@@ -642,7 +642,7 @@ void add_backlog_parameters(json& paths, const system_declaration& system) {
 }
 
 void add_management(json& paths, const server_settings& settings) {
-  const auto empty = described(body_of(as_json(schema_ref("emptyRequest"))), "An empty object.");
+  const auto empty = described({{"content", as_json(schema_ref("emptyRequest"))}}, "An empty object, or no body.");
   const auto add = [&](const char* method, const std::string& path, const std::string& summary, const json& responses,
                        std::vector<unsigned> problems, const char* body = nullptr) {
     operation o{{}, summary, responses, std::move(problems)};
