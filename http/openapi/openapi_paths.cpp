@@ -663,7 +663,7 @@ void add_management(json& paths, const server_settings& settings) {
         done("The result for each matching entry. To see whether the change is complete, check `skipped`, `unknown`, `more` and "
              "`failedShards`.",
              "backlogOutcome"),
-        {415, 422, 504}, "emptyRequest");
+        {415, 422, 504});
   add("post", "/actuator/calls/resume", "Resume calls after a restore", nothing, {400, 415});
   add("post", "/actuator/calls/{call}/resolve", "Resolve a call with its service's response, or as unknown", nothing, {404, 409, 415, 422},
       "callResolution");
