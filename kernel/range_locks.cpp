@@ -146,8 +146,8 @@ void range_locks::add_announcements(const context_ranges& in, const transaction&
       };
       // The check of a unique value has its turn, and its rivals have announced their steps before they queued for theirs.
       const bool has_turn = purpose == search_purpose::check && range.request().is_for_update;
-      const auto lets_pass = [&, other = owner] { return !has_turn && other->age < t.age && std::ranges::none_of(t.ranges, is_awaited); };
-      if (c.changes(range) && (is == announcement::kind::last_step || (is == announcement::kind::step && lets_pass())))
+      const auto must_yield = [&, other = owner] { return !has_turn && other->age < t.age && std::ranges::none_of(t.ranges, is_awaited); };
+      if (c.changes(range) && (is == announcement::kind::last_step || (is == announcement::kind::step && must_yield())))
         view.uncommitted.emplace_back(owner->shared_from_this(), c);
     } else if (purpose != search_purpose::rule) {
       const bool is_found = range.contains({c.id, c.key, c.after});
