@@ -27,7 +27,7 @@ std::vector<reference_row> rows_with_ids(const std::vector<stored_row>& found) {
 
 std::vector<reference_row> system_data::list(const record_type& row, std::string_view collection, call_site where) const {
   const auto from = or_failure(collection_with(facade().system(), row, collection), where);
-  return rows_with_ids(or_failure(facade().list(from, {.limit = 1'000'000, .sort = {}}), where).rows);
+  return rows_with_ids(or_failure(facade().list(from, {.limit = 1'000'000, .sort = {}, .bytes_max = UINT64_MAX}), where).rows);
 }
 
 value system_data::get(const record_type& row, std::string_view collection, std::uint64_t id, call_site where) const {

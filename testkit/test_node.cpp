@@ -101,7 +101,8 @@ class test_node::running : public local_shards {
   running(const system_declaration& system, const node_options& options, store_list data)
       : local_shards(with_formats(system), runtime_settings_for(system, options, *data.front()), static_cast<shard_id>(data.size())),
         stores(std::move(data)),
-        secrets(options.secrets) {
+        secrets(options.secrets),
+        time_zone(options.time_zone) {
     for (const auto& [name, all] : secrets) check_secrets(service_named(system, name), all);
   }
   ~running() {
@@ -139,7 +140,7 @@ class test_node::running : public local_shards {
     embedding->node = this;
     embedding->client->connect({facade(), [this]() -> auto& { return event_feed();
   }
-  , nullptr});
+  , nullptr, 1000, time_zone});
 }  // namespace crema::testing
 void start_and_recover() {
   services->serve(clock(), secrets);
@@ -192,6 +193,7 @@ http_response send(const http_request& whole, const http::server_settings& serve
 std::uint64_t requests = 0;
 const store_list stores;
 const std::map<std::string, service_secrets> secrets;
+const std::string time_zone;
 std::shared_ptr<simulated_services> services = std::make_shared<simulated_services>();
 
 // The client outlives restarts, and may outlive the test node.

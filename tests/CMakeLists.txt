@@ -288,6 +288,10 @@ crema_add_program(baskets SOURCES ${CMAKE_SOURCE_DIR}/tests/nested/main.cpp MODU
 target_link_libraries(baskets PRIVATE crema_flags)
 target_compile_options(baskets PRIVATE -O0)
 crema_pytest(nested 60)
+crema_add_program(trade SOURCES ${CMAKE_SOURCE_DIR}/tests/queries/main.cpp)
+target_link_libraries(trade PRIVATE crema_flags)
+target_compile_options(trade PRIVATE -O0)
+crema_pytest(queries 120)
 crema_pytest(kafka 1800 NIGHTLY -m long --events 100000 ONLY modules/kafka/tests)
 crema_pytest(kafka:everyday 600 -m "not long" ONLY modules/kafka/tests)
 crema_pytest(kubernetes 1200)  # the first run on a machine compiles Helm and the Kubernetes API

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <crema/text.hpp>
+#include "app/client/client_query.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
@@ -219,8 +220,15 @@ void node_client::look_up(const node_link::ports& node, const job_ptr& j) {
   const auto reject_unknown_outcome = [&] { finish(j->number, unknown_transaction_outcome(node.facade, j->silent_shards)); };
   // A command goes on if its aggregate is known, and meets the intent there.
   if (j->silent_shards.any() && !r.command) return reject_unknown_outcome();
+  if (r.query && r.totals) {
+    auto groups = totals_for_client({node.facade, j->collection, *r.query, node.time_zone});
+    if (!groups) return finish(j->number, groups.why());
+    *r.totals = std::move(*groups);
+    return finish(j->number, rows());
+  }
   if (!r.to) {
-    auto found = find_all(node.facade, j->collection, r.finder, r.arguments);
+    auto found = r.query ? list_for_client({node.facade, j->collection, *r.query, node.time_zone})
+                         : find_all(node.facade, j->collection, r.finder, r.arguments);
     return found ? finish(j->number, versioned(std::move(*found))) : finish(j->number, found.why());
   }
   const auto id = r.to->key ? id_of_key(node.facade, j->collection, *r.to->key) : r.to->id;

@@ -27,6 +27,7 @@ class node_link {
     telemetry::trace_ring* traces = nullptr;
     /// The number of events that a subscription claims in one batch. It must not exceed http.pageSizeMax.
     std::uint32_t batch_size = 1000;
+    std::string time_zone = "UTC";  ///< the setting node.timeZone
   };
   /// Runs the node until the predicate holds and nothing is left to do.
   using stepper = std::function<void(const std::function<bool()>& until)>;

@@ -260,7 +260,7 @@ running_node::running_node(const commands::system_catalog& catalog, cli::serve_o
   systems_->start();
   auto& first = systems_->all.front();
   const auto topics = [this]() -> feed::event_feed& { return *topics_; };
-  client_->connect({first.cluster_node->facade(), topics, &first.traces, settings_.http.page_size_max});
+  client_->connect({first.cluster_node->facade(), topics, &first.traces, settings_.http.page_size_max, settings_.http.time_zone});
   sampler_ = start_metrics_sampler(*systems_, *server_, *shared_, [this] { return jobs(); });
 }
 

@@ -29,7 +29,9 @@ class added_reader {
     if (request_.after.size() > 1 || (!request_.after.empty() && !order_.fits(request_.after.front(), *view_.resource.row)))
       return cursor_mismatch();
     auto found = order_.keys().front().field ? sort_all() : walk();
-    if (found) order_.set_bounds(*found, request_);
+    if (!found) return found;
+    found->is_cut = found->has_more && !found->stopped_at && found->rows.size() < request_.limit;
+    order_.set_bounds(*found, request_);
     return found;
   }
 
@@ -47,6 +49,7 @@ class added_reader {
   std::optional<rejection> scan(const std::vector<page_position>& after, const std::function<bool(stored_row)>& visit) const {
     const auto order = order_.by_id();
     page_request wanted{.limit = static_cast<std::uint32_t>(std::min(rows_per_read, rows_max_)), .sort = order.keys(), .count_limit = 0};
+    wanted.bytes_max = bytes_for_each_shard(request_, shards_);
     // For each shard, the rows not yet visited, in reverse order.
     std::vector<page> unread(shards_, page{.rows = {}, .has_more = true, .end = after});
     for (;;) {
@@ -84,14 +87,15 @@ class added_reader {
 
   result<page> walk() const {
     page found;
-    std::uint64_t skipped_rows = 0;
+    page_budget budget(request_);
+    std::uint64_t skipped_rows = 0, end = request_.offset + request_.limit;
     auto why = scan(request_.after, [&](stored_row row) {
-      if (!source_.matches(row.row)) {
+      if (!source_.matches(row)) {
         if (++skipped_rows > rows_max_ && request_.may_be_short && request_.offset == 0) found.stopped_at = order_.behind(row);
-      } else if (found.total++ >= request_.offset && found.rows.size() < request_.limit) {
-        found.rows.push_back(std::move(row));
+      } else if (found.total++ >= request_.offset && found.total <= end) {
+        if (!budget.add(found.rows.emplace_back(std::move(row)))) end = found.total;
       }
-      found.has_more = found.stopped_at || found.total > request_.offset + request_.limit;
+      found.has_more = found.stopped_at || found.total > end;
       return !found.has_more;
     });
     if (!why && (found.has_more || !request_.after.empty())) why = count_matches(found);
@@ -107,7 +111,7 @@ class added_reader {
     found.is_counted = left > 0;
     if (!found.is_counted) return std::nullopt;
     return scan({}, [&](const stored_row& row) {
-      found.total += source_.matches(row.row) ? 1U : 0U;
+      found.total += source_.matches(row) ? 1U : 0U;
       found.is_counted = left-- > 0;
       return found.is_counted;
     });
@@ -118,7 +122,7 @@ class added_reader {
     page found;
     std::set<stored_row, row_order> first(order_);
     const auto why = scan({}, [&](stored_row row) {
-      if (!source_.matches(row.row)) return true;
+      if (!source_.matches(row)) return true;
       ++found.total;
       if (request_.after.empty() || order_(request_.after.front(), row)) first.insert(std::move(row));
       if (first.size() > request_.offset + request_.limit) {
@@ -129,8 +133,11 @@ class added_reader {
     });
     if (why) return *why;
     found.needed_full_sort = found.total > rows_max_;
-    for (std::uint64_t n = 0; const auto& row : first)
-      if (n++ >= request_.offset) found.rows.push_back(row);
+    page_budget budget(request_);
+    for (std::uint64_t n = 0; const auto& row : first) {
+      found.has_more = found.has_more || budget.is_spent();
+      if (n++ >= request_.offset && !budget.is_spent()) budget.add(found.rows.emplace_back(row));
+    }
     return found;
   }
 

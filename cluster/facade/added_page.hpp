@@ -23,7 +23,7 @@ struct added_source {
   /// Reads a page of one shard's partial rows. The request has no filters, because filters apply to the sum over all shards.
   shard_page_source ask;
   /// Whether a row, summed over all shards, passes the request's filters.
-  std::function<bool(const value&)> matches;
+  std::function<bool(const stored_row&)> matches;
   /// Reads one shard's partial row by id. Set only if `ask` uses a finder (a declared query). A finder skips a partial row whose field does
   /// not match in that shard, but the sum over all shards must still include that row.
   std::function<std::optional<stored_row>(std::size_t shard, std::uint64_t id)> get{};

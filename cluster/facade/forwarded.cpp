@@ -2,9 +2,13 @@
 
 #include <algorithm>
 #include <utility>
+
+#include <crema/calendar.hpp>
 #include "core/encoding/codec.hpp"
 #include "core/encoding/principal_codec.hpp"
+#include "core/queries/group_table.hpp"
 #include "core/queries/row_order.hpp"
+#include "core/values/nested.hpp"
 
 namespace crema::cluster {
 
@@ -120,6 +124,107 @@ std::size_t required(std::optional<std::size_t> position) {
   return *position;
 }
 
+// A value is named by the number of fields on its path, and their permanent ids. The row's id has no fields.
+void put_field_ref(std::string& out, const record_type& row, const field_ref& at) {
+  if (at.field == id_field) return encoder{out}(std::size_t{0});
+  const auto* f = &row.fields.at(at.field);
+  encoder{out}(1 + at.inner.size(), f->id);
+  for (const auto position : at.inner) {
+    f = &item_of(*f).parts.at(position);
+    encoder{out}(f->id);
+  }
+}
+
+field_ref read_field_ref(wire::reader& in, const record_type& row) {
+  auto left = in.varint();
+  if (left == 0) return {id_field};
+  field_ref at{required(position_of(row.fields, in.varint()))};
+  while (--left > 0) at.inner.push_back(required(position_of(spec_at(row, at).parts, in.varint())));
+  return at;
+}
+
+template <class Enum>
+Enum read_enum(wire::reader& in, std::size_t count) {
+  const auto number = in.byte();
+  if (number >= count) throw decode_error("a query has an operator or a function that this version does not know");
+  return static_cast<Enum>(number);
+}
+
+void put_filter(std::string& out, const record_type& row, const row_filter& filter) {
+  const auto& f = spec_at(row, filter.ref());
+  put_field_ref(out, row, filter.ref());
+  encoder{out}(filter.is, filter.choices.size());
+  put_operand(out, f, filter.operand.view());
+  for (const auto& choice : filter.choices) put_operand(out, f, choice.view());
+}
+
+row_filter read_filter(wire::reader& in, const record_type& row) {
+  auto at = read_field_ref(in, row);
+  const auto& f = spec_at(row, at);
+  const auto is = read_enum<comparison>(in, filter_operators.size());
+  auto left = in.varint();
+  row_filter filter{at.field, is, owned_scalar(read_operand(in, f)), std::move(at.inner)};
+  for (; left > 0; --left) filter.choices.emplace_back(read_operand(in, f));
+  return filter;
+}
+
+sort_key read_sort_key(wire::reader& in, const record_type& row) {
+  auto at = read_field_ref(in, row);
+  sort_key key;
+  decoder{in}(key.descending, key.by_creation);
+  if (at.field == id_field) return key;
+  if (is_repeated(row, at) || spec_at(row, at).has_parts()) throw decode_error("a query is sorted by a record or a list");
+  key.field = at.field;
+  key.inner = std::move(at.inner);
+  return key;
+}
+
+void put_grouping(std::string& out, const record_type& row, const grouping& by) {
+  encoder{out}(by.time_zone, by.keys.size());
+  for (const auto& key : by.keys) {
+    put_field_ref(out, row, key.of);
+    encoder{out}(key.unit);
+  }
+  encoder{out}(by.totals.size());
+  for (const auto& total : by.totals) {
+    encoder{out}(total.is, total.of.has_value());
+    if (total.of) put_field_ref(out, row, *total.of);
+  }
+}
+
+grouping read_grouping(wire::reader& in, const record_type& row) {
+  grouping by{.time_zone = std::string(in.bytes())};
+  for (auto left = in.varint(); left > 0; --left)
+    by.keys.push_back({read_field_ref(in, row), read_enum<time_unit>(in, time_unit_names.size())});
+  for (auto left = in.varint(); left > 0; --left) {
+    by.totals.push_back({read_enum<total_function>(in, total_function_names.size())});
+    if (in.byte() != 0) by.totals.back().of = read_field_ref(in, row);
+  }
+  if (!is_time_zone(by.time_zone)) throw decode_error("a query names a time zone that this node does not know");
+  if (const auto why = check_grouping(row, by)) throw decode_error(why->detail);
+  return by;
+}
+
+void put_group(std::string& out, const partial_group& group) {
+  encoder{out}(group.key, group.totals.size());
+  for (const auto& total : group.totals) {
+    encoder{out}(total.count, wire::zigzag(static_cast<std::int64_t>(total.sum >> 64U)), static_cast<std::uint64_t>(total.sum));
+    put_scalar(out, total.extreme.view());
+  }
+}
+
+partial_group read_group(wire::reader& in) {
+  partial_group group{std::string(in.bytes()), {}};
+  for (auto left = in.varint(); left > 0; --left) {
+    auto& total = group.totals.emplace_back();
+    total.count = in.varint();
+    total.sum = int128{wire::unzigzag(in.varint())} << 64U;
+    total.sum += in.varint();
+    total.extreme = owned_scalar(read_scalar(in));
+  }
+  return group;
+}
+
 }  // namespace
 
 void put_stored_row(std::string& out, const stored_row& r) {
@@ -140,18 +245,17 @@ stored_row read_stored_row(wire::reader& in, const record_type& type) {
 void put_page_query(std::string& out, const page_query& q, const system_declaration& system) {
   const auto& r = q.request;
   const auto& resource = resource_of(system, q.from);
-  encoder{out}(resource.id.view, resource.id.id, r.offset, r.limit, r.count_limit, r.scan_limit, r.may_be_short, r.key, r.sort.size());
+  encoder{out}(resource.id.view, resource.id.id, r.offset, r.limit, r.count_limit, r.scan_limit, r.bytes_max, r.may_be_short, r.key);
+  encoder{out}(r.sort.size());
   for (const auto& key : r.sort) {
-    const auto by = key.field ? to_number(resource.row->fields.at(*key.field).id) + 2U : key.by_creation ? 1U : 0U;
-    wire::put_varint(out, 2 * by + (key.descending ? 1U : 0U));
+    put_field_ref(out, *resource.row, {key.field.value_or(id_field), key.inner});
+    encoder{out}(key.descending, key.by_creation);
   }
   put_positions(out, r.after);
   encoder{out}(r.filters.size());
-  for (const auto& filter : r.filters) {
-    const auto& f = resource.row->fields.at(filter.field);
-    encoder{out}(f.id, filter.is);
-    put_operand(out, f, filter.operand.view());
-  }
+  for (const auto& filter : r.filters) put_filter(out, *resource.row, filter);
+  encoder{out}(r.totals.has_value());
+  if (r.totals) put_grouping(out, *resource.row, *r.totals);
   if (q.finder == nullptr) return;
   encoder{out}(q.finder->id);
   for (std::size_t i = 0; i < q.arguments.size(); ++i) put_operand(out, q.finder->parameter(*resource.row, i), q.arguments[i]);
@@ -162,23 +266,37 @@ page_query read_page_query(wire::reader& in, const system_declaration& system) {
   q.from = read_collection(in, system);
   const auto& resource = resource_of(system, q.from);
   auto& r = q.request;
-  decoder{in}(r.offset, r.limit, r.count_limit, r.scan_limit, r.may_be_short, r.key);
-  for (auto left = in.varint(); left > 0; --left) {
-    const auto key = in.varint();
-    r.sort.push_back(
-        {key < 4 ? std::nullopt : std::optional(required(position_of(resource.row->fields, key / 2 - 2))), key % 2 != 0, key / 2 == 1});
-  }
+  decoder{in}(r.offset, r.limit, r.count_limit, r.scan_limit, r.bytes_max, r.may_be_short, r.key);
+  r.bytes_max = std::min(r.bytes_max, page_bytes_max);
+  for (auto left = in.varint(); left > 0; --left) r.sort.push_back(read_sort_key(in, *resource.row));
   r.after = read_positions(in);
-  for (auto left = in.varint(); left > 0; --left) {
-    const auto field = required(position_of(resource.row->fields, in.varint()));
-    const auto is = static_cast<comparison>(in.byte());
-    if (is > comparison::at_most) throw decode_error("a query has an unknown comparison");
-    r.filters.push_back({field, is, owned_scalar(read_operand(in, resource.row->fields[field]))});
-  }
+  for (auto left = in.varint(); left > 0; --left) r.filters.push_back(read_filter(in, *resource.row));
+  if (in.byte() != 0) r.totals = read_grouping(in, *resource.row);
   if (in.done()) return q;
   q.finder = &resource.finders[required(position_of(resource.finders, in.varint()))];
   for (std::size_t i = 0; i < q.finder->fields.size(); ++i) q.arguments.push_back(read_operand(in, q.finder->parameter(*resource.row, i)));
   return q;
+}
+
+void put_page(std::string& out, const page& found) {
+  encoder{out}(found.complete, found.total, found.is_counted, found.has_more, found.needed_full_sort, found.is_cut);
+  put_positions(out, found.begin);
+  put_positions(out, found.end);
+  put_positions(out, found.stopped_at ? std::vector{*found.stopped_at} : std::vector<page_position>());
+  encoder{out}(found.groups.size());
+  for (const auto& group : found.groups) put_group(out, group);
+  for (const auto& row : found.rows) put_stored_row(out, row);
+}
+
+page read_page(wire::reader& in, const record_type& row) {
+  page found;
+  decoder{in}(found.complete, found.total, found.is_counted, found.has_more, found.needed_full_sort, found.is_cut);
+  found.begin = read_positions(in);
+  found.end = read_positions(in);
+  if (auto stop = read_positions(in); !stop.empty()) found.stopped_at = std::move(stop.front());
+  for (auto left = in.varint(); left > 0; --left) found.groups.push_back(read_group(in));
+  while (!in.done()) found.rows.push_back(read_stored_row(in, row));
+  return found;
 }
 
 std::string forwarded_command::encode() const {

@@ -64,6 +64,9 @@ struct page_query {
 void put_page_query(std::string& out, const page_query& q, const system_declaration& system);
 page_query read_page_query(wire::reader& in, const system_declaration& system);
 
+void put_page(std::string& out, const page& found);
+page read_page(wire::reader& in, const record_type& row);
+
 void put_stored_row(std::string& out, const stored_row& r);
 stored_row read_stored_row(wire::reader& in, const record_type& type);
 

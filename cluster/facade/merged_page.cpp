@@ -44,6 +44,11 @@ const page_position* earliest_stop(const std::vector<shard_part>& parts, const r
 
 }  // namespace
 
+std::uint64_t bytes_for_each_shard(const page_request& request, std::size_t shards) {
+  constexpr std::uint64_t shares_max = 16;  // smaller shares would need too many round trips
+  return request.bytes_max / std::min<std::uint64_t>(shards, shares_max);
+}
+
 // The cursor of a list that is sorted by creation has one position for each shard. Each shard returns its rows in its own order, which can
 // differ from the order of their timestamps: concurrent requests may get their ids and their timestamps in different orders, and a clock
 // may jump. A single position therefore cannot say how far each shard has been read.
@@ -53,6 +58,7 @@ result<page> merged_page(const page_request& request, std::size_t shards, std::u
   const auto end = request.offset + request.limit;
   auto wanted = request;
   wanted.offset = 0;
+  wanted.bytes_max = bytes_for_each_shard(request, shards);
   wanted.may_be_short = request.may_be_short && request.offset == 0;
   wanted.limit = static_cast<std::uint32_t>(std::min({end, rows_max, std::max<std::uint64_t>(request.limit, skipped_rows_per_read)}));
   page all;
@@ -84,7 +90,8 @@ result<page> merged_page(const page_request& request, std::size_t shards, std::u
     return each;
   };
   wanted.count_limit = 0;
-  for (std::uint64_t n = 0; n < end; ++n) {
+  page_budget budget(request);
+  for (std::uint64_t n = 0; n < end && !budget.is_spent(); ++n) {
     if (n == request.offset) all.begin = positions();
     shard_part* first = nullptr;
     for (std::size_t shard = 0; shard < shards; ++shard) {
@@ -100,10 +107,11 @@ result<page> merged_page(const page_request& request, std::size_t shards, std::u
     if (const auto* const stop = earliest_stop(parts, order); stop != nullptr && (first == nullptr || order(*stop, first->head())))
       all.stopped_at = *stop;
     if (first == nullptr || all.stopped_at) break;
-    if (n >= request.offset) all.rows.push_back(first->head());
+    if (n >= request.offset) budget.add(all.rows.emplace_back(first->head()));
     ++first->taken;
   }
   all.has_more = std::ranges::any_of(parts, [](const shard_part& part) { return !part.is_used_up() || part.read.has_more; });
+  all.is_cut = all.has_more && budget.is_spent() && all.rows.size() < request.limit;
   all.end = positions();
   if (!order.is_by_creation()) order.set_bounds(all, request);
   return all;

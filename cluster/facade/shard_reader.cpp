@@ -262,11 +262,8 @@ class shard_server {
     const auto found = wanted.finder != nullptr ? queries_.find(wanted.from, *wanted.finder, wanted.arguments, wanted.request)
                                                 : queries_.list(wanted.from, wanted.request);
     if (!found) return found.why();
-    auto out = encode(found->complete, found->total, found->is_counted, found->has_more, found->needed_full_sort);
-    put_positions(out, found->begin);
-    put_positions(out, found->end);
-    put_positions(out, found->stopped_at ? std::vector{*found->stopped_at} : std::vector<page_position>());
-    for (const auto& row : found->rows) put_stored_row(out, row);
+    std::string out;
+    put_page(out, *found);
     return out;
   }
 
@@ -548,13 +545,7 @@ pending_page shard_reader::request_page(const page_query& wanted) const {
     const auto bytes = answer();
     if (!bytes) return bytes.why();
     wire::reader in(*bytes);
-    page found;
-    decoder{in}(found.complete, found.total, found.is_counted, found.has_more, found.needed_full_sort);
-    found.begin = read_positions(in);
-    found.end = read_positions(in);
-    if (auto stop = read_positions(in); !stop.empty()) found.stopped_at = std::move(stop.front());
-    while (!in.done()) found.rows.push_back(read_stored_row(in, row));
-    return found;
+    return crema::cluster::read_page(in, row);
   };
 }
 

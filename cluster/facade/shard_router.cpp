@@ -13,6 +13,7 @@
 #include "cluster/facade/command_forwarder.hpp"
 #include "cluster/facade/intent_resolver.hpp"
 #include "cluster/facade/merged_events.hpp"
+#include "cluster/facade/merged_groups.hpp"
 #include "cluster/facade/merged_page.hpp"
 #include "cluster/facade/watermark_advancer.hpp"
 #include "cluster/host/cluster_status.hpp"
@@ -22,6 +23,7 @@
 #include "core/base/text/text.hpp"
 #include "core/queries/health_report.hpp"
 #include "core/queries/row_lookup.hpp"
+#include "core/queries/row_matcher.hpp"
 #include "core/queries/row_order.hpp"
 #include "core/queries/unknown_outcome.hpp"
 #include "storage/kv/directory/data_directory.hpp"
@@ -64,13 +66,6 @@ rejection has_no_leader() {
       "No leader is known, because this node has not reached a majority of the shard's replicas. Try again later.");
 }
 rejection has_too_few_nodes() { return rejection::overloaded("Too few of the nodes that store the data can be reached. Try again later."); }
-
-bool passes(const value& row, const std::vector<row_filter>& filters, const text_formats& formats) {
-  return std::ranges::all_of(filters, [&](const row_filter& filter) {
-    const auto& f = row.type().fields[filter.field];
-    return filter.is == comparison::equal ? formats.same(f, f.get(row.data()), filter.operand.view()) : filter.accepts(f.get(row.data()));
-  });
-}
 
 // Whether the finder (a declared query) would return this row for the arguments. It is used for rows of another shard that are read from a
 // local copy, which has no index.
@@ -381,13 +376,18 @@ std::vector<stored_row> shard_router::copied_rows(collection_ref from, std::size
 
 result<page> shard_router::merged(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
                                   const page_request& request) const {
-  const auto copied_page = [&](std::size_t shard, const page_request& wanted) -> result<page> {
-    if (!wanted.after.empty() && !order_in_shard(wanted).fits(wanted.after.front(), *resource_of(system(), from).row))
-      return cursor_mismatch();
+  const auto& row = *resource_of(system(), from).row;
+  const auto in_canonical_form = [&](page_request wanted) {
+    for (auto& filter : wanted.filters) filter = canonical_filter(std::move(filter), row, system().formats);
+    return wanted;
+  };
+  const auto copied_page = [&](std::size_t shard, const page_request& asked) -> result<page> {
+    const auto wanted = in_canonical_form(asked);
+    if (!wanted.after.empty() && !order_in_shard(wanted).fits(wanted.after.front(), row)) return cursor_mismatch();
     auto copy = copied_rows(from, shard, request.without_shards);
+    const row_matcher matcher(row, wanted.filters);
     std::erase_if(copy, [&](const stored_row& r) {
-      return (finder != nullptr && !is_found(r.row, *finder, arguments, system().formats)) ||
-             !passes(r.row, wanted.filters, system().formats);
+      return (finder != nullptr && !is_found(r.row, *finder, arguments, system().formats)) || !matcher.matches(r);
     });
     return select_page(std::move(copy), wanted);
   };
@@ -407,10 +407,15 @@ result<page> shard_router::merged(collection_ref from, const finder_declaration*
   const auto missing = request.without_shards & (shard_mask().set() >> (shard_mask().size() - all.count) << all.first);
   if (missing.any() && (is_global(from) || adds_up(from))) return with_missing_shards(missing, has_no_leader());
   if (all.count == 1 && missing.none()) return part_of(0, request)();  // a shortcut: one shard needs no merge
-  if (!adds_up(from)) return merged_page(request, all.count, parts_.rows_max, part_of);
-  added_source source{part_of, [&](const value& row) { return passes(row, request.filters, system().formats); }};
+  if (!adds_up(from))
+    return request.totals ? merged_groups(request, all.count, part_of) : merged_page(request, all.count, parts_.rows_max, part_of);
+  const auto wanted = in_canonical_form(request);
+  added_source source{part_of, [matcher = row_matcher(row, wanted.filters)](const stored_row& r) { return matcher.matches(r); }};
   if (finder != nullptr) source.get = [&](std::size_t position, std::uint64_t id) { return shards_[all.first + position]->get(from, id); };
-  return added_page(system().views[from.index], request, all.count, parts_.rows_max, source);
+  const auto read_rows = [&](const page_request& r) {
+    return added_page(system().views[from.index], r, all.count, parts_.rows_max, source);
+  };
+  return wanted.totals ? grouped_rows(row, wanted, read_rows) : read_rows(wanted);
 }
 
 result<page> shard_router::list(collection_ref from, const page_request& request) const {

@@ -113,7 +113,7 @@ std::string finder_declaration::stored_path(const record_type& row, std::size_t 
 }
 
 bool finder_declaration::has_nested_path(const record_type& row) const noexcept {
-  return !row.is_flat && std::ranges::any_of(fields, [&](std::size_t at) { return row.fields[at].has_parts(); });
+  return !row.is_flat && !is_declared_index() && std::ranges::any_of(fields, [&](std::size_t at) { return row.fields[at].has_parts(); });
 }
 
 std::vector<std::vector<scalar>> finder_declaration::arguments_of(const value& row) const {

@@ -9,6 +9,7 @@
 #include "core/declaration/permissions.hpp"
 #include "core/declaration/schema.hpp"
 #include "core/declaration/view_placement.hpp"
+#include "core/queries/query_field.hpp"
 #include "core/queries/virtual_view.hpp"
 #include "core/values/nested.hpp"
 
@@ -390,13 +391,18 @@ class declaration_check {
 
   void check_index(const record_type& row, const finder_declaration& index, const std::string& it) {
     constexpr std::size_t fields_max = 4;  // the number of long text values that fit into one storage key
-    if (index.fields.size() > fields_max) report(it + "has more than " + std::to_string(fields_max) + " fields");
-    for (const auto at : index.fields) {
-      const auto& f = row.fields[at];
-      if (f.has_parts() || f.hidden)
-        report(it + "names '" + std::string(f.name) + "', which is hidden, a record or a list; such a field cannot be filtered by");
-      if (std::ranges::count(index.fields, at) > 1) report(it + "names '" + std::string(f.name) + "' twice");
+    std::vector<field_ref> named;
+    std::size_t amounts = 0;  // money has two columns, and counts as one field
+    for (std::size_t i = 0; i < index.fields.size(); ++i) {
+      const auto at = field_of(index, i);
+      const auto name = index.path(row, i);
+      if (spec_at(row, at).has_parts() || is_repeated(row, at) || is_hidden_at(row, index.path_at(i)))
+        report(it + "names '" + name + "', which is hidden, a record or a list; name a single value, with inside(…) if it is in a record");
+      if (std::ranges::count(named, at) > 0) report(it + "names '" + name + "' twice");
+      if (is_money_member(row, at, money_amount)) ++amounts;
+      named.push_back(at);
     }
+    if (named.size() - amounts > fields_max) report(it + "has more than " + std::to_string(fields_max) + " fields");
   }
 
   void check_sum(const record_type& row, const finder_declaration& sum) {

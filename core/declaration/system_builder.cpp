@@ -5,6 +5,7 @@
 
 #include "core/declaration/constraint_declarations.hpp"
 #include "core/declaration/view_placement.hpp"
+#include "core/queries/query_field.hpp"
 #include "core/values/nested.hpp"
 
 namespace crema {
@@ -51,16 +52,21 @@ void detail::add_finder_up_to(resource_declaration& r, std::string_view name, st
 
 // Declares an index. If its first field is compared for equality, its keys start with that field's value, like the keys of a finder (a
 // declared query). So the entries for one value, such as one customer, are on the same storage page for all indexes.
-void detail::add_index(resource_declaration& r, positions fields) {
-  std::string names;
-  bool ends_with_literal = false;
-  for (const auto at : fields) {
-    if (at >= r.row->fields.size()) continue;  // check() reports a missing field
-    names.append(names.empty() ? "" : ",").append(r.row->fields[at].stored_key());
-    ends_with_literal = r.row->fields[at].kind == field_kind::literal;
+void detail::add_index(resource_declaration& r, std::initializer_list<field_path> paths) {
+  finder_declaration index{.name = {}, .fields = {}, .up_to = paths.size() == 1, .is_index = true};
+  for (const auto& path : paths) {
+    const field_ref named{path.front(), {path.begin() + 1, path.end()}};
+    const auto* const f = field_at(*r.row, path);  // null for a missing field, which check() reports
+    for (auto& column : f != nullptr ? ordering_fields(*r.row, named) : std::vector{named}) {
+      index.fields.push_back(column.field);
+      index.inner.push_back(std::move(column.inner));
+      if (f != nullptr) index.name.append(index.name.empty() ? "" : ",").append(index.stored_path(*r.row, index.fields.size() - 1));
+    }
+    if (&path == paths.end() - 1 && f != nullptr && f->kind == field_kind::literal) index.up_to = true;
   }
-  const bool up_to = fields.size() == 1 || ends_with_literal;
-  r.finders.push_back({.name = "index(" + names + ")", .fields = fields, .up_to = up_to, .is_index = true});
+  index.name = "index(" + index.name + ")";
+  if (std::ranges::all_of(index.inner, &field_path::empty)) index.inner.clear();
+  r.finders.push_back(std::move(index));
 }
 
 void detail::add_sum(resource_declaration& r, std::string_view name, std::string_view finder, positions group_by, builder_log& log) {

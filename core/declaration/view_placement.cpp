@@ -6,12 +6,27 @@
 #include <stdexcept>
 #include <utility>
 
+#include <crema/money.hpp>
 #include <crema/text.hpp>
 #include "core/queries/stored.hpp"
 
 namespace crema {
 
 namespace {
+
+// Adds an integer or money field of `row` to the same field of `total`. Returns false if the sum does not fit, or the currencies differ.
+bool add_to_total(const field_spec& f, void* total, const void* row) {
+  if (f.is_money) {
+    const auto money_in = [&f](const void* object) { return *static_cast<const money*>(std::get<nested>(f.get(object)).object); };
+    const auto both = add(money_in(total), money_in(row));
+    if (both) f.set(total, nested{&f, &*both});
+    return both.ok();
+  }
+  std::int64_t both = 0;
+  if (__builtin_add_overflow(std::get<std::int64_t>(f.get(total)), std::get<std::int64_t>(f.get(row)), &both)) return false;
+  f.set(total, both);
+  return both >= f.member_min && both <= f.member_max;
+}
 
 void require_row_id(const view_declaration& view, std::uint64_t id) {
   if (const auto signed_id = static_cast<std::int64_t>(id); signed_id < 1)

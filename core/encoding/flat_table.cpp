@@ -22,12 +22,6 @@ scalar value_at(const flat_table::field_path& path, const void* object) {
   return holder == nullptr ? scalar() : path.back()->get(holder);
 }
 
-std::string in_major_units(const money& m) {
-  if (m.currency == no_currency) return std::to_string(m.amount);
-  const auto text = to_text(m);
-  return text.substr(0, text.find(' '));
-}
-
 std::string dotted(const std::string& outer, std::string_view inner) { return outer + (outer.empty() ? "" : ".") + std::string(inner); }
 
 // Adds the table's columns for the field `f`. `name` is the column name or its prefix, and is empty for a list item that is a record.
@@ -106,6 +100,12 @@ std::vector<flat_table> flat_tables_of(const record_type& row) {
   std::vector<flat_table> all;
   add_with_lists(outermost, all);
   return all;
+}
+
+std::string in_major_units(const money& m) {
+  if (m.currency == no_currency) return std::to_string(m.amount);
+  const auto text = to_text(m);
+  return text.substr(0, text.find(' '));
 }
 
 std::string distinct_name(const std::string& name, std::set<std::string>& taken) {

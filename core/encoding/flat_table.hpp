@@ -66,6 +66,9 @@ struct flat_table {
 /// Returns the main table, followed by one table for each list at any depth. The tables keep pointers into `row`.
 std::vector<flat_table> flat_tables_of(const record_type& row);
 
+/// Formats the amount without its currency, such as "12.50".
+std::string in_major_units(const money& m);
+
 /// Returns the first of `name`, "name_2", "name_3" … that is not in `taken`, and adds it to `taken`.
 std::string distinct_name(const std::string& name, std::set<std::string>& taken);
 

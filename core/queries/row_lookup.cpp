@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/encoding/json.hpp"
+#include "core/queries/declared_sums.hpp"
 
 namespace crema {
 
@@ -72,15 +73,29 @@ result<std::vector<stored_row>> find_all(const query_port& port, collection_ref 
   if (!finder->among.empty() && !finder->finds(parsed.front()))
     return rejection::invalid({}, finder->name + " does not find rows with '" + arguments.front().text +
                                       "', because this finder is declared only for other values");
+  // The caller gets all sums at once, so only their memory limits their number.
+  if (finder->sum_of)
+    return read_sums(port, {c, std::numeric_limits<std::uint64_t>::max(), {}, &*finder, parsed}, {grouping_of(*resource.row, *finder)});
   std::vector<stored_row> all;
   for (page_request next{.limit = 1000, .sort = {}, .count_limit = 0};;) {
-    auto found =
-        parsed.empty() ? port.list(c, next) : port.find(c, finder->sum_of ? resource.finders[*finder->sum_of] : *finder, parsed, next);
+    auto found = port.find(c, *finder, parsed, next);
     if (!found) return found.why();
     std::ranges::move(found->rows, std::back_inserter(all));
-    if (!found->has_more) return finder->sum_of ? sums_of(all, *finder) : result(std::move(all));
+    if (!found->has_more) return all;
     next.after = std::move(found->end);
   }
+}
+
+std::optional<std::string> stored_time_zone(const query_port& port, shard_mask without_shards) {
+  for (const auto& context : port.system().contexts) {
+    if (!context.time_zone_field) continue;
+    const auto first = port.list({false, context.index}, {.limit = 1, .sort = {}, .without_shards = without_shards});
+    if (!first) throw query_rejected(first.why());
+    if (first->rows.empty()) break;
+    const auto zone = context.state->fields[*context.time_zone_field].get(first->rows.front().row.data());
+    if (const auto* const name = std::get_if<std::string_view>(&zone); name != nullptr && !name->empty()) return std::string(*name);
+  }
+  return std::nullopt;
 }
 
 }  // namespace crema

@@ -27,4 +27,7 @@ std::optional<std::uint64_t> id_of_key(const query_port& port, collection_ref c,
 result<std::vector<stored_row>> find_all(const query_port& port, collection_ref c, std::string_view finder,
                                          std::span<const finder_argument> arguments);
 
+/// The time zone that an aggregate stores for the system (context_builder::sets_time_zone), if any. Throws query_rejected.
+std::optional<std::string> stored_time_zone(const query_port& port, shard_mask without_shards = {});
+
 }  // namespace crema

@@ -3,12 +3,19 @@
 #include <algorithm>
 #include <functional>
 
+#include "core/queries/group_table.hpp"
+#include "core/values/memory_bytes.hpp"
+
 namespace crema {
 
 namespace {
 
 scalar sort_value(const stored_row& r, const sort_key& key, std::size_t /*i*/) {
-  return key.field ? r.row.type().fields[*key.field].get(r.row.data()) : scalar(r.created.ms);
+  if (!key.field) return r.created.ms;
+  const auto* f = &r.row.type().fields[*key.field];
+  if (key.inner.empty()) return f->get(r.row.data());
+  for (const auto at : key.inner) f = &f->parts[at];
+  return in_sort_order(*f, scalar_at(r.row, *key.field, key.inner));
 }
 scalar sort_value(const page_position& at, const sort_key& /*key*/, std::size_t i) { return at.values[i].view(); }
 
@@ -27,8 +34,9 @@ page_position position_beside(const stored_row& row, const std::vector<sort_key>
   return at;
 }
 
-bool is_value_of(const field_spec& f, const scalar& s) {
-  if (s == scalar()) return f.nullable;
+bool is_value_of(const record_type& row, const field_ref& at, const scalar& s) {
+  if (s == scalar()) return may_be_null(row, at);
+  const auto& f = spec_at(row, at);
   if (f.kind == field_kind::text) return std::holds_alternative<std::string_view>(s);
   if (f.kind == field_kind::decimal) return std::holds_alternative<decimal>(s);
   if (f.kind == field_kind::boolean) return std::holds_alternative<bool>(s);
@@ -58,7 +66,8 @@ bool row_order::fits(const page_position& at, const record_type& row) const {
   if (at.values.size() + 1 != keys_.size()) return false;
   for (std::size_t i = 0; i < at.values.size(); ++i) {
     const auto s = at.values[i].view();
-    if (keys_[i].field ? !is_value_of(row.fields[*keys_[i].field], s) : !std::holds_alternative<std::int64_t>(s)) return false;
+    const auto& key = keys_[i];
+    if (key.field ? !is_value_of(row, {*key.field, key.inner}, s) : !std::holds_alternative<std::int64_t>(s)) return false;
   }
   return true;
 }
@@ -79,13 +88,31 @@ row_order order_in_shard(const page_request& request) {
   return order.is_by_creation() && !request.after.empty() && request.after.front().values.empty() ? order.by_id() : order;
 }
 
+bool page_budget::add(const stored_row& row) {
+  used_ += memory_bytes_of(row.row);
+  return !is_spent();
+}
+
+std::vector<partial_group> groups_of(const record_type& row, const std::vector<stored_row>& rows, const page_request& request) {
+  group_table table(row, request.totals.value(), request.filters);
+  for (const auto& r : rows) table.add(r.id, r.row.data());
+  return std::move(table).take();
+}
+
 page select_page(std::vector<stored_row> rows, const page_request& request) {
-  const auto order = order_in_shard(request);
   page found{{}, rows.size()};
+  if (request.totals) {
+    if (!rows.empty()) found.groups = groups_of(rows.front().row.type(), rows, request);
+    return found;
+  }
+  const auto order = order_in_shard(request);
   if (!request.after.empty()) std::erase_if(rows, [&](const stored_row& r) { return !order(request.after.front(), r); });
   std::sort(rows.begin(), rows.end(), std::cref(order));
-  found.has_more = rows.size() > request.offset + request.limit;
-  for (auto i = request.offset; i < rows.size() && found.rows.size() < request.limit; ++i) found.rows.push_back(std::move(rows[i]));
+  page_budget budget(request);
+  for (auto i = request.offset; i < rows.size() && found.rows.size() < request.limit && !budget.is_spent(); ++i)
+    budget.add(found.rows.emplace_back(std::move(rows[i])));
+  found.has_more = rows.size() > request.offset + found.rows.size();
+  found.is_cut = found.has_more && found.rows.size() < request.limit;
   order.set_bounds(found, request);
   return found;
 }

@@ -42,7 +42,22 @@ class row_order {
 /// The order in which one shard returns its rows. If the list is sorted by creation time, but the position to continue from has no time,
 /// the rows are ordered by id.
 row_order order_in_shard(const page_request& request);
-/// Sorts matching rows that are in memory, and returns the requested page of them.
+
+/// Counts the bytes of the rows on a page; see page_request::bytes_max.
+class page_budget {
+ public:
+  explicit page_budget(const page_request& request) : bytes_max_(request.bytes_max) {}
+  /// Counts a row that was added to the page. Returns whether another row may follow.
+  bool add(const stored_row& row);
+  bool is_spent() const noexcept { return used_ > bytes_max_; }
+
+ private:
+  std::uint64_t bytes_max_, used_ = 0;
+};
+
+/// Groups matching rows that are in memory. The request must have `totals`.
+std::vector<partial_group> groups_of(const record_type& row, const std::vector<stored_row>& rows, const page_request& request);
+/// Sorts matching rows that are in memory, and returns the requested page of them, or their groups.
 page select_page(std::vector<stored_row> rows, const page_request& request);
 /// The rejection for a cursor that was issued for a different list.
 rejection cursor_mismatch();

@@ -1,4 +1,4 @@
-// Query and result types for rows, pages, sums and events, shared by storage and the system facade.
+// Query and result types for rows, pages and events, shared by storage and the system facade.
 #pragma once
 
 #include <array>
@@ -15,8 +15,10 @@
 #include <crema/principal.hpp>
 #include <crema/record.hpp>
 #include <crema/result.hpp>
-#include <crema/search.hpp>
 #include "core/base/telemetry/trace_context.hpp"
+#include "core/queries/grouping.hpp"
+#include "core/queries/operators.hpp"
+#include "core/queries/query_field.hpp"
 #include "core/values/owned_scalar.hpp"
 
 namespace crema {
@@ -43,6 +45,9 @@ struct sort_key {
   std::optional<std::size_t> field;  ///< the position in the field list; absent to sort by id or creation time
   bool descending = false;
   bool by_creation = false;  ///< sort by `created`, then by id
+  field_path inner{};        ///< the way from `field` to a member of a record; see field_ref
+
+  bool is_by(const field_ref& at) const { return field == at.field && inner == at.inner; }
   friend bool operator==(const sort_key&, const sort_key&) = default;
 };
 
@@ -51,18 +56,24 @@ using shard_mask = std::bitset<64>;
 /// Formats the shard numbers like "0, 3".
 std::string list_shards(shard_mask shards);
 
-using detail::comparison;
-/// Whether `own` compares with `operand` in this way. Null passes no range comparison.
-bool compares(const scalar& own, comparison is, const scalar& operand);
-
 struct row_filter {
-  std::size_t field = 0;  ///< position in the field list
+  std::size_t field = 0;  ///< the position in the field list, or id_field
   comparison is = comparison::equal;
-  owned_scalar operand;
+  owned_scalar operand;                 ///< see operand_kind. Null for one_of
+  field_path inner{};                   ///< the way from `field` to a nested value; see field_ref
+  std::vector<owned_scalar> choices{};  ///< the values of one_of
 
-  /// Whether a field's value passes the filter. Null passes no range comparison.
+  field_ref ref() const { return {field, inner}; }
+  bool is_on(const field_ref& at) const { return field == at.field && inner == at.inner; }
+  /// Whether a value passes the filter.
   bool accepts(const scalar& own) const;
+  /// Whether the filter compares with an integer other than 0. For an amount of money, its meaning then depends on the currency.
+  bool depends_on_unit() const;
 };
+
+/// A page ends with the row that makes it reach this size, as memory_bytes_of() estimates it. That bounds a reader's memory, and keeps
+/// several concurrent responses within the send queue between two nodes.
+inline constexpr std::uint64_t page_bytes_max = std::uint64_t{4} << 20U;
 
 /// A position between two rows of a list, from which a client can page forwards or backwards. `values` are the values of the sort keys at
 /// the position. Several rows may have these same values, so `id` breaks the tie: the position lies between the row ids `id` and `id + 1`.
@@ -90,6 +101,10 @@ struct page_request {
   /// If not empty, the request looks up the aggregate with this key, which also works during a state rebuild. The page then has no rows,
   /// and its `end` has the aggregate's id, if the aggregate exists.
   std::string key{};
+  std::uint64_t bytes_max = page_bytes_max;  ///< at least one row is returned, whatever its size
+  /// If set, the page has partial groups instead of rows, and `offset`, `limit` and `sort` do not apply. The groups cover a piece of the
+  /// matching rows. While the page has more, repeat the request with its `end` as `after`, and merge the groups (totals.hpp).
+  std::optional<grouping> totals{};
 };
 
 struct page {
@@ -106,6 +121,9 @@ struct page {
   std::optional<page_position> stopped_at{};
   /// Whether the page required sorting more rows than a scan may normally read. Each further page may then be just as expensive.
   bool needed_full_sort = false;
+  /// Whether the page has fewer rows than requested because it has reached `bytes_max`. The list continues from `end`.
+  bool is_cut = false;
+  std::vector<partial_group> groups{};  ///< see page_request::totals
 };
 
 /// Identifies a collection: either the aggregates of a context, or the rows of a view.
@@ -175,23 +193,5 @@ struct event_page {
   /// The shards that a partial page omits. The other members say nothing about these shards.
   shard_mask missing{};
 };
-
-struct finder_declaration;
-
-/// Computes the result of a `.sum(…)` finder from `rows`, which must be the rows of all shards. The result has one row for each group, with
-/// the ids 1, 2, 3 … in the order of the groups.
-///
-/// Each result row has the fields that were searched for or grouped by, and the sum of every other integer or money field that cannot be
-/// null. Amounts in different currencies form different groups. All other fields keep their initial values, and must not be shown. Returns
-/// an `invalid` rejection if a sum does not fit into its field.
-result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum);
-/// Adds an integer or money field of `row` to the same field of `total`. Returns false if the sum does not fit, or the currencies differ.
-bool add_to_total(const field_spec& f, void* total, const void* row);
-/// Whether the sum searches for or groups by the field at this position, so that all rows of one group have the same value in it.
-bool is_group_key(const finder_declaration& sum, std::size_t field);
-/// Whether sums_of() adds up the field at this position.
-bool is_summed(const record_type& row, const finder_declaration& sum, std::size_t field);
-/// Whether a sum has a value for the field at this position: it adds the field up, or is grouped by it.
-bool is_in_sum(const record_type& row, const finder_declaration& sum, std::size_t field);
 
 }  // namespace crema

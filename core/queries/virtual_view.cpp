@@ -47,9 +47,16 @@ std::vector<std::string> virtual_view::mistakes_in(const view_declaration& view,
 }
 
 page_request virtual_view::in_source(page_request request) const {
+  const auto translate = [this](std::size_t& field) {
+    if (field != id_field) field = positions_[field];
+  };
   for (auto& key : request.sort)
-    if (key.field) key.field = positions_[*key.field];
-  for (auto& filter : request.filters) filter.field = positions_[filter.field];
+    if (key.field) translate(*key.field);
+  for (auto& filter : request.filters) translate(filter.field);
+  if (!request.totals) return request;
+  for (auto& key : request.totals->keys) translate(key.of.field);
+  for (auto& total : request.totals->totals)
+    if (total.of) translate(total.of->field);
   return request;
 }
 

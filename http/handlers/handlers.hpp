@@ -143,6 +143,7 @@ std::variant<nlohmann::json, problem> parse_body(const request& r, std::size_t d
 action read_collection(const site& s, const call_ptr& c, const resource_entry& entry);
 action read_item(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id);
 action read_search(const site& s, const call_ptr& c, const resource_entry& entry);
+action read_totals(const site& s, const call_ptr& c, const resource_entry& entry);
 
 // events.cpp
 action handle_events(const site& s, const call_ptr& c);

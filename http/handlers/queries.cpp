@@ -1,14 +1,19 @@
-// The handlers for reading collections: pages of rows, single rows, and finders (declared queries).
+// The handlers for reading collections: pages of rows, single rows, finders (declared queries), and totals.
 #include <algorithm>
 
 #include <crema/calendar.hpp>
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
+#include "core/queries/declared_sums.hpp"
+#include "core/queries/row_lookup.hpp"
 #include "core/queries/row_order.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/csv_format.hpp"
+#include "http/resources/expansion.hpp"
 #include "http/resources/rows.hpp"
+#include "http/resources/totals_body.hpp"
+#include "http/resources/totals_request.hpp"
 
 namespace crema::http {
 
@@ -44,15 +49,7 @@ std::string time_zone_of(const site& s, const request& r) {
     if (facade->others() != nullptr && facade->others()->is_unavailable()) missing.set(shard);
     ++shard;
   }
-  for (const auto& context : s.facade.system().contexts) {
-    if (!context.time_zone_field) continue;
-    const auto first = s.facade.list({false, context.index}, {.limit = 1, .sort = {}, .without_shards = missing});
-    if (!first) throw query_rejected(first.why());
-    if (first->rows.empty()) break;
-    const auto zone = context.state->fields[*context.time_zone_field].get(first->rows.front().row.data());
-    if (const auto* const name = std::get_if<std::string_view>(&zone); name != nullptr && !name->empty()) return std::string(*name);
-  }
-  return s.settings.time_zone;
+  return stored_time_zone(s.facade, missing).value_or(s.settings.time_zone);
 }
 
 // Chooses the CSV format for the request. An unknown time zone in the Prefer header is rejected, whereas other invalid preferences are
@@ -82,54 +79,65 @@ struct list_call {
   paging paged;
   const finder_declaration* finder = nullptr;
   std::vector<scalar> arguments{};  // text arguments point into the request
+  std::vector<expandable> expanded{};
 
   bool is_sum() const { return finder != nullptr && finder->sum_of; }
 };
 
-result<page> read_stored(const list_call& l, page_request wanted) {
+// A page, and the member `_embedded` of each of its rows if the request has `expand`.
+struct expanded_page {
+  page found;
+  std::vector<std::string> embedded{};
+};
+
+expansion_source expansion_from(const query_port& port, const site& s, const call& c) {
+  return {port, s.table, s.base(c.r), c.r.missing_shards,
+          [&s, &c](const resource_entry& target, const stored_row& row) { return is_visible_to(s, c, target, row); }};
+}
+
+result<std::vector<expandable>> expanded_in(const call& c, const resource_entry& entry) {
+  const auto* const text = c.target.parameter("expand");
+  return text != nullptr ? parse_expand(*text, entry) : std::vector<expandable>();
+}
+
+// Returns the rows in the order of `wanted`.
+result<page> read_in_order(const query_port& port, const list_call& l, page_request wanted) {
   wanted.without_shards = l.c->r.missing_shards;
-  if (l.arguments.empty()) return l.s.facade.list(l.entry.ref, wanted);
-  return l.s.facade.find(l.entry.ref, l.is_sum() ? l.entry.declared->finders[*l.finder->sum_of] : *l.finder, l.arguments, wanted);
+  if (!l.is_sum()) return l.finder == nullptr ? port.list(l.entry.ref, wanted) : port.find(l.entry.ref, *l.finder, l.arguments, wanted);
+  auto query = l.paged.sums;
+  query.filters = wanted.filters;
+  auto sums = read_sums(port, {l.entry.ref, l.s.settings.sum_rows_max, wanted.without_shards, l.finder, l.arguments}, query);
+  if (!sums) return sums.why();
+  return select_page(std::move(*sums), wanted);
 }
 
-bool accepts_total(const row_filter& filter, const value& sum) {
-  const auto& f = sum.type().fields[filter.field];
-  const auto total = f.get(sum.data());
-  return filter.accepts(f.is_money ? operand_field(f).get(std::get<nested>(total).object) : total);
-}
-
-// Computes sums by group, like SQL's GROUP BY. Rows are read and added up in batches, so there is a limit on the number of groups, but not
-// on the number of rows. A filter on a summed field applies to the sums, like SQL's HAVING.
-result<page> read_sums(const list_call& l, const page_request& wanted) {
-  const auto most = l.s.settings.sum_rows_max;
-  page_request piece{.limit = most, .sort = {}, .count_limit = 0, .may_be_short = true};
-  std::vector<row_filter> on_totals;
-  for (const auto& filter : wanted.filters)
-    (is_summed(*l.entry.declared->row, *l.finder, filter.field) ? on_totals : piece.filters).push_back(filter);
-  piece.sort = order_of_range(*l.entry.declared, piece.filters);
-  piece.sort.push_back({});
-  for (std::vector<stored_row> subtotals;;) {
-    auto found = read_stored(l, piece);
-    if (!found) return found;
-    std::ranges::move(found->rows, std::back_inserter(subtotals));
-    auto sums = sums_of(subtotals, *l.finder);
-    if (!sums) return sums.why();
-    if (sums->size() > most)
-      return rejection::invalid(
-          {}, "There are more than " + std::to_string(most) + " sums in the result (runtime.sortRowsMax); ask for a shorter range.");
-    if (!found->has_more) {
-      for (const auto& filter : on_totals) std::erase_if(*sums, [&](const stored_row& sum) { return !accepts_total(filter, sum.row); });
-      return select_page(std::move(*sums), wanted);
+// If the embedded resources make the page too large, it is read again with fewer rows. Its end cannot be computed from a row, because a
+// cursor may have a position in each shard.
+result<expanded_page> read_rows(const query_port& port, const list_call& l, page_request wanted) {
+  for (bool is_shortened = false;; is_shortened = true) {
+    auto found = read_in_order(port, l, wanted);
+    if (!found) return found.why();
+    expanded_page read{std::move(*found)};
+    read.found.is_cut = read.found.is_cut || (is_shortened && read.found.has_more);
+    if (!l.expanded.empty()) {
+      auto embedded = read_embedded(expansion_from(port, l.s, *l.c), l.expanded, read.found.rows);
+      if (!embedded) return embedded.why();
+      read.embedded = std::move(*embedded);
+      wanted.limit = static_cast<std::uint32_t>(read.embedded.size());
+      if (wanted.limit < read.found.rows.size()) continue;
     }
-    subtotals = std::move(*sums);
-    piece.after = std::move(found->end);
+    if (l.paged.is_backwards() != l.paged.newest_page_first) {
+      std::ranges::reverse(read.found.rows);
+      std::ranges::reverse(read.embedded);
+    }
+    return read;
   }
 }
 
-result<page> read_rows(const list_call& l, const page_request& wanted) {
-  auto found = l.is_sum() ? read_sums(l, wanted) : read_stored(l, wanted);
-  if (found && l.paged.is_backwards() != l.paged.newest_page_first) std::ranges::reverse(found->rows);
-  return found;
+response csv_head(const std::string& name) {
+  response head{200, content::csv};
+  head.header("Content-Disposition", "attachment; filename=\"" + name + ".csv\"");
+  return head;
 }
 
 // Exports the list as CSV: one page if the request has paging parameters, and otherwise all rows.
@@ -144,35 +152,49 @@ action rows_as_csv(list_call l) {
   if (!one_page) {
     wanted.may_be_short = true;
     wanted.limit = l.is_sum() ? l.s.settings.sum_rows_max : l.s.settings.page_size_max;
+    if (l.is_sum()) wanted.bytes_max = groups_bytes_max;  // each further chunk would compute all sums again
     if (std::exchange(l.paged.newest_page_first, false) || wanted.sort.empty()) wanted.sort = {{{}, false}};
   }
-  response head{200, content::csv};
-  head.header("Content-Disposition", "attachment; filename=\"" + l.entry.declared->collection + ".csv\"");
-  return chunked_plan{std::move(head), [=, is_first = true](std::string& out) mutable -> result<bool> {
-                        const auto found = read_rows(l, wanted);
-                        if (!found) return found.why();
+  return chunked_plan{csv_head(l.entry.declared->collection), [=, is_first = true](std::string& out) mutable -> result<bool> {
+                        const auto read = read_rows(l.s.facade, l, wanted);
+                        if (!read) return read.why();
+                        const auto& found = read->found;
+                        if (one_page && found.is_cut) return page_too_large();  // a file has no link to the rest
                         if (std::exchange(is_first, false)) format->append_names(out);
-                        for (const auto& row : found->rows) format->append_row(out, row);
-                        wanted.after = found->end;
-                        if (found->needed_full_sort && !l.c->r.has_quota) wanted.limit = std::max(wanted.limit, csv_rows_per_full_sort);
-                        return !one_page && found->has_more;
+                        for (const auto& row : found.rows) format->append_row(out, row);
+                        wanted.after = found.end;
+                        if (found.needed_full_sort && !l.c->r.has_quota) wanted.limit = std::max(wanted.limit, csv_rows_per_full_sort);
+                        return !one_page && found.has_more;
                       }};
 }
 
-response list_answer(const list_call& l, const result<page>& found) {
+response rejected_query(const rejection& why, const request& r) {
+  return why.kind == rejection_kind::malformed ? render(as_parameter(why), r) : render(why, r);
+}
+
+// A page that is cut by its bytes needs a cursor for its `next` link. With page numbers, the next page would skip the rows that were cut.
+bool can_continue(const paging& p, const page& found) {
+  return p.has_cursors && (p.cursor || p.number == 0) && !p.encode({p.number + 1, false, found.end}).empty();
+}
+
+response list_answer(const list_call& l, const result<expanded_page>& read) {
   const auto& r = l.c->r;
-  if (!found) return found.why().kind == rejection_kind::malformed ? render(as_parameter(found.why()), r) : render(found.why(), r);
+  if (!read) return rejected_query(read.why(), r);
+  const auto& [found, embedded] = *read;
+  if (found.is_cut && !can_continue(l.paged, found)) return render(page_too_large(), r);
   const auto base_here = l.s.base(r);
   const auto& query = l.c->target.query;
-  if (l.finder == nullptr) return {200, rows_media(r.accept), collection_body(l.entry, base_here, query, l.paged, *found)};
-  if (!l.finder->plain_array) return {200, rows_media(r.accept), finder_body(l.entry, base_here, *l.finder, query, l.paged, *found)};
+  if (l.finder == nullptr) return {200, rows_media(r.accept), collection_body(l.entry, base_here, query, l.paged, found, embedded)};
+  if (!l.finder->plain_array)
+    return {200, rows_media(r.accept), finder_body(l.entry, base_here, *l.finder, query, l.paged, found, embedded)};
   std::string body = "[";
-  for (const auto& row : found->rows) {
-    if (body.size() > 1) body += ',';
-    l.is_sum() ? append_sum(body, l.entry, *l.finder, row) : append_plain_row(body, l.entry, row);
+  for (std::size_t i = 0; i < found.rows.size(); ++i) {
+    if (i > 0) body += ',';
+    l.is_sum() ? append_sum(body, l.entry, *l.finder, found.rows[i]) : append_plain_row(body, l.entry, found.rows[i]);
+    if (!embedded.empty()) append_embedded(body, embedded[i]);
   }
   auto answer = json_response(200, body.append("]"));
-  const auto links = page_links(finder_url(l.entry, base_here, *l.finder), query_without_page(query), l.paged, *found);
+  const auto links = page_links(finder_url(l.entry, base_here, *l.finder), query_without_page(query), l.paged, found);
   if (!links.empty()) answer.header("Link", link_header(links));
   return answer;
 }
@@ -180,7 +202,13 @@ response list_answer(const list_call& l, const result<page>& found) {
 // Reads a list of rows. A cheap query runs on the I/O thread, and a query that needs a long scan runs in a pool. Queries of clients with a
 // quota (all except staff) always run in the pool, because even a large page would delay the I/O thread's other connections.
 action read_list(list_call l) {
-  if (prefers_csv(l.c->r.accept)) return rows_as_csv(std::move(l));
+  auto expanded = l.is_sum() ? std::vector<expandable>() : expanded_in(*l.c, l.entry);
+  if (!expanded) return rejected_query(expanded.why(), l.c->r);
+  l.expanded = std::move(*expanded);
+  if (prefers_csv(l.c->r.accept))
+    return l.expanded.empty()
+               ? rows_as_csv(std::move(l))
+               : render(bad_parameter("expand", "a CSV file cannot embed resources; leave it out, or ask for JSON."), l.c->r);
   auto wanted = l.paged.to_request();
   // Allow a long scan to stop early and return a short page. That is not possible in two cases:
   // - The request has a page number, because page numbers work only with full pages.
@@ -189,12 +217,12 @@ action read_list(list_call l) {
   wanted.may_be_short = l.finder == nullptr && l.c->target.parameter("page") == nullptr;
   if (l.paged.cursor) wanted.count_limit = l.s.settings.deep_offset;
   if (!wanted.filters.empty()) wanted.count_limit = l.paged.cursor ? counted_with_cursor_max : counted_matches_max;
-  if (!l.c->r.has_quota && !l.is_sum() && wanted.offset <= l.s.settings.deep_offset) {
+  if (!l.c->r.has_quota && !l.is_sum() && l.expanded.empty() && wanted.offset <= l.s.settings.deep_offset) {
     auto bounded = wanted;
     bounded.scan_limit = l.s.settings.deep_offset + wanted.limit;
-    if (const auto found = read_rows(l, bounded); !found || found->complete) return list_answer(l, found);
+    if (const auto read = read_rows(l.s.facade, l, bounded); !read || read->found.complete) return list_answer(l, read);
   }
-  return background_plan{[l = std::move(l), wanted] { return list_answer(l, read_rows(l, wanted)); }, true};
+  return background_plan{[l = std::move(l), wanted] { return list_answer(l, read_rows(l.s.facade, l, wanted)); }, true};
 }
 
 action read_finder(const site& s, const call_ptr& c, const resource_entry& entry, const finder_declaration& finder) {
@@ -219,6 +247,68 @@ action read_finder(const site& s, const call_ptr& c, const resource_entry& entry
   return read_list(std::move(l));
 }
 
+// The response has no version, because the embedded resources can change while the row does not.
+response show_expanded(const query_port& port, const site& s, const call& c, const resource_entry& entry, const stored_row& row,
+                       const std::vector<expandable>& expanded) {
+  const auto embedded = read_embedded(expansion_from(port, s, c), expanded, std::span(&row, 1));
+  if (!embedded) return render(embedded.why(), c.r);
+  response answer{200, rows_media(c.r.accept)};
+  append_resource(answer.body, entry, s.base(c.r), row);
+  append_embedded(answer.body, embedded->front());
+  return answer;
+}
+
+// A client that may read only its own rows may ask for totals if it could list these rows with a finder. The parameter that names the owner
+// must then be a filter of the totals, too.
+std::optional<problem> authorize_totals(const site& s, const call& c, const resource_entry& entry) {
+  const auto is_filter = [&](std::size_t at) {
+    const auto name = entry.declared->row->fields[at].name;
+    return std::ranges::count(totals_parameters, name) == 0 && !names_total(name);
+  };
+  for (const auto& f : entry.declared->finders)
+    if (!f.is_index && std::ranges::all_of(f.fields, is_filter) && !authorize_read(s, c, entry, &f)) return std::nullopt;
+  return authorize_read(s, c, entry, nullptr);
+}
+
+// A request for the totals of a collection.
+struct totals_call {
+  const site& s;
+  call_ptr c;
+  const resource_entry& entry;
+  totals_request asked;
+
+  result<std::vector<totals_line>> read(const query_port& port) const {
+    return crema::read_totals(port, {entry.ref, s.settings.sum_rows_max, c->r.missing_shards}, asked.query);
+  }
+  std::vector<totals_column> columns() const { return columns_of(*entry.declared->row, asked.query.by); }
+};
+
+response totals_answer(const query_port& port, const totals_call& t) {
+  const auto& r = t.c->r;
+  const auto lines = t.read(port);
+  if (!lines) return rejected_query(lines.why(), r);
+  const auto url = t.s.base(r) + "/" + t.entry.declared->collection + "/totals";
+  auto body = totals_body(t.columns(), *lines, t.asked.paged, url, t.c->target.query, time_format_of(*t.entry.system));
+  if (!body) return render(body.why(), r);
+  return {200, rows_media(r.accept), std::move(*body)};
+}
+
+// Exports one page if the request has paging parameters, and otherwise all groups. Their memory is limited, so they are one chunk.
+action totals_as_csv(const totals_call& t) {
+  const auto format = csv_format_of(t.s, t.c->r, *t.entry.declared->row);
+  if (!format) return render(as_parameter(format.why()), t.c->r);
+  return chunked_plan{csv_head(t.entry.declared->collection + "-totals"), [t, format](std::string& out) -> result<bool> {
+                        const auto lines = t.read(t.s.facade);
+                        if (!lines) return lines.why();
+                        const auto columns = t.columns();
+                        const bool one_page = t.c->target.parameter("page") || t.c->target.parameter("size");
+                        format->append_names(out, columns);
+                        for (const auto& line : one_page ? page_of_lines(*lines, t.asked.paged) : std::span(*lines))
+                          format->append_totals(out, columns, line);
+                        return false;
+                      }};
+}
+
 }  // namespace
 
 action read_collection(const site& s, const call_ptr& c, const resource_entry& entry) {
@@ -233,11 +323,27 @@ action read_collection(const site& s, const call_ptr& c, const resource_entry& e
 action read_item(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
   auto row = visible_row(s, *c, entry, id);
   if (!row) return render(no_such_resource(), c->r);
+  auto expanded = expanded_in(*c, entry);
+  if (!expanded) return rejected_query(expanded.why(), c->r);
+  if (!expanded->empty())
+    return background_plan{[&s, c, &entry, shown = std::move(*row), links = std::move(*expanded)] {
+      return show_expanded(s.facade, s, *c, entry, shown, links);
+    }};
   const auto wait_s = wait_s_of(s, c->r, entry);
   if (wait_s == 0 || !satisfies(*row, *entry.context, "pending", entry.context->is_pending)) return show_item(s, c->r, entry, *row);
   return wait_plan{entry.context, std::move(*row), wait_s, [&s, c, &entry](const std::optional<stored_row>& now) {
                      return now && is_visible_to(s, *c, entry, *now) ? show_item(s, c->r, entry, *now) : render(no_such_resource(), c->r);
                    }};
+}
+
+action read_totals(const site& s, const call_ptr& c, const resource_entry& entry) {
+  if (auto rejected = reject_method(c->r, read_only)) return std::move(*rejected);
+  if (const auto rejected = authorize_totals(s, *c, entry)) return render(*rejected, c->r);
+  auto asked = parse_totals(c->target, *entry.declared, s.settings.page_size_max, [&] { return time_zone_of(s, c->r); });
+  if (!asked) return render(as_parameter(asked.why()), c->r);
+  totals_call t{s, c, entry, std::move(*asked)};
+  if (prefers_csv(c->r.accept)) return totals_as_csv(t);
+  return background_plan{[t = std::move(t)] { return totals_answer(t.s.facade, t); }, true};
 }
 
 action read_search(const site& s, const call_ptr& c, const resource_entry& entry) {

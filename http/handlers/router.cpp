@@ -52,6 +52,7 @@ action handle_resource(const site& s, const call_ptr& c, const resource_entry& e
     return on_route(entry.collection_route, rejected ? std::move(*rejected) : read_collection(s, c, entry));
   }
   if ((*c)[1] == "search") return read_search(s, c, entry);
+  if (c->size() == 2 && (*c)[1] == "totals") return on_route(entry.totals_route, read_totals(s, c, entry));
   if (names_key(entry, c->segments())) return handle_by_key(s, c, entry);
   const auto id = parse_id((*c)[1]);
   if (id && c->size() == 2) {

@@ -107,10 +107,13 @@ json shared_schemas(time_format times) {
             described(list_of(schema_ref("pendingEffect")), "For a request to /actuator/barrier: the work that is still unfinished.")}});
   problem["required"] = {"type", "status", "title", "detail", "instance", "timestamp", "error", "message", "path", "traceId"};
   const auto total = described(at_least(0), "The total for the whole list. Omitted if counting the matches would be slow.");
+  const auto group = described(map_of(json::object()), "One group. Each key and each total has the name that it has in the request.");
   return {{"problem", described(problem, "RFC 9457, plus the error fields of the original services.")},
           {"page", object({{"size", at_least(0)}, {"number", at_least(0)}}, {{"totalElements", total}, {"totalPages", total}})},
           {"link", link_schema()},
           {"links", map_of(schema_ref("link"))},
+          {"pageOfTotals",
+           object({{"_embedded", object({{"totals", list_of(group)}})}, {"_links", schema_ref("links")}, {"page", schema_ref("page")}})},
           {"linksOnly", object({{"_links", schema_ref("links")}})}};
 }
 
@@ -168,17 +171,8 @@ void name_row_schemas(json& document) {
   replace_references(document, renamed);
 }
 
-// Removes value limits from a response schema. A later release may loosen them, and generated Python clients would then reject valid
-// responses.
-void drop_limits(json& part) {
-  for (const auto* rule : {"minimum", "maximum", "minLength", "maxLength", "pattern"})
-    if (part.is_object() && part.contains(rule) && part[rule].is_primitive()) part.erase(rule);
-  if (part.is_structured())
-    for (auto& inner : part) drop_limits(inner);
-}
-
-// Request schemas stay strict. All other schemas describe responses, and become extensible.
-void make_responses_extensible(json& document) {
+// Request schemas stay strict. All other schemas describe responses, and become extensible. Returns the names of the request schemas.
+std::set<std::string> make_responses_extensible(json& document) {
   std::set<std::string> sent;
   for (const auto& item : document["paths"])
     for (const auto& operation : item)
@@ -187,14 +181,26 @@ void make_responses_extensible(json& document) {
     before = sent.size();
     for (const auto& name : std::set<std::string>(sent)) collect_references(document.at(json::json_pointer(name.substr(1))), sent);
   }
+  std::set<std::string> requests;
   for (auto& [name, schema] : document["components"]["schemas"].items()) {
-    if (sent.contains("#/components/schemas/" + name)) continue;
+    if (sent.contains("#/components/schemas/" + name)) {
+      requests.insert(name);
+      continue;
+    }
     allow_additions(schema);
     drop_limits(schema);
   }
+  return requests;
 }
 
 }  // namespace
+
+void drop_limits(json& part) {
+  for (const auto* rule : {"minimum", "maximum", "minLength", "maxLength", "pattern"})
+    if (part.is_object() && part.contains(rule) && part[rule].is_primitive()) part.erase(rule);
+  if (part.is_structured())
+    for (auto& inner : part) drop_limits(inner);
+}
 
 }  // namespace crema::http::openapi
 
@@ -212,6 +218,7 @@ nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_
                    {"security", json::array()},
                    {"tags", json::array()},
                    {"paths", json::object()},
+                   {"x-crema-operators", openapi::operator_table()},
                    {"components", openapi::components(settings, time_format_of(system))}};
   if (!settings.tokens.keys_file.empty() || settings.sessions)
     document["security"] = json::array({{{"bearer", json::array()}}, {{"cookie", json::array()}}});
@@ -220,13 +227,14 @@ nlohmann::json openapi_document(std::span<const fixed_path> paths, const system_
   for (const auto& extension : settings.extensions) extension->describe(document);
   openapi::drop_unused(document);
   openapi::name_row_schemas(document);
-  openapi::make_responses_extensible(document);
+  openapi::share_records(document, openapi::make_responses_extensible(document));
   return document;
 }
 
 std::string profile_of(const system_declaration& system, const resource_declaration& resource) {
   auto schema = openapi::row_schema(system, resource);
   openapi::allow_additions(schema);
+  openapi::drop_record_marks(schema);
   return dump_json(schema);
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -83,6 +84,27 @@ json example_body(const verb_declaration& verb);
 /// Makes a response schema extensible, since later releases may add members and enumeration values. Generated clients reject values outside
 /// an `enum`, so `x-extensible-enum` is used instead.
 void allow_additions(json& schema);
+
+/// Removes value limits from a response schema. A later release may loosen them, and generated Python clients would then reject valid
+/// responses.
+void drop_limits(json& part);
+
+/// This keyword marks the schema of money or of a nested record, until share_records() or drop_record_marks() removes it.
+inline constexpr const char* record_mark = "x-crema-record";
+/// Replaces each marked schema by a reference to a component. `requests` names the components that are bodies of requests.
+void share_records(json& document, const std::set<std::string>& requests);
+void drop_record_marks(json& part);
+
+/// The parameters that filter a list. `finder` may be null. `reserved` has the names of the operation's other parameters.
+json filters_of(const resource_declaration& r, const finder_declaration* finder, const std::vector<std::string_view>& reserved);
+/// The name and the sign of each operator of filters, for the console.
+json operator_table();
+json sort_key_schema(const record_type& row);
+/// The names of the fields by which a whole collection can be sorted without a scan.
+json indexed_fields(const resource_declaration& r);
+json totals_parameters_of(const resource_declaration& r);
+/// Adds the parameter `expand` to the reads of a context that has references, and `_embedded` to the schema of its rows.
+void describe_expansion(json& document, const system_declaration& system, const context_declaration& context);
 
 /// Adds the resource's references to the schema of its rows: their links, and a description of each field that is a reference.
 void describe_references(json& row_schema, const system_declaration& system, const resource_declaration& resource);

@@ -9,7 +9,7 @@
 #include "core/messages/forgotten.hpp"
 #include "core/queries/backlog.hpp"
 #include "core/queries/barrier.hpp"
-#include "core/queries/stored.hpp"
+#include "core/queries/declared_sums.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
@@ -75,7 +75,9 @@ json as_json(const json& schema) { return content("application/json", schema); }
 // oapi-codegen generates would compare the whole Content-Type with each of them. Neither would match, because the server adds a charset.
 json as_hal(const std::string& name) { return content("application/hal+json", schema_ref(name)); }
 json or_csv(json media) {
-  constexpr auto options = "`text/csv;items=LIST` has a line for each item of a list. `text/csv;decimal=comma` has decimal commas.";
+  constexpr auto options =
+      "`text/csv;items=LIST` has a line for each item of a list. `text/csv;decimal=comma` has decimal commas. "
+      "`text/csv;bom=false` has no byte order mark.";
   return with(std::move(media), "text/csv", {{"schema", described(text, options)}});
 }
 json as_text() { return content("text/plain", text); }
@@ -119,11 +121,7 @@ bool offers(const resource_declaration& r, verb on) { return std::ranges::count(
 
 // `size` names the component that describes the page size parameter.
 operation page_operation(const resource_declaration& r, const std::string& summary, const char* size) {
-  std::string names = "id|created";
-  for (const auto& f : r.row->fields)
-    if (!f.hidden && !f.has_parts()) names.append("|").append(f.name);
-  const auto key = matching("^((" + names + ")(,(" + names + "))*(,(asc|desc|ASC|DESC))?)?$");
-  auto sort = query("sort", with_example(list_of(key), json::array({"created,desc"})),
+  auto sort = query("sort", with_example(list_of(sort_key_schema(*r.row)), json::array({"created,desc"})),
                     "Fields and a direction. Several values apply in order. `created,desc` sorts newest first. The default is oldest "
                     "first, or ascending by an indexed field that has a range filter.");
   sort["style"] = "form";
@@ -144,25 +142,22 @@ operation with_filters(operation o, const resource_declaration& r, const finder_
     o.description.append(o.description.empty() ? "" : " ").append("It also takes the filters of /" + r.collection + ".");
     return o;
   }
-  constexpr const char* meanings[] = {"Equal to this value.", "Greater than this value.", "Greater than or equal to this value.",
-                                      "Less than this value.", "Less than or equal to this value."};
-  for (const auto& filter : filter_parameters(r, f)) {
-    const auto& field = r.row->fields[filter.field];
-    auto schema = parameter_schema(operand_field(field));
-    for (const auto* of_the_field : {"description", "examples", "default"}) schema.erase(of_the_field);
-    std::string meaning = meanings[static_cast<std::size_t>(filter.is)];
-    if (field.kind == field_kind::time) meaning += " A date means that whole day in the system's time zone.";
-    if (field.is_money) meaning += " In minor units.";
-    o.parameters.push_back(query(filter.name.c_str(), std::move(schema), meaning.c_str()));
-  }
+  for (auto& filter : filters_of(r, f, list_parameters)) o.parameters.push_back(std::move(filter));
   return o;
 }
 
-json indexed_fields(const resource_declaration& r) {
-  auto names = json::array();
-  for (const auto& f : r.finders)
-    if (f.up_to && !f.is_for_constraint && f.fields.size() == 1) names.push_back(r.row->fields[f.fields.front()].name);
-  return names;
+operation totals_operation(const resource_declaration& r) {
+  operation o{r.collection,
+              "Totals of /" + r.collection,
+              ok("One page of groups. As CSV: all groups, if neither page nor size is given.", or_csv(as_hal("pageOfTotals"))),
+              {422},
+              totals_parameters_of(r)};
+  o.responses["200"]["headers"]["Crema-Missing-Shards"] = header_ref("Crema-Missing-Shards");
+  o.description =
+      o.summary +
+      ", by group. Filters select the rows. A parameter such as `sum(FIELD)[gt]` or `count()[gte]` selects groups. If a key or a "
+      "total is inside a list, the items of that list are grouped. Money has a separate group for each currency.";
+  return conditional(std::move(o));
 }
 
 // Returns the schema name of a row in a plain array or a stream. Such a row has an `id`, even in a Spring-compatible system.
@@ -209,8 +204,8 @@ operation finder_operation(const system_declaration& system, const resource_decl
                   (f.fields.empty() ? "the filters select" : r.finders[*f.sum_of].name + " finds") + ", added up";
   for (const auto at : f.group_by) o.description.append(at == f.group_by.front() ? " for each " : " and ").append(r.row->fields[at].name);
   o.description +=
-      ". A filter on a summed field applies to the sums, and any other filter applies to the rows before they are added up. The `id` of a "
-      "sum is only its position in this response.";
+      ". Filters select the rows, and cannot name a summed field. A parameter such as `sum(FIELD)[gt]` selects sums. The `id` of a sum is "
+      "only its position in this response.";
   return o;
 }
 
@@ -338,6 +333,7 @@ void add_collection(json& document, const system_declaration& system, const reso
     if (v.on == verb::action)
       paths[item + "/" + v.action] = {{"parameters", json::array({parameter_ref("id")})}, {"post", action_operation(r, v)}};
   if (offers(r, verb::create)) add_links(document, system, paths[all]["post"]["responses"]["201"], item);
+  paths[all + "/totals"]["get"] = totals_operation(r);
   paths[all + "/search"]["get"] =
       conditional({r.collection, "The finders of " + all, ok("A link for each finder, as a URI template.", as_hal("linksOnly"))});
   for (const auto& f : r.finders)
@@ -368,7 +364,7 @@ void add_violations(json& paths, const system_declaration& system, const context
 // Adds the response header Crema-Pending-Shards to each operation that reads rows of the context's collection. For reference data, which is
 // copied to every shard, also replaces Crema-Missing-Shards with Crema-Stale-Shards.
 void add_headers_of_reads(json& paths, const context_declaration& c) {
-  std::vector<std::string> below{"", "/{id}"};
+  std::vector<std::string> below{"", "/{id}", "/totals"};
   for (const auto& f : c.resource->finders)
     if (!f.is_index) below.push_back("/search/" + f.name);
   for (const auto& path : below) {
@@ -409,7 +405,7 @@ void add_anonymous_access(json& document, const resource_declaration& r, const s
     if (may("read"))
       for (const auto& path : {item, item + "/events"}) add(path, "get");
     if (may("read") && !g.own) {
-      add(all, "get");
+      for (const auto& path : {all, all + "/totals"}) add(path, "get");
       for (const auto& f : r.finders)
         if (!f.is_index) add(all + "/search/" + f.name, "get");
     }
@@ -795,6 +791,8 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
     if (c.parent) add_response_header(document["paths"], *system.contexts[c.parent->context].resource, "Link");
   for (const auto& c : system.contexts)
     if (c.resource) add_headers_of_reads(document["paths"], c);
+  for (const auto& c : system.contexts)
+    if (c.resource) describe_expansion(document, system, c);
   for (const auto& v : system.views) add_collection(document, system, v.resource, "A view: read only.");
   add_events(document, system, settings);
   for (const auto& c : system.contexts)

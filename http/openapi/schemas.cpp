@@ -39,6 +39,7 @@ void describe(json& schema, const std::string& more) {
 
 json property_of(const field_spec& f, time_format times) {
   auto property = json_schema(f);
+  if (f.kind == field_kind::record) property[record_mark] = true;
   if (f.kind == field_kind::time) {
     property.erase("format");
     property.update(with(time_schema(times), "type", property["type"]));

@@ -4,7 +4,9 @@
 #include <string_view>
 
 #include <crema/calendar.hpp>
+#include "core/queries/declared_sums.hpp"
 #include "http/message/representation.hpp"
+#include "http/resources/totals_body.hpp"
 
 namespace crema::http {
 
@@ -16,16 +18,33 @@ std::string local_time_cell(std::int64_t ms, const std::string& time_zone) {
   return text.substr(0, text.find('.'));
 }
 
+// Puts an apostrophe before each part of the text that a spreadsheet could evaluate as a formula. A spreadsheet that splits the file at
+// another separator ignores the cell's quotes, so a cell may also begin after any separator inside the text. It then drops the quotes with
+// which such a part begins.
+std::string without_formulas(std::string_view text) {
+  constexpr std::string_view separators = ",;\t\r\n", begin_formulas = "=+-@";
+  const auto is_among = [](std::string_view set, char c) { return set.find(c) != std::string_view::npos; };
+  std::string safe = text.starts_with('\t') || text.starts_with('\r') ? "'" : "";
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (at == 0 || is_among(separators, text[at - 1]))
+      if (const auto first = text.find_first_not_of('"', at); first != std::string_view::npos && is_among(begin_formulas, text[first]))
+        safe += '\'';
+    safe += text[at];
+  }
+  return safe;
+}
+
+// Replaces the separator after the last cell.
+void end_csv_line(std::string& out) { out.replace(out.size() - 1, 1, "\r\n"); }
+
 // A spreadsheet reads a string of digits as a number, even in quotes: it drops a leading 0 or +, and rounds a long number. So such a text
-// is written as ="010", which stays a text. That formula is harmless, because the text contains no quote. Any other text that a spreadsheet
-// would evaluate as a formula is prefixed with an apostrophe.
+// is written as ="010", which stays a text. That formula is harmless, because the text contains no quote.
 std::string text_cell(const field_spec& f, const std::string& text) {
-  constexpr std::string_view begin_formulas = "=+-@\t\r";
   constexpr std::size_t shown_digits_max = 11;
   if (text.empty()) return text;
   const bool is_at_risk = f.format != nullptr || text[0] == '0' || text[0] == '+' || text.size() > shown_digits_max;
   if (is_at_risk && text.find_first_not_of("0123456789+-(). ") == std::string::npos) return "=\"" + text + "\"";
-  return begin_formulas.find(text[0]) == std::string_view::npos ? text : "'" + text;
+  return without_formulas(text);
 }
 
 rejection unknown_list(const std::vector<flat_table>& tables) {
@@ -40,6 +59,8 @@ rejection unknown_list(const std::vector<flat_table>& tables) {
 result<csv_format> csv_format::of(const record_type& row, std::string_view accept, std::string_view time_zone) {
   const auto sign = media_parameter(accept, "decimal").value_or("point");
   if (sign != "point" && sign != "comma") return rejection::invalid("Accept", "The parameter 'decimal' must be 'point' or 'comma'.");
+  const auto mark = media_parameter(accept, "bom").value_or("true");
+  if (mark != "true" && mark != "false") return rejection::invalid("Accept", "The parameter 'bom' must be 'true' or 'false'.");
   auto tables = flat_tables_of(row);
   const auto table = std::ranges::find(tables, std::string(media_parameter(accept, "items").value_or("")), &flat_table::list);
   if (table == tables.end()) return unknown_list(tables);
@@ -53,6 +74,7 @@ result<csv_format> csv_format::of(const record_type& row, std::string_view accep
   format.time_zone_ = time_zone;
   format.has_local_times_ = !equal_ignoring_case(media_parameter(accept, "times").value_or(""), "rfc3339");
   format.has_decimal_comma_ = sign == "comma";
+  format.has_byte_order_mark_ = mark == "true";
   return format;
 }
 
@@ -62,36 +84,74 @@ void csv_format::omit_unused(const record_type& row, const finder_declaration& s
       std::erase_if(table_.columns, [&](const auto& c) { return !c.is_key() && c.path.front() == &row.fields[at]; });
 }
 
+void csv_format::begin_file(std::string& out) const {
+  if (has_byte_order_mark_) out += "\xEF\xBB\xBF";
+}
+
 void csv_format::append_names(std::string& out) const {
+  begin_file(out);
   std::set<std::string> taken;
-  for (const auto& c : table_.columns) append_cell(out, c, distinct_name(c.prefix + c.name, taken));
+  for (const auto& c : table_.columns) append_cell(out, distinct_name(c.prefix + c.name, taken));
+  end_csv_line(out);
 }
 
 void csv_format::append_row(std::string& out, const stored_row& row) const {
   table_.for_each_line(row.id, row.row, [&](const flat_table::line& line) {
-    for (const auto& c : table_.columns) append_cell(out, c, cell_of(line, c));
+    for (const auto& c : table_.columns) append_cell(out, cell_of(line, c));
+    end_csv_line(out);
   });
+}
+
+void csv_format::append_names(std::string& out, std::span<const totals_column> columns) const {
+  begin_file(out);
+  for (const auto& c : columns) {
+    append_cell(out, c.is_money ? c.name + ".amount" : c.name);
+    if (c.is_money) append_cell(out, c.name + ".currency");
+  }
+  end_csv_line(out);
+}
+
+void csv_format::append_totals(std::string& out, std::span<const totals_column> columns, const totals_line& line) const {
+  for (std::size_t i = 0; i < columns.size(); ++i) {
+    const auto& c = columns[i];
+    const auto s = line[i].value.view();
+    if (!c.is_money) {
+      append_cell(out, s == scalar() ? "" : plain_cell(c.field, s, cell_text(c, line[i])));
+      continue;
+    }
+    const auto total = s == scalar() ? std::nullopt : std::optional(money_in_cell(line[i]));
+    append_cell(out, total ? number_cell(in_major_units(*total)) : "");
+    append_cell(out, total ? total->currency : "");
+  }
+  end_csv_line(out);
 }
 
 std::string csv_format::cell_of(const flat_table::line& line, const flat_table::column& c) const {
   auto cell = line.text(c);
   if (!cell) return {};
-  if (c.holds(field_kind::text)) return text_cell(*c.path.back(), *cell);
-  if (c.holds(field_kind::time) && has_local_times_) return local_time_cell(std::get<std::int64_t>(line.get(c)), time_zone_);
-  if (has_decimal_comma_ && (c.is == flat_table::role::amount || c.holds(field_kind::decimal))) std::ranges::replace(*cell, '.', ',');
-  return std::move(*cell);
+  if (c.is == flat_table::role::plain) return plain_cell(*c.path.back(), line.get(c), std::move(*cell));
+  return c.is == flat_table::role::amount ? number_cell(std::move(*cell)) : std::move(*cell);
+}
+
+// `text` is the value `s` as plain text.
+std::string csv_format::plain_cell(const field_spec& f, const scalar& s, std::string text) const {
+  if (f.kind == field_kind::text) return text_cell(f, text);
+  if (f.kind == field_kind::time && has_local_times_) return local_time_cell(std::get<std::int64_t>(s), time_zone_);
+  return f.kind == field_kind::decimal ? number_cell(std::move(text)) : std::move(text);
+}
+
+std::string csv_format::number_cell(std::string text) const {
+  if (has_decimal_comma_) std::ranges::replace(text, '.', ',');
+  return text;
 }
 
 // Quotes a cell that contains a comma, a semicolon or a tab. A spreadsheet may split at any of these, whichever separator the file uses.
-void csv_format::append_cell(std::string& out, const flat_table::column& c, std::string_view text) const {
+void csv_format::append_cell(std::string& out, std::string_view text) const {
   if (text.find_first_of(",;\t\"\r\n") == std::string_view::npos)
     out += text;
   else
     out += enclosed(text, '"');
-  if (&c == &table_.columns.back())
-    out += "\r\n";
-  else
-    out += has_decimal_comma_ ? ';' : ',';
+  out += has_decimal_comma_ ? ';' : ',';
 }
 
 }  // namespace crema::http

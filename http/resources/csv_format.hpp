@@ -1,36 +1,45 @@
 // Rows as CSV (RFC 4180) that a spreadsheet reads correctly with its default options. docs/http.md has the rules.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 
 #include "core/encoding/flat_table.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/stored.hpp"
+#include "core/queries/totals.hpp"
 
 namespace crema::http {
 
 class csv_format {
  public:
-  /// Reads the parameters `items`, `decimal` and `times` of the Accept header. Rejects an unknown list or decimal sign.
+  /// Reads the parameters `items`, `decimal`, `times` and `bom` of the Accept header. Rejects an unknown list or value.
   static result<csv_format> of(const record_type& row, std::string_view accept, std::string_view time_zone);
 
   /// For a query that sums rows, leaves out the columns that are neither summed nor grouped by, because they are always null.
   void omit_unused(const record_type& row, const finder_declaration& sum);
 
-  /// Appends the header line, such as `id,productName,price.amount,price.currency`.
+  /// Appends the byte order mark and the header line, such as `id,productName,price.amount,price.currency`.
   void append_names(std::string& out) const;
   /// Appends one line for the row. If the parameter `items` names a list, appends one line for each item of that list instead.
   void append_row(std::string& out, const stored_row& row) const;
+  /// The same for totals.
+  void append_names(std::string& out, std::span<const totals_column> columns) const;
+  void append_totals(std::string& out, std::span<const totals_column> columns, const totals_line& line) const;
 
  private:
   std::string cell_of(const flat_table::line& line, const flat_table::column& c) const;
-  void append_cell(std::string& out, const flat_table::column& c, std::string_view text) const;
+  std::string plain_cell(const field_spec& f, const scalar& s, std::string text) const;
+  std::string number_cell(std::string text) const;
+  void begin_file(std::string& out) const;
+  /// Appends the cell and a separator.
+  void append_cell(std::string& out, std::string_view text) const;
 
   flat_table table_;
   std::string time_zone_;
   bool has_local_times_ = true;  // if false, times are exact and in UTC, for programs
   bool has_decimal_comma_ = false;
+  bool has_byte_order_mark_ = true;  // without it, Excel does not read the file as UTF-8
 };
 
 }  // namespace crema::http

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,8 +9,9 @@
 
 #include <crema/declaration.hpp>
 #include <crema/result.hpp>
-#include "core/queries/stored.hpp"
+#include "core/queries/totals.hpp"
 #include "http/message/message.hpp"
+#include "http/resources/filter_parameters.hpp"
 
 namespace crema::http {
 
@@ -29,6 +29,7 @@ struct paging {
   std::uint32_t size = 20;
   std::vector<sort_key> sort{};  ///< the order that was requested, or that a range filter implies
   std::vector<row_filter> filters{};
+  totals_query sums{};  ///< for a declared sum: its grouping, and the conditions on its totals
   std::optional<page_cursor> cursor{};
   bool has_cursors = false;  ///< false for sums, whose rows have no stable ids
   /// Whether the first page has the newest rows. True if the response is a plain JSON array and the request has no `sort`. Within each
@@ -43,8 +44,8 @@ struct paging {
   std::string encode(const page_cursor& to) const;
 };
 
-/// Returns the system's time zone. It is called only if a filter needs the zone.
-using time_zone_source = std::function<std::string()>;
+/// The parameters of a list that are not filters. The caller parses `expand`.
+inline const std::vector<std::string_view> list_parameters{"page", "size", "sort", "cursor", "expand"};
 
 /// Parses the paging, sort and filter parameters. A size above `size_max` is reduced to `size_max`. `finder` may be null; the caller parses
 /// the finder's own parameters. A malformed, unknown or repeated parameter is rejected, and the rejection names it. If a filter compares a
@@ -56,19 +57,14 @@ result<paging> parse_paging(const uri& target, const resource_declaration& resou
 /// query has no quoted strings.
 std::string_view take_part(std::string_view& rest, char separator);
 
-struct filter_parameter {
-  std::string name;  ///< such as "amt" or "amt[gte]"
-  std::size_t field = 0;
-  comparison is = comparison::equal;
-};
-/// Returns all filters that a list of this resource accepts. `finder` may be null.
-std::vector<filter_parameter> filter_parameters(const resource_declaration& resource, const finder_declaration* finder);
-/// The field that describes a filter's operand: for money, its amount.
-inline const field_spec& operand_field(const field_spec& f) { return f.is_money ? f.parts.front() : f; }
-
-/// Returns an ascending order by the first indexed field that has a range filter, so that the index can serve the query. Returns an empty
-/// list if there is no such field.
-std::vector<sort_key> order_of_range(const resource_declaration& resource, const std::vector<row_filter>& filters);
+/// Removes a trailing ",asc" or ",desc" from the text, and returns true for descending. Returns nullopt if the text has neither.
+std::optional<bool> take_direction(std::string_view& text);
+/// Only `sort` may be repeated.
+std::optional<rejection> reject_repeated_parameter(const uri& target);
+/// Parses `size`, `page` and `cursor` into `p`.
+std::optional<rejection> choose_page(const uri& target, std::uint32_t size_max, paging& p);
+/// The rejection for a page that exceeds page_bytes_max, and that no cursor can continue.
+rejection page_too_large();
 
 /// A finder (a declared query) searches a list of fields. This returns the position, in that list, of the first field whose value the
 /// client must supply. The position is normally 0. It is 1 if the finder is limited to one status: the status is then at position 0, and

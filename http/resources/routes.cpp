@@ -98,6 +98,7 @@ void route_table::add(const system_declaration& system, collection_ref ref, cons
   for (const auto& v : declared.verbs)
     if (v.on == verb::action) e.actions.push_back({&v, add_template(base + "/{id}/" + v.action)});
   if (context != nullptr) e.references = reference_links(system, *context);
+  e.totals_route = add_template(base + "/totals");
   e.search_route = add_template(base + "/search");
   for (const auto& f : declared.finders) e.finder_routes.push_back(f.is_index ? unmatched : add_template(base + "/search/" + f.name));
   e.collection_allow = e.item_allow = read_only;

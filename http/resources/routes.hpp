@@ -77,7 +77,7 @@ struct resource_entry {
   const resource_declaration* declared = nullptr;
   const context_declaration* context = nullptr;  ///< nullptr if the collection is a view
   const system_declaration* system = nullptr;
-  route_id collection_route = 0, item_route = 0, events_route = 0, trace_route = 0, search_route = 0;
+  route_id collection_route = 0, item_route = 0, events_route = 0, trace_route = 0, search_route = 0, totals_route = 0;
   std::vector<route_id> finder_routes = {};  ///< in the order of declared->finders
   struct named_action {
     const verb_declaration* declared = nullptr;

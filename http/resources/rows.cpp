@@ -5,6 +5,8 @@
 #include "core/base/process/step.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
+#include "core/queries/declared_sums.hpp"
+#include "http/resources/expansion.hpp"
 
 namespace crema::http {
 
@@ -35,13 +37,15 @@ void append_members(std::string& out, const resource_entry& entry, const stored_
 
 // Returns the HAL body for one page of rows. The links in `more` are added after the paging links.
 std::string page_body(const resource_entry& entry, std::string_view base, std::string_view url, std::string_view query, const paging& p,
-                      const page& found, std::string_view self, const std::vector<page_link>& more = {}) {
+                      const page& found, std::span<const std::string> embedded, std::string_view self,
+                      const std::vector<page_link>& more = {}) {
   std::string out;
   out.reserve(512 + found.rows.size() * 320);
   out.append("{\"_embedded\":{\"").append(entry.declared->collection).append("\":[");
-  for (const auto& row : found.rows) {
-    if (&row != found.rows.data()) out += ',';
-    append_resource(out, entry, base, row);
+  for (std::size_t i = 0; i < found.rows.size(); ++i) {
+    if (i > 0) out += ',';
+    append_resource(out, entry, base, found.rows[i]);
+    if (!embedded.empty()) append_embedded(out, embedded[i]);
   }
   out.append("]},\"_links\":{");
   append_link(out, "self", self);
@@ -100,7 +104,7 @@ std::vector<page_link> page_links(std::string_view url, std::string_view other_q
   to("first", {}, false);
   if (has_prev) to("prev", {previous, true, backwards ? found.end : found.begin}, p.cursor || !found.rows.empty());
   if (has_next) to("next", {p.number + 1, false, backwards ? found.begin : found.end}, true);
-  if (found.is_counted)
+  if (found.is_counted && !found.is_cut)
     to("last", {last, true, {}, static_cast<std::uint32_t>(found.total - last * p.size)}, last * p.size >= last_by_cursor_from);
   return links;
 }
@@ -124,10 +128,10 @@ std::string collection_template(std::string_view url, std::string_view query) {
 
 void append_page_member(std::string& out, const paging& p, const page& found) {
   out.append("\"page\":{\"size\":").append(std::to_string(p.size));
-  if (found.is_counted) {
-    out.append(",\"totalElements\":").append(std::to_string(found.total));
+  if (found.is_counted) out.append(",\"totalElements\":").append(std::to_string(found.total));
+  // If pages are limited by their bytes, their number is unknown.
+  if (found.is_counted && !found.is_cut)
     out.append(",\"totalPages\":").append(std::to_string(found.total == 0 ? 0 : last_page(p, found.total) + 1));
-  }
   out.append(",\"number\":").append(std::to_string(p.number)).append("}");
 }
 
@@ -181,11 +185,12 @@ void append_sum(std::string& out, const resource_entry& entry, const finder_decl
   out += '}';
 }
 
-std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p,
-                            const page& found) {
+std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p, const page& found,
+                            std::span<const std::string> embedded) {
   const auto url = collection_url(entry, base);
   const auto profile = std::string(base) + "/profile/" + entry.declared->collection;
-  return page_body(entry, base, url, query, p, found, collection_template(url, query), {{"profile", profile}, {"search", url + "/search"}});
+  return page_body(entry, base, url, query, p, found, embedded, collection_template(url, query),
+                   {{"profile", profile}, {"search", url + "/search"}});
 }
 
 std::string finder_url(const resource_entry& entry, std::string_view base, const finder_declaration& finder) {
@@ -193,10 +198,10 @@ std::string finder_url(const resource_entry& entry, std::string_view base, const
 }
 
 std::string finder_body(const resource_entry& entry, std::string_view base, const finder_declaration& finder, std::string_view query,
-                        const paging& p, const page& found) {
+                        const paging& p, const page& found, std::span<const std::string> embedded) {
   const auto url = finder_url(entry, base, finder);
   const auto self = url + (query.empty() ? "" : "?" + safe_in_json(query));
-  return page_body(entry, base, url, query, p, found, self);
+  return page_body(entry, base, url, query, p, found, embedded, self);
 }
 
 std::string search_body(const resource_entry& entry, std::string_view base) {

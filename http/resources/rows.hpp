@@ -4,6 +4,7 @@
 // `base` is a result of base_url(). It needs no JSON escaping, and neither do the names in the declaration.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -48,11 +49,12 @@ void append_plain_row(std::string& out, const resource_entry& entry, const store
 /// grouped by is null.
 void append_sum(std::string& out, const resource_entry& entry, const finder_declaration& sum, const stored_row& row);
 
-/// Returns the HAL body for one page of a collection.
-std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p, const page& found);
+/// Returns the HAL body for one page of a collection. `embedded` is empty, or has the member `_embedded` of each row.
+std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p, const page& found,
+                            std::span<const std::string> embedded = {});
 /// Returns the HAL body for one page of the results of a finder (a declared query).
 std::string finder_body(const resource_entry& entry, std::string_view base, const finder_declaration& finder, std::string_view query,
-                        const paging& p, const page& found);
+                        const paging& p, const page& found, std::span<const std::string> embedded = {});
 /// Returns the URL of a finder (a declared query), without a query string.
 std::string finder_url(const resource_entry& entry, std::string_view base, const finder_declaration& finder);
 /// Returns the body of GET /{collection}/search, which has a link for each finder.

@@ -92,9 +92,9 @@ struct finder_declaration {
   /// Makes this a partial index, if not empty. The first searched field is then an enumeration, and only rows that have one of these values
   /// (given by position) are indexed. For example, the cost of finding open orders then does not grow with the number of closed orders.
   std::vector<std::int64_t> among{};
-  /// If set, this declaration is a query that sums rows (see stored.hpp), and has no index of its own. `sum_of` is the position of another
-  /// finder of the collection, and the sum covers the rows that this other finder returns. If `fields` is empty, the sum covers all rows of
-  /// the collection instead.
+  /// If set, this declaration is a query that sums rows, and has no index of its own. `sum_of` is the position of another finder of the
+  /// collection, and the sum covers the rows that this other finder returns. If `fields` is empty, the sum covers all rows of the
+  /// collection instead.
   std::optional<std::size_t> sum_of{};
   std::vector<std::size_t> group_by{};  ///< a sum has one result for each combination of values of the fields at these positions
 
@@ -120,7 +120,9 @@ struct finder_declaration {
   std::string path(const record_type& row, std::size_t i) const;
   /// Like path(), but with the keys under which the fields are stored instead of their current names.
   std::string stored_path(const record_type& row, std::size_t i) const;
-  /// Whether the finder searches inside a nested record or a list.
+  /// Whether index() has declared it. It then has exactly one key for each row, also if it names members of records.
+  bool is_declared_index() const noexcept { return is_index && !is_for_constraint; }
+  /// Whether the finder searches inside a nested record or a list, so that a row has any number of keys. False for a declared index.
   bool has_nested_path(const record_type& row) const noexcept;
   /// Returns each combination of query arguments for which this query would find `row`, sorted and without duplicates. If the query
   /// searches a list, there is one combination for each distinct item of the list. The scalars point into `row`.

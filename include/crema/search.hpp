@@ -28,7 +28,8 @@ inline constexpr std::size_t search_rows_max = 10'000;
 
 namespace detail {
 
-enum class comparison : std::uint8_t { equal, greater, at_least, less, at_most };  // FROZEN: sent between nodes
+/// The operators of filters. A rule's search uses those up to at_most. FROZEN: sent between nodes.
+enum class comparison : std::uint8_t { equal, greater, at_least, less, at_most, not_equal, one_of, is_null, starts_with, contains };
 
 /// A `scalar` that owns its text.
 using operand = std::variant<std::monostate, std::int64_t, decimal, bool, std::string>;

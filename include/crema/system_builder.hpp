@@ -40,7 +40,7 @@ void add_finder_up_to(resource_declaration& r, std::string_view name, std::size_
 /// field, whose argument is an upper bound.
 void add_finder_among(resource_declaration& r, std::string_view name, std::size_t field, std::initializer_list<std::string_view> literals,
                       std::optional<std::size_t> up_to, builder_log& log);
-void add_index(resource_declaration& r, positions fields);
+void add_index(resource_declaration& r, std::initializer_list<field_path> paths);
 /// Adds a reference for each place in the state at which `member`, the field of a nested record, occurs. Returns false if there is none.
 bool add_references(context_declaration& c, const field_spec& member, std::string_view target);
 void add_sum(resource_declaration& r, std::string_view name, std::string_view finder, positions group_by, builder_log& log);
@@ -118,10 +118,10 @@ class resource_builder : protected detail::builder_base {
     return builder();
   }
   /// Declares an index for filtering and sorting the collection. A request that has equality filters on all members but the last can then
-  /// sort by the last member, or filter it by a range, however large the collection is.
+  /// sort by the last member, or filter it by a range, however large the collection is. A member may be money, or `inside(…)` a record.
   template <class... Member>
   requires(sizeof...(Member) > 0) Self& index(Member... members) {
-    detail::add_index(builder().resource(), {detail::position_of<Row>(members)...});
+    detail::add_index(builder().resource(), {detail::path_of<Row>(members)...});
     return builder();
   }
   /// Declares a sum over the rows that the search named `of_finder` finds. As with SQL's GROUP BY, there is one result for each combination

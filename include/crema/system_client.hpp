@@ -25,6 +25,7 @@
 #include <vector>
 
 #include <crema/child_address.hpp>
+#include <crema/query.hpp>
 #include <crema/received_event.hpp>
 #include <crema/record.hpp>
 #include <crema/request_options.hpp>
@@ -80,7 +81,9 @@ struct client_request {
   value command{};  ///< empty if the request is a read
   std::string finder{};
   std::vector<crema::finder_argument> arguments{};
-  bool has_callback = false;  ///< if true, the result handler calls the user's code, which may block
+  bool has_callback = false;                            ///< if true, the result handler calls the user's code, which may block
+  std::optional<std::vector<query_parameter>> query{};  ///< set for list() and totals()
+  std::shared_ptr<std::vector<totals_row>> totals{};    ///< set for totals(). Receives the groups before the result handler is called
 };
 
 class client_port {
@@ -149,6 +152,33 @@ class system_client {
     call({&type_of<Row>(), {}, std::move(options), {}, std::move(finder), std::move(arguments)}, std::move(done));
   }
 
+  /// Reads the rows that match a query, with the filters and the order of the HTTP API: list<order>({{"amt[gt]", 10000}, {"sort",
+  /// "amt,desc"}}). The result has all matching rows, or one page if the query has `size`.
+  template <record Row>
+  std::future<result<std::vector<versioned_row<Row>>>> list(std::vector<query_parameter> query, request_options options = {}) const {
+    return promise<std::vector<versioned_row<Row>>>({.row = &type_of<Row>(), .options = std::move(options), .query = std::move(query)});
+  }
+  template <record Row>
+  void list(std::vector<query_parameter> query, request_options options, callback<std::vector<versioned_row<Row>>> done) const {
+    call({.row = &type_of<Row>(), .options = std::move(options), .query = std::move(query)}, std::move(done));
+  }
+
+  /// Computes totals by group, with the parameters of GET /{collection}/totals: totals<order>({{"groupBy", "month(createTime)"}, {"totals",
+  /// "sum(amt)"}}). The result has all groups, or one page if the query has `size`.
+  template <record Row>
+  std::future<result<std::vector<totals_row>>> totals(std::vector<query_parameter> query, request_options options = {}) const {
+    const auto promised = std::make_shared<std::promise<result<std::vector<totals_row>>>>();
+    auto future = promised->get_future();
+    submit_totals({.row = &type_of<Row>(), .options = std::move(options), .query = std::move(query)},
+                  [promised](result<std::vector<totals_row>> r) { promised->set_value(std::move(r)); });
+    return future;
+  }
+  template <record Row>
+  void totals(std::vector<query_parameter> query, request_options options, callback<std::vector<totals_row>> done) const {
+    submit_totals({.row = &type_of<Row>(), .options = std::move(options), .has_callback = true, .query = std::move(query)},
+                  std::move(done));
+  }
+
   /// Calls handler(const received_event<Event>&) for each event of these types. Each event is delivered at least once, and the events of
   /// one aggregate are delivered in order. The handler runs on its own thread, and may block. If it throws, the event is delivered again.
   ///
@@ -193,6 +223,12 @@ class system_client {
   void submit(detail::client_request request, callback<T> done) const {
     port_->submit(std::move(request), [done = std::move(done)](const result<detail::client_port::rows>& found) {
       found ? convert(*found, done) : done(found.why());
+    });
+  }
+  void submit_totals(detail::client_request request, callback<std::vector<totals_row>> done) const {
+    const auto groups = request.totals = std::make_shared<std::vector<totals_row>>();
+    port_->submit(std::move(request), [groups, done = std::move(done)](const result<detail::client_port::rows>& found) {
+      found ? done(std::move(*groups)) : done(found.why());
     });
   }
   template <class T>

@@ -333,7 +333,9 @@ std::string table_definition(const view_declaration& view, const std::string& sc
   for (const auto& f : view.resource.finders) {
     if (f.sum_of) continue;
     std::string columns;
-    for (const auto field : f.fields) {
+    for (std::size_t i = 0; i < f.fields.size(); ++i) {
+      const auto field = f.fields[i];
+      if (f.is_declared_index() && i > 0 && f.fields[i - 1] == field) continue;  // money has two entries, and one column
       const auto column = sql_name(type.fields[field].name);
       if (type.fields[field].has_parts())
         sql.append("CREATE INDEX ON ").append(table).append(" USING gin (").append(column).append(" jsonb_path_ops);\n");

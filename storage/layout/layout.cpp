@@ -101,6 +101,8 @@ void put_index_values(wire::writer& out, const resource_declaration& resource, c
     if (const auto* const position = std::get_if<std::int64_t>(&s); position != nullptr && !(range && i + 1 == finder.fields.size()))
       if (const auto& f = finder.parameter(*resource.row, i); f.kind == field_kind::literal)
         s = std::int64_t{to_number(stored_id_of(f, *position))};
+    if (finder.is_declared_index() && i < finder.inner.size() && !finder.inner[i].empty())
+      s = in_sort_order(finder.parameter(*resource.row, i), s);
     if (i == 0 && !range) out.byte(std::holds_alternative<std::string_view>(s) ? index_by_text : index_by_number);
     // In an index that was declared with index(), a text in the last field is preceded by a "not null" byte. Otherwise null and the empty
     // text would have the same bytes.
@@ -260,7 +262,10 @@ bool has_index_key(const resource_declaration& resource, std::size_t finder, con
 
 void put_index_key(wire::writer& out, const resource_declaration& resource, std::size_t finder, std::uint64_t id, const value& row) {
   const auto& f = resource.finders[finder];
-  put_index_values(out, resource, f, f.fields.size(), [&](std::size_t i) { return resource.row->fields[f.fields[i]].get(row.data()); });
+  put_index_values(out, resource, f, f.fields.size(), [&](std::size_t i) {
+    const bool is_member = i < f.inner.size() && !f.inner[i].empty();
+    return is_member ? scalar_at(row, f.fields[i], f.inner[i]) : resource.row->fields[f.fields[i]].get(row.data());
+  });
   put_big_endian(out, id);
 }
 

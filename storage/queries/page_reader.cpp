@@ -4,11 +4,14 @@
 // reads all rows of a narrow access path, and sorts them. There are no statistics for choosing a plan, so both are tried with a budget of
 // rows, which grows up to `sort_rows_max`. If both exceed that budget, the walk returns a short page if the request allows one. Otherwise
 // the narrowest path is read to its end and sorted.
+//
+// A request for totals needs no order. It scans the cheapest path in pieces, and returns the groups of one piece.
 #include <algorithm>
 #include <functional>
 #include <limits>
 #include <set>
 
+#include "core/queries/group_table.hpp"
 #include "core/queries/row_order.hpp"
 #include "storage/layout/implicit_entry.hpp"
 #include "storage/queries/access_path.hpp"
@@ -20,22 +23,34 @@ namespace {
 
 constexpr std::uint64_t first_row_budget = 1000, row_budget_factor = 10;
 constexpr std::uint64_t index_entries_per_row = 100;  // how many index entries cost as much of the budget as one row
+constexpr std::uint64_t held_bytes_per_row = 1024;    // a row that is held in memory costs one more row of the budget for each such size
+constexpr std::uint64_t sort_bytes_max = 64U << 20U;  // for the texts by which the rows of a page, and those before it, are sorted
+constexpr std::uint64_t scanned_rows_per_lookup = 2;  // how many rows a scan of the collection reads in the time of one lookup by id
 
 // Within a shard, ids are in order of creation, so a walk by id finds the oldest or newest of any number of rows. But a restore into a
 // different number of shards mixes ids that were allocated independently. So a result of up to this many rows is sorted by its actual
 // creation times.
 constexpr std::uint64_t sorted_by_creation_max = 1000;
 
-// Decodes only the fields that a query compares, into one object that it reuses.
+std::uint64_t text_bytes_of(const page_position& at) {
+  std::uint64_t bytes = 0;
+  for (const auto& v : at.values)
+    if (const auto s = v.view(); std::holds_alternative<std::string_view>(s)) bytes += std::get<std::string_view>(s).size();
+  return bytes;
+}
+
+// Decodes only the fields that a query compares or groups, into one object that it reuses.
 class row_probe {
  public:
-  row_probe(const record_type& type, const std::vector<row_filter>& conditions, const std::vector<sort_key>& sort)
+  row_probe(const record_type& type, std::span<const row_filter> filters, const std::vector<sort_key>& sort, const grouping& by = {})
       : object_(type.make()), row_{0, 0, value(type, object_)} {
-    for (std::size_t at = 0; at < type.fields.size(); ++at) {
-      const auto names_it = [at](const auto& part) { return part.field == at; };
-      if (!type.fields[at].has_parts() && (std::ranges::any_of(conditions, names_it) || std::ranges::any_of(sort, names_it)))
-        fields_.push_back(&type.fields[at]);
-    }
+    const auto add = [&](std::size_t at) {
+      if (at != id_field && std::ranges::count(fields_, &type.fields[at]) == 0) fields_.push_back(&type.fields[at]);
+    };
+    for (const auto& filter : filters) add(filter.field);
+    for (const auto& key : sort) add(key.field.value_or(id_field));
+    for (const auto& key : by.keys) add(key.of.field);
+    for (const auto& total : by.totals) add(total.of ? total.of->field : id_field);
   }
 
   /// Decodes the compared fields of a row. The result is valid until the next call.
@@ -62,16 +77,21 @@ class page_reader {
     finder_ = &finder;
     for (std::size_t i = 0; i < arguments.size(); ++i) {
       const auto is = finder.up_to && i + 1 == arguments.size() ? comparison::at_most : comparison::equal;
-      add_condition({finder.fields[i], is, owned_scalar(arguments[i])}, finder.parameter(*resource_.row, i));
+      add_condition({finder.fields[i], is, owned_scalar(arguments[i]), field_of(finder, i).inner});
     }
+    if (finder.has_nested_path(*resource_.row)) checked_by_index_ = conditions_.size();
     if (finder.up_to && request_.sort.empty()) order_ = row_order({{finder.fields.back(), false}});
   }
 
   result<page> read() {
-    if (request_.after.size() > 1 || (after() != nullptr && !order_.fits(*after(), *resource_.row))) return cursor_mismatch();
-    for (const auto& filter : request_.filters) add_condition(filter, resource_.row->fields[filter.field]);
+    for (const auto& filter : request_.filters) add_condition(filter);
+    matcher_.emplace(*resource_.row, tested_conditions());
+    if (request_.after.size() > 1) return cursor_mismatch();
+    if (request_.totals) return read_groups(*request_.totals);
+    if (after() != nullptr && !order_.fits(*after(), *resource_.row)) return cursor_mismatch();
     auto found = order_.is_by_creation() ? read_by_creation() : read_in_order();
     if (!found) return is_quick() ? result<page>(page{{}, 0, false}) : offset_too_high(sort_rows_max_);
+    found->is_cut = found->has_more && !found->stopped_at && found->rows.size() < request_.limit;
     order_.set_bounds(*found, request_);
     return std::move(*found);
   }
@@ -82,41 +102,40 @@ class page_reader {
   bool is_quick() const { return request_.scan_limit != std::numeric_limits<std::uint64_t>::max(); }
   bool is_exact(const access_path& path) const { return path.conditions_met == conditions_.size(); }
 
-  void add_condition(const row_filter& filter, const field_spec& f) {
-    conditions_.push_back(filter);
-    if (filter.is != comparison::equal || context_.formats == nullptr) return;
-    if (const auto canonical = context_.formats->canonicalized(f, filter.operand.view()))
-      conditions_.back().operand = owned_scalar(scalar(std::string_view(*canonical)));
+  void add_condition(row_filter filter) {
+    if (context_.formats != nullptr) filter = canonical_filter(std::move(filter), *resource_.row, *context_.formats);
+    conditions_.push_back(std::move(filter));
   }
 
-  // Whether the row passes all filters of the query. A filter on a nested record or a list is not checked here, because the index has
-  // already checked it.
-  bool matches(const stored_row& r) const {
-    return std::ranges::all_of(conditions_, [&](const auto& c) {
-      const auto& f = resource_.row->fields[c.field];
-      return f.has_parts() || c.accepts(f.get(r.row.data()));
-    });
-  }
+  // The filters that are tested on each row. A finder that searches inside a record or a list is always read through its own index, which
+  // has checked its arguments.
+  std::span<const row_filter> tested_conditions() const { return std::span(conditions_).subspan(checked_by_index_); }
+  bool matches(const stored_row& r) const { return matcher_->matches(r); }
 
   // Returns the position of the first sort key, from `from` on, in which matching rows can differ. A key that an equality filter fixes is
   // skipped.
   std::size_t deciding_key(std::size_t from = 0) const {
-    const auto fixes_it = [&](const row_filter& c) { return c.field == order_.keys()[from].field && c.is == comparison::equal; };
+    const auto fixes_it = [&](const row_filter& c) {
+      return c.is == comparison::equal && c.field == order_.keys()[from].field && c.inner == order_.keys()[from].inner;
+    };
     while (std::ranges::any_of(conditions_, fixes_it)) ++from;
     return from;
   }
 
   bool is_ordered(const access_path& path) const {
     const auto& key = order_.keys()[deciding_key()];
-    return key.field ? key.field == path.ordered_by : !key.by_creation && path.open_fields == 0;
+    return key.field ? path.ordered_by && key.is_by(*path.ordered_by) : !key.by_creation && path.open_fields == 0;
   }
 
   // `path` must be sorted by the first sort key in which matching rows can differ (deciding_key()). Returns whether rows that are equal in
   // that key are also in the wanted order.
   bool orders_ties(const access_path& path) const {
-    if (path.open_fields != 1) return path.open_fields == 0;
-    const auto first = deciding_key();
-    return order_.keys()[deciding_key(first + 1)] == sort_key{{}, order_.keys()[first].descending};
+    if (path.open_fields != (path.then_by ? 2 : 1)) return path.open_fields == 0;
+    auto last = deciding_key();
+    const bool descending = order_.keys()[last].descending;
+    if (path.then_by)
+      if (const auto& next = order_.keys()[++last]; !next.is_by(*path.then_by) || next.descending != descending) return false;
+    return order_.keys()[deciding_key(last + 1)] == sort_key{{}, descending};
   }
 
   // Collects the usable access paths, best first. Stops at an ideal path, which needs neither filtering nor sorting.
@@ -131,25 +150,32 @@ class page_reader {
     };
     if (finder_ != nullptr && (add(access_path::of_index(resource_, *finder_, conditions_)) || finder_->has_nested_path(*resource_.row)))
       return;
-    if (add(access_path::of_rows(resource_))) return;
+    if (add(access_path::of_rows(resource_, conditions_))) return;
+    for (const auto& c : conditions_)
+      if (c.is == comparison::one_of && c.field == id_field) add(access_path::of_choices(resource_, nullptr, conditions_, c));
     for (const auto& other : resource_.finders) {
-      if (&other == finder_ || other.ignores_case || other.has_nested_path(*resource_.row)) continue;
+      if (&other == finder_ || other.sum_of || other.ignores_case || other.has_nested_path(*resource_.row)) continue;
+      const auto is_finished = [&] { return !context_.unfinished || !context_.unfinished(other); };
+      for (const auto& c : conditions_)
+        if (c.is == comparison::one_of && std::ranges::count(other.fields, c.field) > 0 && is_finished())
+          add(access_path::of_choices(resource_, &other, conditions_, c));
       auto path = access_path::of_index(resource_, other, conditions_);
       const auto is_compared = [&](const row_filter& c) { return c.field == other.fields.front(); };
       if (!path || !(is_ordered(*path) || std::ranges::any_of(conditions_, is_compared))) continue;
-      if (context_.unfinished && context_.unfinished(other)) continue;
-      if (add(std::move(path))) return;
+      if (is_finished() && add(std::move(path))) return;
     }
   }
 
-  // Calls visit(cursor) for each key in the range, until `visit` returns false.
+  // Calls visit(cursor) for each key in the range. Returns false if `visit` has ended the scan by returning false.
   template <class Visit>
-  void scan(const access_path& path, const key_range& range, bool backwards, Visit visit) const {
-    if (range.first >= range.end) return;
+  bool scan(const access_path& path, const key_range& range, bool backwards, const Visit& visit) const {
+    if (range.first >= range.end) return true;
     const auto c = path.finder != nullptr ? open_index(s_, resource_, *path.finder, range.leading) : s_.open(table_of(resource_.id));
     const auto inside = [&] { return backwards ? c->key() >= range.first : c->key() < range.end; };
     bool there = backwards ? c->seek_before(range.end) : c->seek(range.first);
-    while (there && inside() && visit(*c)) there = backwards ? c->prev() : c->next();
+    for (; there && inside(); there = backwards ? c->prev() : c->next())
+      if (!visit(*c)) return false;
+    return true;
   }
 
   std::optional<std::string_view> bytes_of_row(const access_path& path, const cursor& at, std::uint64_t id) const {
@@ -159,16 +185,33 @@ class page_reader {
 
   // Counts the rows of a path. The count is exact up to `most`, and always exact for a whole collection.
   std::uint64_t size_of(const access_path& path, std::uint64_t most) const {
-    if (path.finder == nullptr || conditions_.empty()) return read_number(s_, table::meta, row_count_key(resource_.id)).value_or(0);
-    const auto& range = path.range;
-    if (!implicit_candidate(*path.finder, *resource_.row, range.leading))
-      return range.first < range.end ? s_.count_range(table::index, range.first, range.end, most) : 0;
+    if (path.is_whole_collection() || conditions_.empty()) return row_count();
     std::uint64_t size = 0;
-    scan(path, range, false, [&](const cursor&) { return ++size <= most; });
+    for (const auto& range : path.ranges()) {
+      if (size > most || range.first >= range.end) continue;
+      if (path.finder != nullptr && !implicit_candidate(*path.finder, *resource_.row, range.leading))
+        size += s_.count_range(table::index, range.first, range.end, most - size);
+      else
+        scan(path, range, false, [&](const cursor&) { return ++size <= most; });
+    }
     return size;
   }
+  std::uint64_t row_count() const { return read_number(s_, table::meta, row_count_key(resource_.id)).value_or(0); }
 
-  // Reads and sorts the path with the fewest rows. Returns nullopt if every path has more rows than the budget.
+  // Reads the rows with these ids onto the page, until the page has reached its limit in bytes.
+  void fill(page& found, const std::vector<std::uint64_t>& ids) const {
+    page_budget budget(request_);
+    for (auto i = request_.offset; i < ids.size(); ++i) {
+      if (budget.is_spent()) {
+        found.has_more = true;
+        return;
+      }
+      budget.add(found.rows.emplace_back(read_row(s_, *resource_.row, resource_.id, ids[i]).value()));
+    }
+  }
+
+  // Reads and sorts the path with the fewest rows. Returns nullopt if every path has more rows than the budget, or if the rows that the
+  // offset skips take too much memory.
   std::optional<page> sort_narrowest(std::uint64_t budget) const {
     const access_path* narrowest = nullptr;
     for (const auto& path : paths_)
@@ -177,13 +220,18 @@ class page_reader {
         budget = size;
       }
     if (narrowest == nullptr) return std::nullopt;
-    const auto end = request_.offset + request_.limit;
+    auto end = request_.offset + request_.limit;
     page found;
     std::vector<page_position> first;  // a heap of the first `end` rows seen so far, with the last of them on top
-    row_probe probe(*resource_.row, conditions_, order_.keys());
-    // Scans in the direction of the sort order, so that few rows enter the heap. That helps when sorting by a time, because times usually
-    // grow with the ids.
-    scan(*narrowest, narrowest->range, order_.keys().front().descending, [&](const cursor& at) {
+    std::uint64_t held_bytes = 0;
+    const auto drop_last = [&] {
+      std::pop_heap(first.begin(), first.end(), std::cref(order_));
+      held_bytes -= text_bytes_of(first.back());
+      first.pop_back();
+      found.has_more = true;
+    };
+    row_probe probe(*resource_.row, tested_conditions(), order_.keys());
+    const auto visit = [&](const cursor& at) {
       const auto id = tail_number(at.key());
       const auto bytes = bytes_of_row(*narrowest, at, id);
       if (!bytes || !matches(probe.read(id, *bytes))) return true;
@@ -193,24 +241,29 @@ class page_reader {
       if (first.size() == end) {
         found.has_more = true;
         if (first.empty() || order_(first.front(), row)) return true;
-        std::pop_heap(first.begin(), first.end(), std::cref(order_));
-        first.pop_back();
+        drop_last();
       }
-      first.push_back({id, order_.behind(row).values});
+      held_bytes += text_bytes_of(first.emplace_back(page_position{id, order_.behind(row).values}));
       std::push_heap(first.begin(), first.end(), std::cref(order_));
-      return true;
-    });
+      for (; held_bytes > sort_bytes_max && first.size() > request_.offset + 1; end = first.size()) drop_last();
+      return held_bytes <= sort_bytes_max || request_.offset == 0;
+    };
+    // Scans in the direction of the sort order, so that few rows enter the heap. That helps when sorting by a time, because times usually
+    // grow with the ids.
+    for (const auto& range : narrowest->ranges())
+      if (!scan(*narrowest, range, order_.keys().front().descending, visit)) return std::nullopt;
     std::sort_heap(first.begin(), first.end(), std::cref(order_));
-    for (auto i = request_.offset; i < first.size(); ++i)
-      found.rows.push_back(read_row(s_, *resource_.row, resource_.id, first[i].id).value());
+    std::vector<std::uint64_t> ids(first.size());
+    std::ranges::transform(first, ids.begin(), &page_position::id);
+    fill(found, ids);
     return found;
   }
 
   // Sorts the narrowest path without a budget. Returns nullopt if the offset is so high that the skipped rows would take too much memory.
   std::optional<page> sort_fully() const {
     if (request_.offset > sort_rows_max_) return std::nullopt;
-    auto found = sort_narrowest(std::numeric_limits<std::uint64_t>::max()).value();
-    found.needed_full_sort = true;
+    auto found = sort_narrowest(std::numeric_limits<std::uint64_t>::max());
+    if (found) found->needed_full_sort = true;
     return found;
   }
 
@@ -232,9 +285,7 @@ class page_reader {
       return ++found.total <= entries_max && first.size() <= request_.limit + sort_rows_max_;
     });
     if (found.total > entries_max || first.size() > request_.limit + sort_rows_max_) return std::nullopt;
-    std::uint64_t n = 0;
-    for (const auto id : first)
-      if (n++ >= request_.offset) found.rows.push_back(read_row(s_, *resource_.row, resource_.id, id).value());
+    fill(found, {first.begin(), first.end()});
     return found;
   }
 
@@ -243,9 +294,12 @@ class page_reader {
   key_range rest_of(const access_path& path, bool backwards) const {
     auto range = path.range;
     if (after() == nullptr) return range;
-    const auto reached = path.ordered_by ? after()->values[deciding_key()].view() : scalar();
-    auto key = path.ordered_by ? path.prefix(reached) : path.prefix();
-    if (orders_ties(path) && !is_cut_in_index(reached))
+    std::vector<scalar> reached;
+    if (path.ordered_by) reached.push_back(after()->values[deciding_key()].view());
+    if (path.then_by && orders_ties(path) && !is_cut_in_index(reached.front()))
+      reached.push_back(after()->values[deciding_key() + 1].view());
+    auto key = path.prefix(reached);
+    if (orders_ties(path) && std::ranges::none_of(reached, is_cut_in_index))
       key = after_prefix(key + number_key(after()->id));
     else if (backwards)
       key = after_prefix(key);
@@ -258,32 +312,36 @@ class page_reader {
   bool can_stop_in(const access_path& path) const {
     if (!request_.may_be_short || request_.offset > 0 || is_exact(path) || !orders_ties(path)) return false;
     if (!path.ordered_by) return order_.keys().size() == 1;
-    return order_.keys().size() == 2 && resource_.row->fields[*path.ordered_by].kind != field_kind::text;
+    if (path.then_by) return order_.keys().size() == 3;
+    return order_.keys().size() == 2 && spec_at(*resource_.row, *path.ordered_by).kind != field_kind::text;
   }
 
   // Reads a page by scanning a path that is already in the wanted order. `budget` limits the rows that may be skipped, or sorted because
   // they tie. Beyond the budget, it returns a short page if possible, and otherwise nullopt.
   std::optional<page> walk(const access_path& path, std::uint64_t budget) const {
     const bool backwards = order_.keys()[deciding_key()].descending, has_ties_in_order = orders_ties(path);
-    const auto* const field = path.ordered_by ? &resource_.row->fields[*path.ordered_by] : nullptr;
-    const bool skips_unread = is_exact(path) && has_ties_in_order && (field == nullptr || field->kind != field_kind::text);
+    const auto& by = path.ordered_by;
+    const bool skips_unread =
+        is_exact(path) && has_ties_in_order && (!by || path.then_by || spec_at(*resource_.row, *by).kind != field_kind::text);
     if (is_quick() && !skips_unread && request_.offset > budget) return std::nullopt;
-    const auto end = request_.offset + request_.limit;
+    auto end = request_.offset + request_.limit;
     page found;  // during the walk, `total` counts the matches so far
+    page_budget bytes_left(request_);
     const auto is_on_page = [&] { return found.total >= request_.offset && found.total < end; };
     std::vector<stored_row> ties;
     std::string prefix_of_ties;
+    std::uint64_t passed_over = 0, cost_of_ties = 0;
     const auto take_ties = [&] {
       std::sort(ties.begin(), ties.end(), std::cref(order_));
       for (auto& row : ties) {
-        if (is_on_page()) found.rows.push_back(std::move(row));
+        if (is_on_page() && !bytes_left.add(found.rows.emplace_back(std::move(row)))) end = found.total + 1;
         ++found.total;
       }
       ties.clear();
+      cost_of_ties = 0;
     };
-    std::uint64_t passed_over = 0;
     std::optional<row_probe> probe;
-    if (!is_exact(path)) probe.emplace(*resource_.row, conditions_, order_.keys());
+    if (!is_exact(path)) probe.emplace(*resource_.row, tested_conditions(), order_.keys());
     scan(path, rest_of(path, backwards), backwards, [&](const cursor& at) {
       if (skips_unread && !is_on_page()) return ++found.total <= end;
       if (!ties.empty() && !at.key().starts_with(prefix_of_ties)) take_ties();
@@ -294,17 +352,18 @@ class page_reader {
         ++passed_over;
       } else if (auto row = decode_row(*resource_.row, id, *bytes); matches(row) && is_ahead(row)) {
         ties.push_back(std::move(row));
-        const auto own = field != nullptr ? field->get(ties.back().row.data()) : scalar();
+        cost_of_ties += 1 + bytes->size() / held_bytes_per_row;
+        const auto own = by ? scalar_at(ties.back().row, by->field, by->inner) : scalar();
         if (has_ties_in_order && !is_cut_in_index(own))
           take_ties();
         else if (ties.size() == 1)
-          prefix_of_ties = path.prefix(own);
+          prefix_of_ties = path.prefix({own});
       } else {
         ++passed_over;
       }
-      return found.total <= end && passed_over + ties.size() <= budget;
+      return found.total <= end && passed_over + cost_of_ties <= budget;
     });
-    if (passed_over + ties.size() <= budget)
+    if (passed_over + cost_of_ties <= budget)
       take_ties();
     else if (found.total <= end)
       return can_stop_in(path) ? std::optional(short_page_after(probe->last(), std::move(found.rows))) : std::nullopt;
@@ -370,6 +429,62 @@ class page_reader {
     return found;
   }
 
+  // The path on which a scan of all matches costs least.
+  const access_path& cheapest_path() const {
+    const auto whole = std::ranges::find_if(paths_, &access_path::is_whole_collection);
+    const auto* cheapest = whole != paths_.end() ? &*whole : &paths_.front();
+    if (paths_.size() == 1) return *cheapest;
+    auto most = row_count() / (whole != paths_.end() ? scanned_rows_per_lookup : 1);
+    for (const auto& path : paths_)
+      if (const auto size = path.is_whole_collection() ? most : size_of(path, most); size < most) {
+        cheapest = &path;
+        most = size;
+      }
+    return *cheapest;
+  }
+
+  // Identifies a path in the position at which a scan for totals continues. The keys of two paths are in different orders, so a scan must
+  // stay on its path, even if another one has become cheaper. Two paths through the same index have the same order.
+  static scalar name_of(const access_path& path) { return path.finder != nullptr ? std::int64_t{to_number(path.finder->id)} : -1; }
+
+  // Scans the next piece of the matching rows, and returns their groups. A piece ends after `sort_rows_max_` rows, or when its groups have
+  // reached the page's limit in bytes. Its position consists of the path's name and the next key.
+  result<page> read_groups(const grouping& by) {
+    order_ = order_.by_id();
+    gather_paths();
+    const access_path* path = nullptr;
+    std::string from;
+    if (after() == nullptr) {
+      path = &cheapest_path();
+    } else {
+      const auto& reached = after()->values;
+      if (reached.size() != 2 || !std::holds_alternative<std::string_view>(reached[1].view())) return cursor_mismatch();
+      from = std::get<std::string_view>(reached[1].view());
+      const auto is_branched = after()->id != 0;
+      for (const auto& other : paths_)
+        if (name_of(other) == reached[0].view() && (path == nullptr || other.branches.empty() != is_branched)) path = &other;
+      if (path == nullptr) return rejection::overloaded("An index became unavailable while the totals were computed; try again.");
+    }
+    group_table table(*resource_.row, by, tested_conditions());
+    row_probe probe(*resource_.row, tested_conditions(), {}, by);
+    page found;
+    std::uint64_t scanned = 0;
+    const auto visit = [&](const cursor& at) {
+      if (scanned++ > sort_rows_max_ || table.encoded_bytes() > request_.bytes_max) {
+        found.end = {{path->branches.empty() ? 0U : 1U, {owned_scalar(name_of(*path)), owned_scalar(at.key())}}};
+        return false;
+      }
+      const auto id = tail_number(at.key());
+      if (const auto bytes = bytes_of_row(*path, at, id); bytes && matches(probe.read(id, *bytes))) table.add(id, probe.last().row.data());
+      return true;
+    };
+    found.has_more = !std::ranges::all_of(path->ranges(), [&](const key_range& range) {
+      return scan(*path, {std::max(range.first, from), range.end, range.leading}, false, visit);
+    });
+    found.groups = std::move(table).take();
+    return found;
+  }
+
   const snapshot& s_;
   const resource_declaration& resource_;
   const page_request& request_;
@@ -378,6 +493,8 @@ class page_reader {
   row_order order_;
   const finder_declaration* finder_ = nullptr;
   std::vector<row_filter> conditions_;
+  std::size_t checked_by_index_ = 0;  // how many of the first conditions need no test; see tested_conditions()
+  std::optional<row_matcher> matcher_;
   std::vector<access_path> paths_;  // the paths point into conditions_
 };
 

@@ -57,7 +57,7 @@ class search_reader {
   }
   bool is_ordered(const access_path& path) const {
     const auto order = open_order();
-    return request_.wants == search_for::any || (order ? order == path.ordered_by : path.open_fields == 0);
+    return request_.wants == search_for::any || (order ? field_ref{*order} == path.ordered_by : path.open_fields == 0);
   }
 
   // The conditions that the index may serve. An index with a nested field or with folded texts needs an equality for each of its fields.
@@ -68,8 +68,12 @@ class search_reader {
       const bool is_folded = finder.ignores_case && finder.parameter(*resource_.row, i).kind == field_kind::text;
       for (const auto& c : request_.conditions) {
         if (c.path.front() != finder.fields[i] || c.ignores_case != is_folded) continue;
-        if (needs_all && (filters.size() > i || c.is != comparison::equal || c.path != finder.path_at(i))) continue;
-        filters.push_back({finder.fields[i], c.is, owned_scalar(view_of(c.with))});
+        if (needs_all && (filters.size() > i || c.is != comparison::equal)) continue;
+        // A declared index cannot tell a null member from a null record, and has its own order of currencies (in_sort_order).
+        const bool is_currency = finder.parameter(*resource_.row, i).format == &text_format::currency;
+        if (!needs_all && c.path.size() > 1 && (view_of(c.with) == scalar() || (is_currency && c.is != comparison::equal))) continue;
+        if (auto at = field_of(finder, i); std::ranges::equal(std::span(c.path).subspan(1), at.inner))
+          filters.push_back({at.field, c.is, owned_scalar(view_of(c.with)), std::move(at.inner)});
       }
       if (needs_all && filters.size() <= i) return {};
     }
@@ -84,7 +88,7 @@ class search_reader {
       auto filters = filters_for(finder);
       if (filters.empty() && (finder.ignores_case || finder.has_nested_path(*resource_.row))) continue;
       auto path = access_path::of_index(resource_, finder, filters);
-      const auto is_filtered = [&](const row_filter& f) { return f.field == path->ordered_by; };
+      const auto is_filtered = [&](const row_filter& f) { return path->ordered_by && f.is_on(*path->ordered_by); };
       if (path && (!path->range.leading.empty() || std::ranges::any_of(filters, is_filtered) || (request_.order && is_ordered(*path))))
         all.push_back({std::move(filters), std::move(*path)});
     }
@@ -123,7 +127,7 @@ class search_reader {
       if (!open_order()) break;
       const auto last = resource_.row->fields[*request_.order].get(found_.back().state.data());
       if (path.open_fields == 1 && !is_cut_in_index(last)) break;
-      ties = path.prefix(last);
+      ties = path.prefix({last});
     }
     return true;
   }

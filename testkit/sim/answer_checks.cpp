@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "core/encoding/json.hpp"
+#include "core/queries/declared_sums.hpp"
 #include "http/resources/paging.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/global_view.hpp"
@@ -74,7 +75,7 @@ void check_shown_events(const std::vector<final_state>& shards, const view_decla
 row_list rows_of_all(const std::vector<final_state>& shards, collection_ref from) {
   row_list all;
   for (const auto& shard : shards)
-    std::ranges::copy(shard.facade.list(from, {.limit = 1'000'000, .sort = {}})->rows, std::back_inserter(all));
+    std::ranges::copy(shard.facade.list(from, {.limit = 1'000'000, .sort = {}, .bytes_max = UINT64_MAX})->rows, std::back_inserter(all));
   return all;
 }
 

@@ -269,7 +269,7 @@ std::optional<timestamp> driven_layout::next_schedule() {
 }
 
 std::vector<stored_row> driven_layout::rows_of(collection_ref collection) {
-  auto found = shards_.facade().list(collection, {.limit = compared_rows_max, .sort = {}});
+  auto found = shards_.facade().list(collection, {.limit = compared_rows_max, .sort = {}, .bytes_max = UINT64_MAX});
   if (!found) throw testing::failure("/" + resource_of(shards_.system(), collection).collection + " cannot be read: " + found.why().detail);
   return std::move(found->rows);
 }

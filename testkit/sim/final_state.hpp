@@ -69,6 +69,7 @@ struct final_state {
     std::map<std::uint64_t, Row> all;
     page_request every;
     every.limit = 100000;
+    every.bytes_max = UINT64_MAX;
     const auto page = facade.list(from, every);
     for (const auto& r : page->rows) all.emplace(r.id, *r.row.template as<Row>());
     return all;

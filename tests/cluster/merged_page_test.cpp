@@ -9,6 +9,7 @@
 
 #include <crema/system_builder.hpp>
 #include "core/queries/row_order.hpp"
+#include "core/values/memory_bytes.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/kv/packed/packed_store.hpp"
 #include "storage/queries/queries.hpp"
@@ -216,6 +217,41 @@ TEST_CASE("pages: with any budget, short pages add up to the whole list, forward
     REQUIRE(numbers(back.rbegin(), back.rend()) == ids(first->rows));
   }
   CHECK(std::min(d.short_pages, d.full_sorts) > 50);
+}
+
+TEST_CASE("pages: with any limit in bytes, the pages that are cut add up to the whole list") {
+  depot d(GENERATE(1U, 3U), 120);
+  int cut = 0;
+  for (int round = 0; round < 400; ++round) {
+    INFO("round " << round << " with shards: " << d.shards.size());
+    auto q = d.any_request();
+    q.bytes_max = d.below(1500);
+    q.may_be_short = round % 2 == 0;
+    d.sort_rows_max = round % 4 < 2 ? 1000 : d.below(12);
+    REQUIRE(d.follow(q) == d.expected(q));
+    const auto first = d.list(q);
+    std::uint64_t bytes_before_last = 0;
+    for (std::size_t i = 0; i + 1 < first->rows.size(); ++i) bytes_before_last += memory_bytes_of(first->rows[i].row);
+    REQUIRE(bytes_before_last <= q.bytes_max);
+    if (!q.may_be_short) REQUIRE(first->is_cut == (first->has_more && first->rows.size() < q.limit));
+    cut += first->is_cut;
+  }
+  CHECK(cut > 50);
+}
+
+TEST_CASE("pages: a choice of ids or of indexed values reads only those rows") {
+  depot d(GENERATE(1U, 3U), 200);
+  d.sort_rows_max = 60;
+  const auto one_of = [](std::size_t field, std::initializer_list<std::int64_t> values) {
+    row_filter f{field, comparison::one_of, owned_scalar(scalar())};
+    for (const auto v : values) f.choices.emplace_back(v);
+    return f;
+  };
+  const auto by_id = d.list({.sort = {{{}, true}}, .filters = {one_of(id_field, {3, 150, -1, 3, 999, 7})}, .may_be_short = true});
+  CHECK(ids(by_id->rows) == numbers{150, 7, 3});
+  const page_request by_weight{.limit = 200, .sort = {{price}}, .filters = {one_of(weight, {255, 17})}};
+  CHECK(d.follow(by_weight) == d.expected({.sort = {{price}}, .filters = {{weight, comparison::equal, owned_scalar(std::int64_t{255})}}}));
+  CHECK(d.full_sorts == 0);
 }
 
 TEST_CASE("pages: a scan for rare rows advances by its budget in all shards at once, and keeps the order of creation") {

@@ -16,7 +16,7 @@ def rows_in(answer):
     assert answer.status_code == 200, answer.text
     assert answer.headers["Content-Type"].startswith("text/csv")
     assert answer.text.endswith("\r\n")
-    return list(csv.DictReader(io.StringIO(answer.text, newline="")))
+    return list(csv.DictReader(io.StringIO(answer.content.decode("utf-8-sig"), newline="")))
 
 
 @pytest.mark.parametrize("page_size_max", [3, 1000], ids=["in pieces", "in one"])

@@ -117,7 +117,7 @@ def test_a_time_is_the_same_in_any_zone(node, orders, placed):
 
 
 @pytest.mark.parametrize("url, named", [
-    ("/orders?product=tea", "productName"), ("/orders?amt[ne]=1", "amt"), ("/orders?amt[gte=1", "amt"), ("/orders?amt[]=1", "amt"),
+    ("/orders?product=tea", "productName"), ("/orders?amt[neq]=1", "amt"), ("/orders?amt[gte=1", "amt"), ("/orders?amt[]=1", "amt"),
     ("/orders?amt=much", "amt"), ("/orders?amt=", "amt"), ("/orders?amt[gt]=1.5", "amt"), (f"/orders?amt[lt]={2**64}", "amt"),
     ("/orders?amt=1&amt=255", "amt"), ("/orders?status=Lost", "status"), ("/orders?createTime=2026-02-30", "createTime"),
     ("/orders?createTime[gte]=yesterday", "createTime"), ("/orders?createTime[gte]=2026-02-30T00:00:00Z", "createTime"),
@@ -216,7 +216,7 @@ def test_queries_are_answered_beyond_the_budget_of_a_scan_also_as_csv_and_after_
                             "qty=2": rare, "qty=2&sort=createTime,desc": rare[::-1], "qty=3": [], "sort=qty": by_time[30:149] + rare}.items():
         assert ids_in(*follow(node, f"/orders?{query}")) == expected, query
         file = node.get(f"/orders?{query}", headers={"Accept": "text/csv"})
-        assert [int(row["id"]) for row in csv.DictReader(io.StringIO(file.text))] == expected, query
+        assert [int(row["id"]) for row in csv.DictReader(io.StringIO(file.content.decode("utf-8-sig")))] == expected, query
     first = node.get("/orders?sort=amt,desc")
     node.kill9()
     node.start()

@@ -55,7 +55,9 @@ std::string file_of(Row row, std::string_view accept = "text/csv", std::string_v
   std::string out;
   format->append_names(out);
   format->append_row(out, {7, 1, value::of(std::move(row))});
-  return out;
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  REQUIRE(out.starts_with(byte_order_mark) != accept.ends_with("bom=false"));
+  return out.starts_with(byte_order_mark) ? out.substr(byte_order_mark.size()) : out;
 }
 
 // Those of the only row, after its id.
@@ -73,8 +75,16 @@ TEST_CASE("csv: a line of names, quotes where they are needed, and no formula") 
   CHECK(cells(note{"say \"hi\", twice\n"}) == "\"say \"\"hi\"\", twice\n\"");
   for (const std::string plain : {"", "coffee", "202102"}) CHECK(cells(note{plain}) == plain);
   for (const std::string formula : {"=1+1", "+A1", "-1", "@SUM(A1)"}) CHECK(cells(note{formula}) == "'" + formula);
-  CHECK(cells(note{"\t=1"}) == "\"'\t=1\"");
-  CHECK(cells(note{"tea;=A1"}) == "\"tea;=A1\"");
+  CHECK(cells(note{"\t=1"}) == "\"'\t'=1\"");
+  CHECK(file_of(note{"tea"}, "text/csv;bom=false") == "id,text\r\n7,tea\r\n");
+}
+
+TEST_CASE("csv: no formula begins after a separator inside a text") {
+  for (const std::string separator : {",", ";", "\t", "\r", "\n"}) {
+    CHECK(cells(note{"tea" + separator + "=A1"}) == "\"tea" + separator + "'=A1\"");
+    CHECK(cells(note{"tea" + separator + "\"@A1"}) == "\"tea" + separator + "'\"\"@A1\"");
+  }
+  CHECK(cells(note{"a=b; c-d"}) == "\"a=b; c-d\"");
 }
 
 TEST_CASE("csv: digits that a spreadsheet would change stay a text") {

@@ -113,10 +113,10 @@ def test_csv_sorting_and_sums(start):
     for currency in ("KRW", "EUR"):
         create(node, lines=[line(currency=currency)])
     assert node.post("/baskets", json={"lines": [line(), line(currency="KRW")]}).status_code == 422
-    rows = list(csv.DictReader(io.StringIO(node.get("/baskets", headers={"Accept": "text/csv"}).text)))
+    rows = list(csv.DictReader(io.StringIO(node.get("/baskets", headers={"Accept": "text/csv"}).content.decode("utf-8-sig"))))
     assert [row["lines.count"] for row in rows] == ["2", "1", "1"]
     assert [(row["delivery.city"], row["total.amount"], row["total.currency"]) for row in rows[:2]] == [("Busan", "25.00", "EUR"), ("", "1250", "KRW")]
-    for field in ("lines", "total"):
+    for field in ("lines", "delivery"):
         answer = node.get(f"/baskets?sort={field}")
         assert answer.status_code == 400 and "has no order" in answer.json()["detail"]
     assert node.get("/baskets?lines=1").status_code == 400
@@ -135,7 +135,7 @@ def test_a_sum_shows_no_value_for_a_field_that_it_does_not_add_up(start):
     assert (row["lines"], row["status"]) == (None, None)
     [row] = node.get("/baskets/search/sumByStatus").json()
     assert (row["lines"], row["status"]) == (None, node.get("/baskets/1").json()["status"])
-    [row] = csv.DictReader(io.StringIO(node.get("/baskets/search/sum", headers={"Accept": "text/csv"}).text))
+    [row] = csv.DictReader(io.StringIO(node.get("/baskets/search/sum", headers={"Accept": "text/csv"}).content.decode("utf-8-sig")))
     assert set(row) == {"id", "total.amount", "total.currency"}
 
 
@@ -143,7 +143,7 @@ def test_a_file_of_items_continues_after_rows_without_any(start):
     node = start({"http.pageSizeMax": 1, "http.pageSizeDefault": 1})
     for seats in ([], [7, 8], [], [9], []):
         create(node, seats=seats)
-    rows = csv.DictReader(io.StringIO(node.get("/baskets", headers={"Accept": "text/csv;items=seats"}).text))
+    rows = csv.DictReader(io.StringIO(node.get("/baskets", headers={"Accept": "text/csv;items=seats"}).content.decode("utf-8-sig")))
     assert [(row["id"], row["seats.value"]) for row in rows] == [("2", "7"), ("2", "8"), ("4", "9")]
 
 

@@ -165,8 +165,8 @@ TEST_CASE("view placement: random pages of a view that adds up equal those of on
     request.limit = static_cast<std::uint32_t>(random.between(1, 6));
     std::string read;
     for (bool has_more = true; has_more; request.offset = 0) {
-      const auto found =
-          *cluster::added_page(totals, request, shards.size(), rows_max, {ask, [&](const value& r) { return passes(r, request); }});
+      const auto found = *cluster::added_page(totals, request, shards.size(), rows_max,
+                                              {ask, [&](const stored_row& r) { return passes(r.row, request); }});
       REQUIRE((found.is_counted ? found.total == expected.total : rows_max == 2));
       read += text_of(found);
       has_more = found.has_more;

@@ -51,13 +51,15 @@ interface Finder {
   readonly fields: readonly FieldType[];
 }
 
-const OPERATORS = ["eq", "gte", "gt", "lte", "lt"] as const;
-
 export interface Filter {
   /** "amt", "amt[gte]". */
   readonly parameter: string;
+  /** The name of the compared value, and the type of the parameter. */
   readonly field: FieldType;
-  readonly operator: (typeof OPERATORS)[number];
+  /** "eq", "gte". */
+  readonly operator: string;
+  /** "=", "≥". */
+  readonly sign: string;
 }
 
 export interface Collection {
@@ -85,6 +87,8 @@ export interface Declaration {
 
 interface Schema {
   readonly $ref?: string;
+  /** For an optional record: its reference, and null. */
+  readonly anyOf?: readonly Schema[];
   readonly type?: string | readonly string[];
   readonly format?: string;
   readonly enum?: readonly Value[];
@@ -128,6 +132,7 @@ interface Operation {
 type Method = "get" | "post" | "patch" | "put" | "delete";
 
 export interface Document {
+  readonly "x-crema-operators"?: readonly { readonly name: string; readonly sign: string }[];
   readonly paths: Readonly<Record<string, { readonly [M in Method]?: Operation }>>;
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
@@ -225,12 +230,35 @@ function findersOf({ paths }: Document, path: string): Finder[] {
     }));
 }
 
-const filtersOf = (field: FieldType, list: Operation | undefined): Filter[] =>
-  OPERATORS.map(operator => ({
-    field,
-    operator,
-    parameter: operator === "eq" ? field.name : `${field.name}[${operator}]`,
-  })).filter(({ parameter }) => list?.parameters?.some(({ name }) => name === parameter));
+/** Replaces the references to money and to shared records by their schemas. Embedded resources are not fields, and are left out. */
+function inlined(schemas: Document["components"]["schemas"], schema: Schema): Schema {
+  const whole = { ...schemas[nameOf(schema.anyOf?.[0] ?? schema) ?? ""], ...schema };
+  const { properties, items, "x-crema-commands": commands } = whole;
+  const fields = Object.entries(properties ?? {}).filter(([name]) => name !== "_embedded");
+  return {
+    ...whole,
+    ...(properties && { properties: Object.fromEntries(fields.map(([name, part]) => [name, inlined(schemas, part)])) }),
+    ...(items && { items: inlined(schemas, items) }),
+    ...(commands && { "x-crema-commands": commands.map(command => inlined(schemas, command)) }),
+  };
+}
+
+/** The filters that the list offers, with those on the id last. */
+function filtersOf(document: Document, list: Operation | undefined): Filter[] {
+  const parameters = (list?.parameters ?? []).flatMap(({ in: place, name: parameter, schema }) => {
+    if (place !== "query" || !parameter || !schema || ["sort", "expand"].includes(parameter)) return [];
+    const [, name = parameter, operator = "eq"] = /^(.*)\[(\w+)\]$/.exec(parameter) ?? [];
+    return [{ parameter, name, operator, schema }];
+  });
+  const filters = parameters.flatMap(({ parameter, name, operator, schema }) => {
+    const sign = document["x-crema-operators"]?.find(known => known.name === operator)?.sign;
+    // Only the equality filter lists the values of an enumeration. A list of values is entered as a text.
+    const equal = parameters.find(other => other.name === name && other.operator === "eq")?.schema;
+    const type = schema.items ? {} : equal && equal.type === schema.type ? equal : schema;
+    return sign ? [{ parameter, operator, sign, field: fieldOf(name, type, false) }] : [];
+  });
+  return filters.sort((a, b) => Number(a.field.name === "id") - Number(b.field.name === "id"));
+}
 
 function listsIn({ items, properties = {} }: Schema, path: readonly string[] = []): string[] {
   if (items) return [path.join("."), ...listsIn(items, items.items ? [...path, "value"] : path)];
@@ -247,14 +275,16 @@ function collectionAt(document: Document, path: string): Collection | undefined 
   const name = path.slice(1);
   const { get, patch, put, delete: remove } = paths[`${path}/{id}`] ?? {};
   const singular = nameOf(schemaIn(get?.responses["200"]?.content));
-  const row = singular && schemas[singular];
-  if (!row || name.includes("/") || !(`${name}Page` in schemas)) return undefined;
+  const described = singular && schemas[singular];
+  if (!described || name.includes("/") || !(`${name}Page` in schemas)) return undefined;
+  const row = inlined(schemas, described);
   const { required = [], properties = {} } = row;
   const order = required.filter(field => field !== "id");
   const commandsOf = (method: Command["method"], operation: Operation | undefined) => {
     const bodyName = nameOf(schemaIn(operation?.requestBody?.content)) ?? "";
-    const body = schemas[bodyName];
-    if (!body) return [];
+    const named = schemas[bodyName];
+    if (!named) return [];
+    const body = inlined(schemas, named);
     const several = body["x-crema-commands"]?.map(one => commandOf(one.title ?? bodyName, method, one, order));
     return several ?? [commandOf(bodyName, method, body, order)];
   };
@@ -272,7 +302,7 @@ function collectionAt(document: Document, path: string): Collection | undefined 
     singular,
     fields,
     lists: listsIn(row),
-    filters: fields.flatMap(field => filtersOf(field, list)),
+    filters: filtersOf(document, list),
     indexed: list?.["x-crema-indexed"] ?? [],
     finders: findersOf(document, path),
     commands: [...commandsOf("POST", paths[path]?.post), ...commandsOf("PATCH", patch), ...commandsOf("PUT", put)],

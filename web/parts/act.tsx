@@ -133,8 +133,6 @@ export function Sure({ children, question, keep, costs, kind = "danger", onAct, 
   );
 }
 
-const BYTE_ORDER_MARK = "\ufeff"; // without this mark, Excel reads UTF-8 in another encoding
-
 // A spreadsheet follows the user's locale, also where the pages are not translated into its language.
 const decimalSign = () => ((0.5).toLocaleString(navigator.language).includes(",") ? "comma" : "point");
 
@@ -149,7 +147,7 @@ interface CsvFile {
 async function saveCsv({ path, name, items }: CsvFile): Promise<void> {
   const type = `text/csv;decimal=${decimalSign()}${items ? `;items=${items}` : ""}`;
   const rows = await (await ask(path, { headers: { Accept: type } })).blob();
-  const file = URL.createObjectURL(new Blob([BYTE_ORDER_MARK, rows], { type: "text/csv" }));
+  const file = URL.createObjectURL(new Blob([rows], { type: "text/csv" }));
   Object.assign(document.createElement("a"), { href: file, download: `${name}.csv` }).click();
   URL.revokeObjectURL(file);
 }

@@ -99,7 +99,7 @@ def compare_a_list(node, database, orders, rng, seen):
     url, size = f"/orders?{urlencode(filters + sort)}", min(100, len(expected) // 3 + 2)
     if len(expected) > 150 or rng.random() < 0.2:
         file = node.get(url, headers={"Accept": "text/csv"})
-        assert file.ok and [int(row["id"]) for row in csv.DictReader(io.StringIO(file.text))] == expected, url
+        assert file.ok and [int(row["id"]) for row in csv.DictReader(io.StringIO(file.content.decode("utf-8-sig")))] == expected, url
         return
     pages = list(pages_of(node, f"{url}&size={size}"))
     assert [id_of(row["_links"]["self"]["href"]) for page in pages for row in page] == expected, url
@@ -119,6 +119,7 @@ def compare_a_sum(node, database, orders, rng, seen):
 
     unfiltered = sums("true")
     on_totals, having = random_filters(rng, TOTALS, unfiltered)
+    on_totals = [(f"sum({name.partition('[')[0]}){''.join(name.partition('[')[1:])}", value) for name, value in on_totals]
     url = f"/dailySales/search/{finder}?size=5&{urlencode(filters + on_totals + sort)}"
     found = [{name: row[name] for name in columns} | {"sumAmt": row["sumAmt"]["amount"]} for page in pages_of(node, url) for row in page]
     assert found == sums(having), url

@@ -27,8 +27,8 @@ def test_the_report_adds_up_the_orders_of_all_shards(tmp_path):
         [best] = node.get(f"{SUMS}/sumByProduct?sort=qty,desc&size=1").json()
         assert best == {"id": 1, "day": None, "productName": "=cake", "orders": 5, "qty": 10, "sumAmt": won(11000), "cancels": 1,
                         "refunds": won(2200), "tax": won(1000), "net": won(10000), "taxRate": None, "paymentMethod": None}
-        assert (sums(node, "sumByDay?sumAmt[gt]=11999"), sums(node, "sumByProduct?qty[lt]=10")) == ([12000], [1000])
-        rows = csv.DictReader(io.StringIO(node.get(f"{SUMS}/sumByProduct", headers={"Accept": "text/csv"}).text))
+        assert (sums(node, "sumByDay?sum(sumAmt)[gt]=11999"), sums(node, "sumByProduct?sum(qty)[lt]=10")) == ([12000], [1000])
+        rows = csv.DictReader(io.StringIO(node.get(f"{SUMS}/sumByProduct", headers={"Accept": "text/csv"}).content.decode("utf-8-sig")))
         assert {row["productName"]: row["sumAmt.amount"] for row in rows} == {"'=cake": "11000", "coffee": "1000"}
 
 
@@ -39,7 +39,7 @@ def test_a_sum_has_any_number_of_rows_and_a_limited_number_of_groups(make_node):
         sell(node, basket(add_product(node, f"tea {n}")))
     barrier(node)
     assert sums(node, "sum?day[gte]=2021-01-01") == [101_000]
-    assert sums(node, "sum?orders=101") == [101_000]
+    assert sums(node, "sum?sum(orders)=101") == [101_000]
     for indexed in ("status=PaymentFailed", "refund=Failed", "day=2021-01-01"):
         assert node.get(f"/orders?{indexed}").json()["page"]["totalElements"] == 0
     assert sums(node, "sumByDay?day[lt]=2021-01-01") == []

@@ -56,7 +56,8 @@ def test_the_files_for_a_spreadsheet_show_refunds_and_tax_by_rate(make_node):
     node = after_a_day(make_node)
 
     def cells(path, accept, *columns):
-        return [tuple(row[name] for name in columns) for row in csv.DictReader(node.get(path, headers={"Accept": accept}).text.splitlines())]
+        lines = node.get(path, headers={"Accept": accept}).content.decode("utf-8-sig").splitlines()
+        return [tuple(row[name] for name in columns) for row in csv.DictReader(lines)]
 
     assert cells("/orders", "text/csv", "refunded.amount", "paymentMethod", "day")[2] == ("2.14", "Cash", f"{DAY:%F}")
     assert cells("/receipts", "text/csv;items=taxes", "receiptNumber", "taxes.taxRate", "taxes.tax.amount") == [

@@ -6,7 +6,7 @@
 
 #include "core/encoding/codec.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/stored.hpp"
+#include "core/queries/declared_sums.hpp"
 #include "tests/nested/baskets.hpp"
 
 namespace crema::nested_test {
@@ -246,6 +246,8 @@ TEST_CASE("nested: a declaration that cannot work is rejected with the fix") {
   CHECK_THROWS_WITH(build([](auto& c) { c.finder("f", &shelf::seats, inside(&shelf::lines, &line::name)); }),
                     Contains("a finder for each"));
   CHECK_THROWS_WITH(build([](auto& c) { c.finder_up_to("f", &shelf::seats); }), Contains("only finder()"));
+  CHECK_THROWS_WITH(build([](auto& c) { c.index(inside(&shelf::lines, &line::name)); }),
+                    Contains("'lines.name', which is hidden, a record or a list"));
   CHECK_NOTHROW(build([](auto& c) { c.sum_all("s"); }));
   CHECK_THROWS_WITH(build([](auto& c) { c.sum_all("s", &shelf::seats); }), Contains("cannot group by 'seats'"));
   CHECK_THROWS_WITH(build([](auto& c) { c.permits_own("guest", &shelf::seats, {"read"}); }), Contains("name a plain field"));

@@ -13,17 +13,16 @@ export const activeFilters = ({ filters }: Collection, query: URLSearchParams) =
 
 /** By default, a range is listed in the order of its index. Any other order would read the whole range. */
 export function sortOf(collection: Collection, query: URLSearchParams): string {
-  const range = activeFilters(collection, query).find(
-    ({ field, operator }) => operator !== "eq" && collection.indexed.includes(field.name),
-  );
-  return query.get("sort") ?? `${range?.field.name ?? "created"},desc`;
+  const range = activeFilters(collection, query)
+    .filter(({ operator }) => /^[gl]te?$/.test(operator))
+    .map(({ field }) => field.name)
+    .find(name => collection.indexed.some(indexed => [indexed, `${indexed}.amount`].includes(name)));
+  return query.get("sort") ?? `${range ?? "created"},desc`;
 }
 
-const signs = { eq: "=", gte: "≥", gt: ">", lte: "≤", lt: "<" };
-
-function inWords({ field, operator, value }: Filter & { value: string }): string {
+function inWords({ field, sign, value }: Filter & { value: string }): string {
   const isTime = field.kind === "time" && !Number.isNaN(Date.parse(value));
-  return `${field.name} ${signs[operator]} ${isTime ? exactTime(new Date(value)) : value}`;
+  return `${field.name} ${sign} ${isTime ? exactTime(new Date(value)) : value}`;
 }
 
 function valueField({ field: { kind, choices, step } }: Filter): Field {
@@ -42,7 +41,7 @@ export function Filters({ collection }: { collection: Collection }) {
   if (!chosen) return null;
   const filtersOf = (name: string) => filters.filter(({ field }) => field.name === name);
   const chooseField = (name: string) =>
-    choose(filtersOf(name).find(({ field, operator }) => field.kind !== "time" || operator !== "eq")?.parameter);
+    choose(filtersOf(name).find(({ field, operator }) => field.kind !== "time" || operator === "gte")?.parameter);
   const add = async ({ value = "" }: Values) =>
     setQuery({ [chosen.parameter]: chosen.field.kind === "time" ? new Date(`${value}`).toISOString() : `${value}` });
   const remove = (filter: Filter) => {
@@ -62,14 +61,14 @@ export function Filters({ collection }: { collection: Collection }) {
       <label class="field">
         {say("comparison")}
         <select value={chosen.parameter} onChange={event => choose(event.currentTarget.value)}>
-          {filtersOf(chosen.field.name).map(({ parameter, operator }) => (
+          {filtersOf(chosen.field.name).map(({ parameter, sign }) => (
             <option key={parameter} value={parameter}>
-              {signs[operator]}
+              {sign}
             </option>
           ))}
         </select>
       </label>
-      <Form key={chosen.field.name} fields={[valueField(chosen)]} send={say("addFilter")} onSend={add} />
+      <Form key={`${chosen.field.name} ${chosen.field.kind}`} fields={[valueField(chosen)]} send={say("addFilter")} onSend={add} />
       <p class="row">
         {activeFilters(collection, place.value.query).map(filter => (
           <button

@@ -301,7 +301,7 @@ export function RowList({ collection, path, sort, empty }: Props) {
             <tr aria-rowindex={1}>
               <SortBy sort={sort} name="id" label={say("id")} />
               {collection.fields.map(({ name, kind, parts }) =>
-                parts ? (
+                parts && kind !== "money" ? (
                   <th key={name} scope="col">
                     {name}
                   </th>

@@ -26,8 +26,8 @@ export const say = texts({
   emptyCan: ["No rows yet. Create the first one.", "아직 데이터가 없습니다. 첫 항목을 만들어 보세요."],
   empty: ["No rows yet.", "아직 데이터가 없습니다."],
   notFound: [
-    "No row matches. A text filter must equal the whole value of the field.",
-    "조건에 맞는 항목이 없습니다. 문자열은 정확히 일치해야 합니다.",
+    "No row matches. With “=”, a text must equal the whole value of the field.",
+    "조건에 맞는 항목이 없습니다. “=” 조건에서는 문자열이 정확히 일치해야 합니다.",
   ],
   find: ["Find", "찾기"],
   finder: ["Finder", "검색 방법"],
