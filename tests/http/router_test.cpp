@@ -433,7 +433,7 @@ TEST_CASE("router: a collection in pages") {
 
 TEST_CASE("router: a list is filtered by its fields, and rejects any other parameter") {
   setup s;
-  crema::detail::add_index(*s.facade.declared.contexts[0].resource, {1});
+  crema::detail::add_index(*s.facade.declared.contexts[0].resource, {field_path{1}});
   for (int i = 0; i < 1010; ++i) s.facade.put(i % 2 == 0 ? "010" : "020", i);
   const auto get = [&](const std::string& rest) { return json::parse(s.run(method::get, "/cups" + rest).body); };
   CHECK(get("?qty[gt]=2&qty%5Blte%5D=8&&phoneNumber=010")["page"]["totalElements"] == 3);
