@@ -56,7 +56,7 @@ def test_a_page_has_the_rows_that_it_has_as_json(node, phone):
 
 def test_nothing_found_is_a_line_of_names(node):
     answer = node.get("/orders/search/findByPhoneNumber?phoneNumber=0", headers=CSV)
-    assert answer.text == "id,phoneNumber,productName,qty,amt,createTime,status\r\n"
+    assert answer.text == "\ufeffid,phoneNumber,productName,qty,amt,createTime,status\r\n"
 
 
 def test_a_rejected_question_is_a_problem_and_no_file(node):

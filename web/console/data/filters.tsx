@@ -68,7 +68,12 @@ export function Filters({ collection }: { collection: Collection }) {
           ))}
         </select>
       </label>
-      <Form key={`${chosen.field.name} ${chosen.field.kind}`} fields={[valueField(chosen)]} send={say("addFilter")} onSend={add} />
+      <Form
+        key={`${chosen.field.name} ${chosen.field.kind}`}
+        fields={[valueField(chosen)]}
+        send={say("addFilter")}
+        onSend={add}
+      />
       <p class="row">
         {activeFilters(collection, place.value.query).map(filter => (
           <button
