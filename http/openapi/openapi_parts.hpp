@@ -97,6 +97,8 @@ void drop_record_marks(json& part);
 
 /// The parameters that filter a list. `finder` may be null. `reserved` has the names of the operation's other parameters.
 json filters_of(const resource_declaration& r, const finder_declaration* finder, const std::vector<std::string_view>& reserved);
+/// Adds the component for the filters that are not parameters of their own. filters_of() refers to it.
+void add_further_filters(json& document, const resource_declaration& r);
 /// The name and the sign of each operator of filters, for the console.
 json operator_table();
 json sort_key_schema(const record_type& row);

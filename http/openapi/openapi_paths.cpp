@@ -315,6 +315,7 @@ void add_collection(json& document, const system_declaration& system, const reso
   const auto embedded = object({{r.collection, list_of(schema_ref(row_component(r.singular)))}});
   schemas[r.collection + "Page"] = object({{"_embedded", embedded}, {"_links", schema_ref("links")}, {"page", schema_ref("page")}});
   add_body_schemas(schemas, r);
+  add_further_filters(document, r);
 
   auto& paths = document["paths"];
   const auto all = "/" + r.collection, item = all + "/{id}";

@@ -26,31 +26,56 @@ json list_parameter(std::string_view name, json item, std::size_t most, const st
   return listed;
 }
 
-json filter_description(const record_type& row, const filter_parameter& filter) {
-  const auto& field = spec_at(row, filter.of);
-  const auto& used = operator_of(filter.is);
-  std::string meaning(used.meaning);
-  if (is_repeated(row, filter.of)) meaning += " The filters inside one list must hold for the same item.";
-  if (used.operand == operand_kind::boolean) return parameter("query", filter.name, false, boolean_schema, meaning);
-  auto schema = parameter_schema(field);
-  for (const auto* of_the_field : {"description", "examples", "default"}) schema.erase(of_the_field);
-  // A code generator writes a class for each `enum`, so only the equality filter has one.
-  if (filter.is != comparison::equal && schema.contains("enum")) schema = matching("^" + as_alternatives(schema["enum"]) + "$");
-  if (field.kind == field_kind::time && (filter.is == comparison::equal || is_range(filter.is)))
-    meaning += " A date means that whole day in the system's time zone.";
-  if (is_money_member(row, filter.of, money_amount))
-    meaning += " In minor units. Any value but 0 needs the filter `" + name_at(row, ordering_fields(row, filter.of).front()) + "`.";
-  if (used.operand != operand_kind::values) return parameter("query", filter.name, false, std::move(schema), meaning);
-  if (field.kind == field_kind::text) meaning += " Put a value that contains a comma or a quote in double quotes.";
-  return list_parameter(filter.name, std::move(schema), filter_choices_max, meaning);
+// Equality and ranges on the row's own fields are parameters of their operation. All other filters are members of one object parameter,
+// because a large row has hundreds of them, and a method of a generated Java client can have only 255 parameters.
+bool is_direct_parameter(const record_type& row, const filter_parameter& filter) {
+  const bool is_own_field = filter.of.field != id_field && !row.fields[filter.of.field].has_parts();
+  return is_own_field && (filter.is == comparison::equal || is_range(filter.is));
 }
+
+json operand_schema(const record_type& row, const filter_parameter& filter) {
+  switch (operator_of(filter.is).operand) {
+    case operand_kind::boolean: return boolean_schema;
+    case operand_kind::values:
+    case operand_kind::fragment: return text;
+    case operand_kind::value: break;
+  }
+  auto schema = parameter_schema(spec_at(row, filter.of));
+  for (const auto* of_the_field : {"description", "examples", "default"}) schema.erase(of_the_field);
+  return schema;
+}
+
+std::string filters_component(const resource_declaration& r) { return r.collection + "Filters"; }
 
 }  // namespace
 
 json filters_of(const resource_declaration& r, const finder_declaration* finder, const std::vector<std::string_view>& reserved) {
   auto all = json::array();
-  for (const auto& filter : filter_parameters(r, finder, reserved)) all.push_back(filter_description(*r.row, filter));
+  for (const auto& filter : filter_parameters(r, finder, reserved)) {
+    if (!is_direct_parameter(*r.row, filter)) continue;
+    std::string meaning(operator_of(filter.is).meaning);
+    if (spec_at(*r.row, filter.of).kind == field_kind::time) meaning += " A date means that whole day in the system's time zone.";
+    all.push_back(parameter("query", filter.name, false, operand_schema(*r.row, filter), meaning));
+  }
+  if (finder == nullptr) all.push_back(parameter_ref(filters_component(r)));
   return all;
+}
+
+void add_further_filters(json& document, const resource_declaration& r) {
+  auto schema = object({});
+  for (const auto& filter : filter_parameters(r, nullptr, list_parameters)) {
+    if (is_direct_parameter(*r.row, filter)) continue;
+    auto& operand = schema["properties"][filter.name] = operand_schema(*r.row, filter);
+    allow_additions(operand);  // a code generator would write a class for each `enum`
+    drop_limits(operand);
+  }
+  std::string meaning =
+      "Further filters. Each member is sent as a parameter of its own. An amount of money is in minor units, and needs a filter on its "
+      "currency. The filters inside one list must hold for the same item.";
+  for (const auto& o : filter_operators) meaning.append(" `[").append(o.name).append("]`: ").append(o.meaning);
+  auto& filters = document["components"]["parameters"][parameter_component(filters_component(r))];
+  filters = parameter("query", "furtherFilters", false, std::move(schema), meaning);
+  filters.update({{"style", "form"}, {"explode", true}});
 }
 
 json operator_table() {

@@ -29,13 +29,13 @@ class record_namer {
  private:
   void share(json& schema, const std::string& field, bool is_request) {
     if (!schema.is_object()) return;
-    if (schema.contains("items")) return share(schema["items"], field + "Item", is_request);
     // A read-only member of a request has the schema of the response.
     const bool is_input = is_request && !schema.contains("readOnly");
-    if (is_request && !is_input && schema.contains(record_mark)) {
+    if (is_request && !is_input && (schema.contains(record_mark) || schema.contains("items"))) {
       allow_additions(schema);
       drop_limits(schema);
     }
+    if (schema.contains("items")) return share(schema["items"], field + "Item", is_input);
     share_inside(schema, is_input);
     if (schema.erase(record_mark) == 0) return;
     auto use = json::object();

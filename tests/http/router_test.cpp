@@ -441,10 +441,10 @@ TEST_CASE("router: a list is filtered by its fields, and rejects any other param
   CHECK(get("/search/findByPhoneNumber?phoneNumber=020&qty[gte]=1&qty[lt]=5")["page"]["totalElements"] == 2);
   CHECK(get("?status=Ordered")["page"] == json{{"size", 20}, {"number", 0}});
   CHECK_FALSE(get("?status=Ordered")["_links"].contains("last"));
-  for (const auto* bad : {"?qyt=1", "?qty=x", "?qty[ne]=1", "?status[gt]=Ordered", "?qty=1&qty=2", "?cursor=", "?cursor=zz",
+  for (const auto* bad : {"?qyt=1", "?qty=x", "?qty[neq]=1", "?status[gt]=Ordered", "?qty=1&qty=2", "?cursor=", "?cursor=zz",
                           "/search/findByPhoneNumber?phoneNumber=010&phoneNumber=020", "/search/findByPhoneNumber?phoneNumber=010&x"})
     CHECK(get(bad)["type"] == "/problems/bad-parameter");
-  CHECK_THAT(get("?x=1").dump(), Catch::Contains("page, size, sort, cursor, phoneNumber, qty, status."));
+  CHECK_THAT(get("?x=1").dump(), Catch::Contains("page, size, sort, cursor, expand, id, phoneNumber, qty, status."));
   CHECK(get("/search/index(qty)?qty=1")["status"] == 404);
   CHECK_THAT(get("/search").dump() + s.run(method::get, "/openapi.json").body, !Catch::Contains("index("));
 }

@@ -59,9 +59,10 @@ def test_what_was_sent_is_answered_as_the_schemas_say_also_after_a_crash(start):
     assert node.patch("/baskets/1", json={**row, "seats": [1]}).status_code == 200  # all other fields are unchanged
     assert node.patch("/baskets/1", json={"lines": [line()]}).json()["field"] == "lines"
 
-    schemas = node.get("/openapi.json").json()["components"]["schemas"]
-    jsonschema.validate(row, schemas["basket"])
-    jsonschema.validate(FULL, schemas["open_basket"])
+    components = node.get("/openapi.json").json()["components"]
+    schemas = components["schemas"]
+    jsonschema.validate(row, {**schemas["basket"], "components": components})
+    jsonschema.validate(FULL, {**schemas["open_basket"], "components": components})
     create(node, **schemas["open_basket"]["examples"][0])
     for wrong, field in (({"lines": [line(), line(qty=-1)]}, "lines[1].qty"), ({"lines": [line(currency="ABC")]}, "lines[0].price.currency"),
                          ({"lines": [line()] * 4}, "lines"), ({"lines": [{**line(), "position": 1}]}, "lines[0].position")):

@@ -104,7 +104,8 @@ def test_openapi_names_money_and_records_once_and_lists_each_filter(start):
     assert [name for name, schema in schemas.items() if '"country"' in json.dumps(schema.get("properties"))] == ["address", "addressInput"]
     assert "x-crema-record" not in json.dumps(document) + node.get("/profile/orders").text
     operation = document["paths"]["/orders"]["get"]
-    names = {parameter.get("name") for parameter in operation["parameters"]}
+    further = document["components"]["parameters"]["ordersFiltersParameter"]["schema"]["properties"]
+    names = {parameter.get("name") for parameter in operation["parameters"]} | further.keys()
     assert {"id[in]", "shipTo[null]", "shipTo.city[contains]", "freight.amount[gte]", "lines.productId", "stage[ne]", "expand"} <= names
     assert not {"freight", "stage[gt]", "priority[null]", "shipTo.city[gt]"} & names
     assert operation["x-crema-indexed"] == ["orderDate", "shippedDate", "freight", "shipTo.country"]

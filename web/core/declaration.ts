@@ -117,13 +117,16 @@ interface Schema {
 
 type Content = Readonly<Record<string, { readonly schema: Schema }>>;
 
+interface Parameter {
+  readonly $ref?: string;
+  readonly in?: string;
+  readonly name?: string;
+  readonly required?: boolean;
+  readonly schema?: Schema;
+}
+
 interface Operation {
-  readonly parameters?: readonly {
-    readonly in?: string;
-    readonly name?: string;
-    readonly required?: boolean;
-    readonly schema?: Schema;
-  }[];
+  readonly parameters?: readonly Parameter[];
   readonly "x-crema-indexed"?: readonly string[];
   readonly requestBody?: { readonly content: Content };
   readonly responses: Readonly<Record<string, { readonly content?: Content }>>;
@@ -134,7 +137,10 @@ type Method = "get" | "post" | "patch" | "put" | "delete";
 export interface Document {
   readonly "x-crema-operators"?: readonly { readonly name: string; readonly sign: string }[];
   readonly paths: Readonly<Record<string, { readonly [M in Method]?: Operation }>>;
-  readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
+  readonly components: {
+    readonly schemas: Readonly<Record<string, Schema>>;
+    readonly parameters?: Readonly<Record<string, Parameter>>;
+  };
 }
 
 const withEnum = (schema: Schema): Schema =>
@@ -149,7 +155,7 @@ function kindOf(schema: Schema): FieldType["kind"] {
   if (type === "boolean") return "yesNo";
   if (type === "integer" || type === "number") return "number";
   if (schema.format === "date") return "date";
-  if (/^\d{4}-\d\d-\d\dT/.test(String(schema.examples?.[0]))) return "time";
+  if (schema.format === "date-time" || /^\d{4}-\d\d-\d\dT/.test(String(schema.examples?.[0]))) return "time";
   return schema["x-format"] === "tel" ? "tel" : "text";
 }
 
@@ -245,19 +251,22 @@ function inlined(schemas: Document["components"]["schemas"], schema: Schema): Sc
 
 /** The filters that the list offers, with those on the id last. */
 function filtersOf(document: Document, list: Operation | undefined): Filter[] {
-  const parameters = (list?.parameters ?? []).flatMap(({ in: place, name: parameter, schema }) => {
-    if (place !== "query" || !parameter || !schema || ["sort", "expand"].includes(parameter)) return [];
+  const operators = document["x-crema-operators"] ?? [];
+  // An object parameter has a member for each further filter.
+  const offered = (list?.parameters ?? []).flatMap(({ $ref, in: place, name, schema }): [string, Schema][] => {
+    if ($ref) return Object.entries(document.components.parameters?.[nameOf({ $ref }) ?? ""]?.schema?.properties ?? {});
+    return place === "query" && name && schema && !["sort", "expand"].includes(name) ? [[name, schema]] : [];
+  });
+  const filters = offered.flatMap(([parameter, schema]) => {
     const [, name = parameter, operator = "eq"] = /^(.*)\[(\w+)\]$/.exec(parameter) ?? [];
-    return [{ parameter, name, operator, schema }];
+    const sign = operators.find(known => known.name === operator)?.sign;
+    return sign ? [{ parameter, operator, sign, field: fieldOf(name, schema, false) }] : [];
   });
-  const filters = parameters.flatMap(({ parameter, name, operator, schema }) => {
-    const sign = document["x-crema-operators"]?.find(known => known.name === operator)?.sign;
-    // Only the equality filter lists the values of an enumeration. A list of values is entered as a text.
-    const equal = parameters.find(other => other.name === name && other.operator === "eq")?.schema;
-    const type = schema.items ? {} : equal && equal.type === schema.type ? equal : schema;
-    return sign ? [{ parameter, operator, sign, field: fieldOf(name, type, false) }] : [];
-  });
-  return filters.sort((a, b) => Number(a.field.name === "id") - Number(b.field.name === "id"));
+  const rank = ({ operator }: Filter) => operators.findIndex(known => known.name === operator);
+  const names = [...new Set(filters.map(({ field }) => field.name))].sort(
+    (a, b) => Number(a === "id") - Number(b === "id"),
+  );
+  return names.flatMap(name => filters.filter(({ field }) => field.name === name).sort((a, b) => rank(a) - rank(b)));
 }
 
 function listsIn({ items, properties = {} }: Schema, path: readonly string[] = []): string[] {

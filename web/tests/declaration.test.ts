@@ -208,3 +208,40 @@ test("an array of links is neither a field nor a list of the row", () => {
     ["ovenIds"],
   );
 });
+
+test("shared records are inlined, and filters follow from the document's operators", () => {
+  const cents = { type: "integer" };
+  const schemas = {
+    ...ovens.components.schemas,
+    money: { type: "object", "x-money": { digits0: "KRW", digits3: "KWD" }, properties: { amount: cents } },
+    oven: {
+      properties: {
+        price: { anyOf: [ref("money"), { type: "null" }] },
+        _embedded: { properties: { oven: ref("oven") } },
+      },
+    },
+  };
+  const further = { id: cents, "at[null]": { type: "boolean" }, "price.amount[gt]": cents, "at[unknown]": cents };
+  const parameters = [
+    { in: "query", name: "sort", schema: { type: "array" } },
+    { in: "query", name: "at", schema: { type: "string", format: "date-time" } },
+    { $ref: "#/components/parameters/further" },
+  ];
+  const [read] = readDeclaration({
+    "x-crema-operators": [
+      { name: "eq", sign: "=" },
+      { name: "gt", sign: ">" },
+      { name: "null", sign: "is null" },
+    ],
+    paths: { ...ovens.paths, "/ovens": { get: { parameters, responses: {} } } },
+    components: { schemas, parameters: { further: { schema: { properties: further } } } },
+  }).collections;
+  assert.deepEqual(
+    read?.fields.map(({ name, kind }) => `${name} ${kind}`),
+    ["price money"],
+  );
+  assert.deepEqual(
+    read?.filters.map(({ field, sign }) => `${field.name} ${sign} ${field.kind}`),
+    ["at = time", "at is null yesNo", "price.amount > number", "id = number"],
+  );
+});
