@@ -27,7 +27,8 @@ bool has_fragment(const scalar& own, const scalar& folded_fragment, bool is_at_s
   }
   const auto searched = is_at_start ? text->substr(0, fragment->size()) : *text;
   const auto is_same_letter = [](char c, char lower) { return (c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c) == lower; };
-  return fragment->empty() || !std::ranges::search(searched, *fragment, is_same_letter).empty();
+  return fragment->empty() ||
+         std::search(searched.begin(), searched.end(), fragment->begin(), fragment->end(), is_same_letter) != searched.end();
 }
 
 }  // namespace

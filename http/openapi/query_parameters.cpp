@@ -129,8 +129,9 @@ void describe_expansion(json& document, const system_declaration& system, const 
     embedded["properties"][link.name] = link.is_array ? list_of(target) : target;
   }
   document["components"]["schemas"][row_component(r.singular)]["properties"]["_embedded"] = with(std::move(embedded), "readOnly", true);
-  const auto expand = list_parameter("expand", matching("^" + as_alternatives(names) + "$"), names.size(),
-                                     "The references whose resources are returned in the member `_embedded` of each row.");
+  const auto name = as_alternatives(names);
+  const auto expand = parameter("query", "expand", false, matching("^(" + name + "(," + name + ")*)?$"),
+                                "The references whose resources each row returns in `_embedded`, separated by commas.");
   std::vector<std::string> below{"", "/{id}"};
   for (const auto& f : r.finders)
     if (!f.is_index && !f.sum_of) below.push_back("/search/" + f.name);

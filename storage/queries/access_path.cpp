@@ -146,8 +146,8 @@ std::optional<access_path> access_path::of_choices(const resource_declaration& r
     if (branch->range.first < branch->range.end) all.branches.push_back(std::move(branch->range));
   }
   std::ranges::sort(all.branches, {}, &key_range::first);
-  const auto repeated = std::ranges::unique(all.branches, {}, &key_range::first);
-  all.branches.erase(repeated.begin(), repeated.end());
+  const auto is_same = [](const key_range& a, const key_range& b) { return a.first == b.first; };
+  all.branches.erase(std::unique(all.branches.begin(), all.branches.end(), is_same), all.branches.end());
   if (all.branches.empty()) all.branches.emplace_back();
   return all;
 }

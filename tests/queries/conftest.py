@@ -5,7 +5,7 @@ import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
-from crema import BINARY, Node
+from crema import BINARY
 from layouts import in_layout
 
 

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlencode
 
 import pytest
+
 from crema import barrier, make_random
 from trade import all_of, create, money, pages_of, rows_in
 
@@ -244,7 +245,8 @@ def compare_views(node, model):
     """A virtual view reads the rows of its source. The other view has a part of each row in each shard."""
     filters, where = model.filters({name: kind for name, kind in FIELDS.items() if name in ("id", "freight.amount", "shipTo.city")}, 2)
     found = all_of(node, f"/shipments/totals?groupBy=shipTo.city&{urlencode(filters)}")
-    assert [tuple(row.values()) for row in found] == model.select(f'SELECT "shipTo.city", count(*) FROM o WHERE {where} GROUP BY 1'), filters
+    expected = model.select(f'SELECT "shipTo.city", count(*) FROM o WHERE {where} GROUP BY 1')
+    assert [tuple(row.values()) for row in found] == expected, filters
     least = model.rng.randint(0, 100)
     [found] = all_of(node, f"/demands/totals?totals=count(),max(qty)&qty[gt]={least}")
     sums = 'SELECT sum("lines.qty") AS qty FROM l GROUP BY "lines.productId"'

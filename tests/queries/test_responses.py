@@ -5,6 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import jsonschema
 import pytest
+
 from people import People
 from trade import all_of, create, money, pages_of, rows_in
 

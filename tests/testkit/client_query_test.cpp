@@ -12,7 +12,7 @@ TEST_CASE("client: lists and totals take the parameters of the HTTP API") {
   testing::node_options options;
   options.shards = GENERATE(shard_id{1}, shard_id{3});
   options.time_zone = "Asia/Seoul";
-  const testing::test_node node(declaration(), options);
+  testing::test_node node(declaration(), options);
   const auto client = node.client();
   constexpr timestamp new_year_in_seoul{852'044'400'000};
   for (const auto& [cents, country] : {std::pair(450, "Germany"), std::pair(90, "France"), std::pair(1200, "Spain")}) {

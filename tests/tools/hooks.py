@@ -9,13 +9,17 @@ numbers = itertools.count(1)
 
 @schemathesis.hook
 def before_load_schema(context, raw_schema):
-    for schema in raw_schema["components"]["schemas"].values():
-        if "_embedded" in schema.get("properties", {}) and not schema["additionalProperties"]:  # a command
+    for name, schema in raw_schema["components"]["schemas"].items():
+        is_command = "_embedded" in schema.get("properties", {}) and not schema["additionalProperties"]
+        if is_command or name.rstrip("0123456789").endswith("Input"):  # or a record inside a command
             _add_other_forms(schema)
     # The bounds of a range have the schema of their field's filter, and would multiply the cases by five.
-    for item in raw_schema["paths"].values():
+    # The further filters and the columns of totals have a grammar that no schema describes. tests/queries generates those.
+    for path, item in raw_schema["paths"].items():
         if "parameters" in item.get("get", {}):
-            item["get"]["parameters"] = [p for p in item["get"]["parameters"] if "[" not in p.get("name", "")]
+            left_out = ("groupBy", "totals", "sort") if path.endswith("/totals") else ()
+            item["get"]["parameters"] = [p for p in item["get"]["parameters"] if "[" not in p.get("name", "")
+                                         and p.get("name") not in left_out and not p.get("$ref", "").endswith("FiltersParameter")]
             # A time may also be in milliseconds. The document names one format, so that generated clients use their native time type.
             for p in item["get"]["parameters"]:
                 if p.get("schema", {}).get("format") == "date-time":
@@ -50,7 +54,7 @@ def before_call(context, case, kwargs):
 
 def _add_other_forms(schema):
     """The document names one type for each field, but the server also reads a number or a boolean from a string, and a string from an integer."""
-    if schema.get("readOnly"):
+    if schema.get("readOnly") or "type" not in schema:  # a shared record has no type of its own
         return
     for part in [*schema.get("properties", {}).values(), *filter(None, [schema.get("items")])]:
         _add_other_forms(part)
