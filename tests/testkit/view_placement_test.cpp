@@ -182,7 +182,7 @@ TEST_CASE("view placement: random pages of a view that adds up equal those of on
   const auto find = [&](std::size_t shard, const page_request&) -> pending_page {
     return [=] { return shard == 0 ? page{{part(0, 1)}} : page{}; };
   };
-  CHECK_THROWS_WITH(cluster::added_page(totals, {}, 2, 100, {find, [](const value&) { return true; }, part}),
+  CHECK_THROWS_WITH(cluster::added_page(totals, {}, 2, 100, {find, [](const stored_row&) { return true; }, part}),
                     Contains("cannot add up 'owner'"));
 }
 
