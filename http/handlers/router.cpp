@@ -217,7 +217,7 @@ site::fallback site::fallback_for(const request& r) const {
   const auto collection = path.substr(0, path.find('/')), rest = path.substr(collection.size());
   const auto* const entry = table.find(collection);
   if (entry == nullptr) return prefers_partial(r.prefer) && reads_of(r).is_stream ? fallback::omission : fallback::rejection;
-  const bool is_list = rest.size() <= 1 || rest.starts_with("/search");
+  const bool is_list = rest.size() <= 1 || rest.starts_with("/search") || rest == "/totals";
   if (entry->context != nullptr && entry->context->is_reference_data && (is_list || parse_number(rest.substr(1)))) return fallback::copy;
   return is_list && prefers_partial(r.prefer) ? fallback::omission : fallback::rejection;
 }

@@ -66,7 +66,7 @@ def test_what_was_sent_is_answered_as_the_schemas_say_also_after_a_crash(start):
     create(node, **schemas["open_basket"]["examples"][0])
     for wrong, field in (({"lines": [line(), line(qty=-1)]}, "lines[1].qty"), ({"lines": [line(currency="ABC")]}, "lines[0].price.currency"),
                          ({"lines": [line()] * 4}, "lines"), ({"lines": [{**line(), "position": 1}]}, "lines[0].position")):
-        assert not jsonschema.Draft202012Validator(schemas["open_basket"]).is_valid(wrong)
+        assert not jsonschema.Draft202012Validator({**schemas["open_basket"], "components": components}).is_valid(wrong)
         answer = node.post("/baskets", json=wrong)
         assert (answer.status_code, answer.json()["field"]) == (422, field)
 

@@ -113,7 +113,7 @@ def test_the_menu_needs_no_shard_that_is_down(one_shard_on_each_node):
         wait_until(lambda: Cluster.status(node) and node.get(f"/orders/{300 + shard}").status_code == 404, "its shard answers")
         # The price may have changed while this node was down.
         assert node.post("/orders", json=basket(price=300) | {"phoneNumber": PHONES[shard]}).status_code == 503
-        for path in ("/products", "/products/1"):
+        for path in ("/products", "/products/1", "/products/totals?groupBy=category"):
             found = answered(lambda: node.get(path))
             assert '"category":"hot"' in found.text and "1" in found.headers["Crema-Stale-Shards"] and found.headers["Cache-Control"] == "no-store"
         assert node.get("/products/4").status_code == 404
