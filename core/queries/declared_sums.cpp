@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <crema/money.hpp>
-#include "core/base/process/assertion.hpp"
 #include "core/queries/group_table.hpp"
 
 namespace crema {
@@ -71,7 +70,6 @@ grouping grouping_of(const record_type& row, const finder_declaration& sum) {
 
 result<std::vector<stored_row>> read_sums(const query_port& port, totals_source source, const totals_query& query) {
   const auto& resource = resource_of(port.system(), source.from);
-  assert_that(source.finder != nullptr && source.finder->sum_of, "the source of a declared sum names that sum");
   source.finder = source.arguments.empty() ? nullptr : &resource.finders[source.finder->sum_of.value_or(0)];
   auto groups = read_groups(port, source, query);
   if (!groups) return groups.why();

@@ -41,7 +41,7 @@ class row_matcher {
   std::vector<filtered_value> fields_;
 };
 
-/// Returns the filter with its texts in the form in which the field stores them, such as a phone number with its country code.
+/// Returns the filter with its texts in the form in which the field stores them, such as an address in lower case.
 row_filter canonical_filter(row_filter filter, const record_type& row, const text_formats& formats);
 
 }  // namespace crema
