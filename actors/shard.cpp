@@ -48,6 +48,8 @@
 #include "storage/layout/imported_lines.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/projection.hpp"
+#include "storage/tables/view_progress.hpp"
 
 namespace crema::actors {
 
@@ -358,6 +360,28 @@ void shard::stop() {
   if (given_.install_commit_hook) given_.install_commit_hook({});
 }
 
+void shard::hurry_view(view_goal goal, milliseconds time_limit, const freshness_handler& done) {
+  const auto inside = answers_.enter();
+  if (!inside || !runs()) return;  // the next leader gets the request again
+  const auto& view = system().views[goal.view];
+  const bool spans_shards = storage::spans_shards(view, settings_.place);
+  const auto now = given_.store->read();
+  if (auto why = queries_.derived().rejection_for(*now, view.resource.id)) return done(std::move(*why));
+  if (goal.ends.empty()) goal.ends = {storage::next_sequence(*now)};
+  if (const auto fresh = storage::view_progress::read(*now, view, settings_.place, shared_->types).freshness_for(goal)) return done(*fresh);
+  if (const auto& status = shared_->contexts[view.context]; status.stopped) {
+    // The projector may have passed records that changed no row, without storing its position.
+    const auto reached =
+        spans_shards ? shared_->global_views[view.index].get() : global_view_status{{status.committed_view_positions[view.index]}};
+    if (reached.behind == 0 && storage::journal_follower::has_reached(reached.positions, goal.ends)) return done(view_freshness::current);
+    return done(storage::view_is_behind(view, "its context '" + system().contexts[view.context].name + "' is stopped"));
+  }
+  shared_->view_readers.add(std::move(goal), given_.time->steady_ms() + time_limit.count(), done);
+  shared_->view_readers.review();  // the projector may have written since the snapshot was taken
+  auto& projector = spans_shards ? shared_->directory.global_projector(view.index) : shared_->directory.projector(view.context);
+  send_to(projector.get(), reader_waits{});
+}
+
 bool shard::runs() const noexcept { return started_ && !stopped_ && !journal_->failed(); }
 
 bool shard::is_confirmed() const noexcept { return runs() && (!shared_->partners || shared_->partners->is_confirmed()); }
@@ -413,8 +437,8 @@ void shard::ask(command_request r, response_handler on_answer) {
          {},
          false});
   const bool creates = !r.id;
-  auto d = std::make_shared<delivery>(
-      shared_->dispatcher, delivery::request{creates, r.expected_version, std::move(r.read_only), r.idempotency, std::move(r.owners)});
+  auto d = std::make_shared<delivery>(shared_->dispatcher, delivery::request{creates, r.expected_version, std::move(r.read_only),
+                                                                             r.idempotency, std::move(r.owners), std::move(r.kept)});
   d->to = {r.context, r.id.value_or(0), {}};
   const auto& context = given_.system->contexts[r.context];
   d->payload = std::move(r.command);
@@ -866,7 +890,7 @@ void shard::replay_request(std::uint64_t id, const storage::dead_letter& letter,
   };
   if (auto why = rejection_of_request()) return answer_all({std::move(*why), {}, false});
   auto d = std::make_shared<delivery>(shared_->dispatcher,
-                                      delivery::request{letter.creates, letter.expected_version, {}, key, letter.owners, id});
+                                      delivery::request{letter.creates, letter.expected_version, {}, key, letter.owners, letter.kept, id});
   d->to = letter.message.to;
   d->payload = letter.message.payload;
   copy_origin(*d, letter.message);

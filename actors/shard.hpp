@@ -142,6 +142,7 @@ class shard final : public shard_facade {
   void resume_calls(std::optional<std::uint16_t> service, done_handler done) override;
   void run_settlement_step(const nlohmann::json& step, settlement_handler done) override;
   void probe_barrier(const barrier_probe& probe, std::function<void(result<barrier_report>)> done) override;
+  void hurry_view(view_goal goal, milliseconds time_limit, const freshness_handler& done) override;
   void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
   std::size_t remove_faults(std::optional<std::uint64_t> id) override;

@@ -4,12 +4,52 @@
 #include <optional>
 #include <vector>
 
+#include "core/ports/abandonable_read.hpp"
 #include "core/queries/virtual_view.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/queries/overlay_store.hpp"
 #include "storage/queries/queries.hpp"
 
 namespace crema::actors {
+
+namespace {
+
+class abandonable_cursor final : public storage::cursor {
+ public:
+  explicit abandonable_cursor(std::unique_ptr<storage::cursor> at) : at_(std::move(at)) {}
+
+  bool seek(std::string_view key) override { return at_->seek(key); }
+  bool seek_before(std::string_view key) override { return at_->seek_before(key); }
+  bool next() override { return counted().next(); }
+  bool prev() override { return counted().prev(); }
+  std::string_view key() const override { return at_->key(); }
+  std::string_view value() const override { return at_->value(); }
+  void stop_at(std::string_view end) override { at_->stop_at(end); }
+
+ private:
+  storage::cursor& counted() {
+    constexpr std::uint32_t steps_per_check = 8192;  // a few milliseconds
+    if (++steps_ % steps_per_check == 0) abandonable_read::check();
+    return *at_;
+  }
+
+  const std::unique_ptr<storage::cursor> at_;
+  std::uint32_t steps_ = 0;
+};
+
+struct checked_snapshot final : storage::wrapping_snapshot {
+  using wrapping_snapshot::wrapping_snapshot;
+  std::unique_ptr<storage::cursor> open(storage::table t) const override { return std::make_unique<abandonable_cursor>(below_->open(t)); }
+};
+
+}  // namespace
+
+std::unique_ptr<storage::snapshot> stored_queries::abandonable_snapshot() const {
+  if (!abandonable_read::is_open()) return store_.read();
+  abandonable_read::check();
+  return std::make_unique<checked_snapshot>(store_.read());
+}
 
 std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t id) const {
   if (const auto view = virtual_view::of(system_, from)) return view->select(get(view->source(), id));
@@ -51,8 +91,8 @@ result<page> stored_queries::find(collection_ref from, const finder_declaration&
 
 // If the snapshot expires during the read, an empty page is returned, and the next page starts at the same offset. The progress of the
 // failed read is discarded, because it may point past events that were not returned.
-event_page stored_queries::events(const event_query& wanted) const try {
-  return query([&](const auto& now) { return storage::read_events(now, types_, wanted); });
+event_page stored_queries::events(const event_query& wanted, const storage::record_source& history) const try {
+  return query([&](const auto& now) { return storage::read_events(now, types_, wanted, history); });
 } catch (const query_rejected&) { return {{}, wanted.from, false, false, nullptr}; }
 
 // The offset is read from the store, like the events. So it is greater than the offset of every event that a reader has seen.

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
 #include <crema/declaration.hpp>
 #include "actors/settings.hpp"
 #include "core/ports/query_port.hpp"
+#include "storage/queries/queries.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/derived_catalog.hpp"
 
@@ -19,11 +21,18 @@ class stored_queries {
  public:
   stored_queries(const system_declaration& system, const storage::store& store, const runtime_settings& settings)
       : system_(system),
-        types_(system.catalog(newer_data::skip_fields_and_types)),
-        derived_(system),
+        catalogs_(
+            std::make_shared<catalogs>(catalogs{system.catalog(newer_data::skip_fields_and_types), storage::derived_catalog(system)})),
         store_(store),
         sort_rows_max_(settings.sort_rows_max),
         rebuild_on_read_max_(settings.rebuild_on_read_max) {}
+  /// Reads another store of the same shard, such as a pinned snapshot. This constructor is cheap.
+  stored_queries(const stored_queries& like, const storage::store& store)
+      : system_(like.system_),
+        catalogs_(like.catalogs_),
+        store_(store),
+        sort_rows_max_(like.sort_rows_max_),
+        rebuild_on_read_max_(like.rebuild_on_read_max_) {}
 
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
   /// Like get(), but reads from the snapshot `now`, and returns the row without decoding it.
@@ -33,16 +42,19 @@ class stored_queries {
   result<page> list(collection_ref from, const page_request& request) const;
   result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                     const page_request& request) const;
-  event_page events(const event_query& query) const;
+  /// If `history` is set, it supplies the records of a query for one aggregate.
+  event_page events(const event_query& query, const storage::record_source& history = {}) const;
   std::uint64_t next_offset() const;
   const storage::store& store() const noexcept { return store_; }
+  const system_declaration& system() const noexcept { return system_; }
+  const type_catalog& types() const noexcept { return types_; }
   const storage::derived_catalog& derived() const noexcept { return derived_; }
 
-  /// Runs `read` on one committed snapshot.
+  /// Runs `read` on one committed snapshot. A scan of that snapshot ends if its read is abandoned (core/ports/abandonable_read.hpp).
   template <class Read>
   auto query(Read read) const {
     try {
-      return read(*store_.read());
+      return read(*abandonable_snapshot());
     } catch (const storage::storage_error& e) {
       if (e.code() != storage::storage_errc::expired) throw;
       throw query_rejected(rejection::overloaded(e.what()));
@@ -50,9 +62,16 @@ class stored_queries {
   }
 
  private:
+  struct catalogs {
+    type_catalog types;
+    storage::derived_catalog derived;
+  };
+  std::unique_ptr<storage::snapshot> abandonable_snapshot() const;
+
   const system_declaration& system_;
-  const type_catalog types_;
-  const storage::derived_catalog derived_;
+  const std::shared_ptr<const catalogs> catalogs_;
+  const type_catalog& types_ = catalogs_->types;
+  const storage::derived_catalog& derived_ = catalogs_->derived;
   const storage::store& store_;
   const std::uint64_t sort_rows_max_;
   const std::uint32_t rebuild_on_read_max_;

@@ -69,7 +69,7 @@ class awaited_value {
       s->filled.set_value();
     };
   }
-  /// Waits for the value. Returns nullopt if environment::wait() returned false. Call it only once.
+  /// Waits for the value. Returns nullopt if environment::wait() returned false. Do not call it again once it has returned the value.
   std::optional<T> wait(environment& env, std::chrono::milliseconds limit) const {
     if (!env.wait(filled_, limit)) return std::nullopt;
     return std::move(slot_->value);

@@ -55,6 +55,8 @@ struct server_settings {
   std::string permissions_file;          ///< if set, this file's grants replace the declared grants
   std::vector<std::string> staff_roles;  ///< staff roles in addition to those that the system declares
   std::filesystem::path audit_file;      ///< if empty, the audit log is off
+  /// Where a long download is kept until its client has read it.
+  std::filesystem::path spool_directory = "/tmp";
   /// If true, a node without authentication accepts requests from other machines and users, and through proxies.
   bool insecure = false;
   std::vector<std::string> allowed_hosts;  ///< host names besides localhost that a node without authentication accepts

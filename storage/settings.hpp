@@ -30,7 +30,7 @@ struct lmdb_options {
   std::uint64_t map_bytes_max = 16ULL << 40U;  ///< the maximum size of the data file; see kv/lmdb/map_size.hpp
   /// A commit is rejected as `full` if less disk space than this is free. 0 disables the check.
   std::uint64_t reserve_bytes = 256ULL << 20U;
-  unsigned readers_max = 512;  ///< the maximum number of concurrent snapshots
+  unsigned readers_max = 2560;  ///< the maximum number of concurrent snapshots
   /// How much disk space is allocated ahead of the used part of the file. 0 disables preallocation.
   std::uint64_t preallocate_bytes = 64ULL << 20U;
   /// If true, the store creates and writes no file, so it works on read-only media.

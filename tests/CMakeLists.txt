@@ -166,6 +166,10 @@ add_test(NAME "simulation: 100 seeds of searches" COMMAND crema-sim --system who
 add_test(NAME "simulation: 40 seeds of searches in shards" COMMAND crema-sim --system wholesale --shards 3 --seeds 40)
 add_test(NAME "simulation: 20 seeds of searches in microservices" COMMAND crema-sim --system wholesale --microservices --seeds 20)
 add_test(NAME "simulation: 10 seeds of searches in clusters" COMMAND crema-sim --system wholesale --nodes 3 --shards 3 --seeds 10)
+add_test(NAME "simulation: 10 seeds of reads of one state" COMMAND crema-sim --system ledger --nodes 3 --seeds 10)
+add_test(NAME "simulation: 20 seeds of reads of one state in shards" COMMAND crema-sim --system ledger --nodes 3 --shards 3 --seeds 20)
+add_test(NAME "simulation: 10 seeds of reads of one state without a replica" COMMAND crema-sim --system ledger --nodes 5 --shards 3 --seeds 21-30)
+add_test(NAME "simulation: 4 seeds of reads of one state in microservices" COMMAND crema-sim --system ledger --microservices --nodes 3 --seeds 4)
 add_test(NAME "simulation: 6 seeds of backups" COMMAND crema-sim --backup --seeds 6)
 add_test(NAME "simulation: 12 seeds of recoveries" COMMAND crema-sim --recovery --seeds 12)
 add_test(NAME "simulation: two processes come to the same hashes"
@@ -189,6 +193,7 @@ crema_simulation("shards on more nodes than replicas" 41-70 crema-sim --nodes 5 
 crema_simulation("clusters without placements" 21-70 crema-sim --nodes 3 --shards 3 --unplaced)
 crema_simulation("microservices" 21-170 crema-sim --microservices)
 crema_simulation("microservices on nodes of their own" 7-16 crema-sim --microservices --nodes 3)
+crema_simulation("reads of one state" 31-100 crema-sim --system ledger --nodes 5 --shards 3)
 crema_simulation("backups" 7-36 crema-sim --backup)
 crema_simulation("recoveries" 13-40 crema-sim --recovery)
 crema_simulation("liveness" 1-84 crema-sim --liveness)

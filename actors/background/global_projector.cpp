@@ -34,6 +34,7 @@ constexpr milliseconds traced_age_max{60000};
 
 struct check_source_timeouts {};
 struct resume_projecting {};
+struct write_interval_passed {};
 
 class global_projector : public base_actor {
  public:
@@ -49,6 +50,16 @@ class global_projector : public base_actor {
                   [this](const incoming<event_notice>& notice) { receive(notice.from, notice.what); },
                   [this](resume_projecting) {
                     is_busy_ = false;
+                    shared_.readers.review();
+                    work();
+                  },
+                  [this](reader_waits) {
+                    // An urgent append ends the delay of the deferrable append that the projector may be waiting for.
+                    if (is_busy_) shared_.journal.append({});
+                    work();
+                  },
+                  [this](write_interval_passed) {
+                    awaits_write_interval_ = false;
                     work();
                   },
                   [this](check_source_timeouts) {
@@ -81,6 +92,7 @@ class global_projector : public base_actor {
   void drop_rows() {
     rows_.reset();
     sources_.clear();
+    written_positions_ = 0;
     requests_.cancel_all();
   }
 
@@ -133,13 +145,14 @@ class global_projector : public base_actor {
 
   // A source that has announced no events is still polled, for two reasons: the view's position must also advance past records without
   // events, and a notice can be lost.
-  void fetch_as_needed() {
+  void fetch_as_needed(const std::vector<std::uint64_t>& ends_awaited) {
     const auto& merge = rows_->sources();
     for (shard_id from = 0; from < sources_.size(); ++from) {
       if (merge.is_ignored(from) || merge.buffered(from) >= buffered_records_min) continue;
       auto& s = sources_[from];
       const bool is_silent = merge.is_unresponsive(from);
-      const bool is_urgent = !is_silent && (s.has_more || merge.awaits(from));
+      const bool is_read = !ends_awaited.empty() && merge.fetched(from) < ends_awaited[from];
+      const bool is_urgent = !is_silent && (s.has_more || is_read || merge.awaits(from));
       if (requests_.is_open(from) && !(is_silent ? s.is_needed != is_needed(from) : is_urgent && requests_.is_poll(from))) continue;
       s.has_more = false;
       s.is_needed = is_needed(from);
@@ -167,7 +180,11 @@ class global_projector : public base_actor {
   void work() try {
     if (is_busy_) return;
     if (is_stalled()) return pause(obstacle_poll_interval);
-    if (const auto early_ms = writes_at_ms_ - shared_.time.steady_ms(); early_ms > 0) return pause(milliseconds(early_ms));
+    const auto ends_awaited = shared_.readers.ends_awaited(view_);
+    if (const auto early_ms = writes_at_ms_ - shared_.time.steady_ms(); early_ms > 0 && ends_awaited.empty()) {
+      if (!std::exchange(awaits_write_interval_, true)) send_after(this, milliseconds(early_ms), write_interval_passed{});
+      return;
+    }
     const auto state = state_to_work_in();
     if (!state) return;
     if (!rows_) {
@@ -183,9 +200,9 @@ class global_projector : public base_actor {
     if (shared_.admission.rejection_for(change_source::other_shard)) return pause(admission_retry_interval);
     const auto released = rows_->sources().take(merged_records_per_write);
     for (const auto& r : released) apply(r);
-    fetch_as_needed();
+    fetch_as_needed(ends_awaited);
     watch_awaited_sources();
-    if (write(*state)) return;
+    if (write(*state, !ends_awaited.empty())) return;
     released.empty() ? publish_status() : pause(milliseconds(0));
   } catch (const storage::projection::finder_unfinished&) {
     drop_rows();
@@ -232,8 +249,9 @@ class global_projector : public base_actor {
     return std::nullopt;
   }
 
-  // Commits the changed rows and the view's positions. Returns false if there was nothing to write.
-  bool write(storage::build_state state) {
+  // Commits the changed rows and the view's positions. Returns false if there was nothing to write. If a read waits, new positions are
+  // written even without a changed row.
+  bool write(storage::build_state state, bool is_awaited) {
     const auto& merge = rows_->sources();
     const bool is_filling = state.phase == storage::build_phase::filling;
     bool is_filled = is_filling;
@@ -244,12 +262,13 @@ class global_projector : public base_actor {
       state.done += merge.position(from) - 1;
       state.total += std::max(merge.position(from), sources_[from].end) - 1;
     }
-    auto changes = rows_->take(is_filled);
+    auto changes = rows_->take(is_filled || (is_awaited && state.done > written_positions_));
     if (!changes) return false;
+    written_positions_ = state.done;
     if (is_filling && !state.failed) shared_.jobs.succeed(job_names::view(state.name), shared_.time.steady_ms());
     const bool catches_up = is_filling || state.total - state.done > buffered_records_min;
     writes_at_ms_ = catches_up || view_.microservice.count == 1 ? 0 : shared_.time.steady_ms() + write_interval_min.count();
-    append_request request{.derived = std::move(*changes), .deferrable = true};
+    append_request request{.derived = std::move(*changes), .deferrable = !is_awaited};
     for (shard_id from = 0; from < sources_.size(); ++from) cover_position(request, merge.position(from), shared_.journal, shared_.records);
     if (is_filled) telemetry::log(telemetry::level::info, "a view or finder was built", {{"name", state.name}});
     commit(std::move(request), is_filled    ? state.entering(storage::build_phase::complete)
@@ -276,6 +295,7 @@ class global_projector : public base_actor {
     const auto state = storage::state_after(failure, *shared_.store.read());
     append_request request{.guard = guard_};
     request.derived.meta.emplace_back(state.of.key(), state.encode());
+    request.on_durable.emplace_back([&readers = shared_.readers] { readers.review(); });
     request.on_durable.emplace_back(
         [self = caf::actor_cast<caf::actor>(this)] { send_after(self, retry_failed_view_after, resume_projecting{}); });
     is_busy_ = true;
@@ -339,10 +359,11 @@ class global_projector : public base_actor {
   std::unique_ptr<storage::global_view> rows_;
   std::vector<source> sources_;  // by shard; empty while `rows_` is null
   shard_requests<journal_request> requests_{&shared_.network, address()};
-  bool is_busy_ = true;            // a commit or a pause is in progress
-  std::uint64_t stalled_by_ = 0;   // the id of the injected fault that stalls this projector, or 0
-  std::int64_t writes_at_ms_ = 0;  // the earliest time of the next write, on the steady clock
-  bool must_start_over_ = false, is_check_scheduled_ = false;
+  bool is_busy_ = true;                  // a commit or a pause is in progress
+  std::uint64_t stalled_by_ = 0;         // the id of the injected fault that stalls this projector, or 0
+  std::int64_t writes_at_ms_ = 0;        // the earliest time of the next write, on the steady clock
+  std::uint64_t written_positions_ = 0;  // the sum of the positions in the last write
+  bool must_start_over_ = false, is_check_scheduled_ = false, awaits_write_interval_ = false;
   std::string last_error_;
 };
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "actors/background/view_waiters.hpp"
 #include "actors/dispatch/directory.hpp"
 #include "actors/dispatch/span_recorder.hpp"
 #include "actors/execution/base_actor.hpp"
@@ -42,6 +43,7 @@ struct global_projector_dependencies : shard_dependencies {
   unreadable_input& unreadable;
   telemetry::job_progress& jobs;
   const admission_policy& admission;
+  view_waiters& readers;
 };
 
 /// Spawns the projector of `view`. `parent` monitors the new actor.

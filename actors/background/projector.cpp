@@ -51,10 +51,16 @@ class projector : public base_actor {
     return handle([this](committed_batch_ptr& b) { receive(std::move(b)); },
                   [this](written) {
                     if (views_) publish_committed_position();
+                    shared_.readers.review();
                     rounds_left_ = behind_ ? 0 : rounds_between_writes;
                     wait_for_more_events();
                   },
                   [this](round_passed) { wait_for_more_events(); }, [this](resume_reading) { work(); },
+                  [this](reader_waits) {
+                    // An urgent append ends the delay of the deferrable append that the projector is waiting for.
+                    if (writing_) shared_.journal.append({});
+                    if (views_ && !behind_) work();
+                  },
                   [this](const suspension_changed& m) {
                     is_suspended_ = m.now != nullptr;
                     views_.reset();
@@ -91,6 +97,7 @@ class projector : public base_actor {
     views_ = std::make_unique<storage::projection>(view_list(), shared_.store);
     awaited_ = storage::views_of(shared_.system, context_.index, shared_.settings.place);
     followed_.clear();
+    checkpoint_ = 0;
     log_.seek(views_->position());
     views_->on_applied([this](const storage::journal_record& r) {
       if (!reading_ && r.trace.sampled) record_shown(r, false);  // no spans for old records while catching up
@@ -109,6 +116,7 @@ class projector : public base_actor {
       views_->add({built, awaited_.end()});
       followed_.insert(followed_.end(), built, awaited_.end());
       awaited_.erase(built, awaited_.end());
+      checkpoint_ = 0;
       log_.seek(views_->position());
     }
     if (!awaited_.empty() && !std::exchange(is_check_scheduled_, true)) send_after(this, built_view_poll_interval, check_built_views{});
@@ -205,14 +213,22 @@ class projector : public base_actor {
   }
 
   // Commits the changed rows. The checkpoint is also advanced from time to time if no row has changed. Otherwise each start would read the
-  // whole journal since the view's last event.
+  // whole journal since the view's last event. A reader that waits needs the checkpoint at once.
   void write() {
     assert_that(!writing_, "a projector has one write in progress at a time");
-    auto item = unwritten_records_ < records_per_write ? views_->take() : views_->take_with_checkpoint();
+    const bool is_awaited = has_reader();
+    const bool needs_checkpoint = unwritten_records_ >= records_per_write || (is_awaited && views_->position() > checkpoint_);
+    auto item = needs_checkpoint ? views_->take_with_checkpoint() : views_->take();
     if (!item) return publish_committed_position();
     unwritten_records_ = 0;
+    checkpoint_ = views_->position();
     writing_ = true;
-    if (!shared_.journal.append_and_notify({.guard = guard_, .derived = std::move(*item), .deferrable = true}, this, written{})) quit();
+    if (!shared_.journal.append_and_notify({.guard = guard_, .derived = std::move(*item), .deferrable = !is_awaited}, this, written{}))
+      quit();
+  }
+
+  bool has_reader() const {
+    return std::ranges::any_of(followed_, [this](const auto* view) { return !shared_.readers.ends_awaited(*view).empty(); });
   }
 
   // Publishes the journal position up to which the views are committed. The projector's current position is safe to publish, because the
@@ -223,10 +239,10 @@ class projector : public base_actor {
   }
 
   // Under load, waits for several journal commits before the next write, so that one write covers all of their events and a row that
-  // changes repeatedly is written once. There is no delay if the journal is idle, or if the projector is behind.
+  // changes repeatedly is written once. There is no delay if the journal is idle, if the projector is behind, or if a read waits.
   void wait_for_more_events() {
     const bool has_enough = log_.offered() >= events_worth_a_write;
-    if (rounds_left_ > 0 && !has_enough &&
+    if (rounds_left_ > 0 && !has_enough && !has_reader() &&
         shared_.journal.linger().value_or(journal::control_record_linger) < journal::control_record_linger) {
       --rounds_left_;
       if (!shared_.journal.append_and_notify({.deferrable = true}, this, round_passed{})) quit();
@@ -253,6 +269,7 @@ class projector : public base_actor {
   int rounds_left_ = 0;        // how many journal commits to wait for before the next write
   std::int64_t began_us_ = 0;  // when the projector began to apply the current record; 0 if it is not traced
   std::size_t unwritten_records_ = 0;
+  std::uint64_t checkpoint_ = 0;  // the position in the last write of the present set of views
   int listener_ = 0;
   std::uint64_t stalled_by_ = 0;  // the id of the injected fault that stalls this projector, or 0
 };

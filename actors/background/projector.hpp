@@ -6,6 +6,7 @@
 #pragma once
 
 #include <crema/record.hpp>
+#include "actors/background/view_waiters.hpp"
 #include "actors/dispatch/context_status.hpp"
 #include "actors/dispatch/directory.hpp"
 #include "actors/dispatch/span_recorder.hpp"
@@ -22,6 +23,7 @@ struct projector_dependencies : shard_dependencies {
   actors::directory& directory;
   context_status& status;
   telemetry::job_progress& jobs;
+  view_waiters& readers;
 };
 
 /// Spawns the projector of `context`. `parent` monitors the new actor.

@@ -50,6 +50,7 @@ storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::u
     // the command again.
     if (!d.is_import()) letter.idempotency = request.idempotency;
     letter.owners = request.owners;
+    letter.kept = request.kept;
   }
   return letter;
 }

@@ -17,6 +17,7 @@
 #include "core/base/process/assertion.hpp"
 #include "core/messages/completion.hpp"
 #include "core/ports/command_port.hpp"
+#include "core/values/merge_patch.hpp"
 #include "kernel/retry_rule.hpp"
 #include "kernel/transaction_age.hpp"
 #include "storage/layout/record.hpp"
@@ -42,6 +43,7 @@ struct delivery {
     echoed_fields read_only = {};
     std::optional<idempotency_key> idempotency = {};
     owner_claims owners = {};
+    kept_fields kept = {};  ///< see command_request::kept
     /// If an operator replays a dead letter with this request, the id of that dead letter. The request's record removes the dead letter.
     /// The value is 0 for any other request.
     std::uint64_t replays = 0;

@@ -141,6 +141,8 @@ attempt_runner::next attempt_runner::run_rule() {
   }
   if (e_.declaration().is_reference_data) shared_.references->refresh_if_stale();
   if (e_.state.version > 0) e_.note_stored_data(d);
+  if (d.is<delivery::request>() && !d.as<delivery::request>().kept.empty())
+    d.payload = with_kept_fields(d.payload, d.as<delivery::request>().kept, e_.state.fields);
   if (decision_ && !past_runs_hold(e_.state, d.payload, d.seed)) return refute();
   now_ = shared_.records.now();
   rule_time_ = searches_ != nullptr ? searches_->now : now_;

@@ -120,12 +120,13 @@ class context_supervisor : public supervisor {
     switch (parts_[i].is) {
       case role::bulkhead: return spawn_bulkhead(*this, s, context_);
       case role::projector:
-        return spawn_projector(*this, {s, s.faults, s.spans, s.directory, s.contexts[context_.index], s.jobs}, context_, guard);
+        return spawn_projector(*this, {s, s.faults, s.spans, s.directory, s.contexts[context_.index], s.jobs, s.view_readers}, context_,
+                               guard);
       case role::global_projector: {
         const auto& view = s.system.views[guard.where.partition - first_global_view_partition];
         return spawn_global_projector(*this,
                                       {s, s.records, s.faults, s.spans, s.directory, s.partners->network(), s.global_views[view.index],
-                                       s.types_to_follow, s.unreadable, s.jobs, s.admission},
+                                       s.types_to_follow, s.unreadable, s.jobs, s.admission, s.view_readers},
                                       view, guard);
       }
       case role::calls:

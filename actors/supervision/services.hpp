@@ -17,6 +17,7 @@
 #include <crema/record.hpp>
 #include "actors/background/global_projector.hpp"
 #include "actors/background/housekeeper.hpp"
+#include "actors/background/view_waiters.hpp"
 #include "actors/dispatch/context_status.hpp"
 #include "actors/dispatch/directory.hpp"
 #include "actors/dispatch/failed_attempts.hpp"
@@ -84,6 +85,7 @@ struct services : shard_dependencies {
   telemetry::job_progress jobs{time.steady_ms()};
   counted_invariants invariants;
   std::vector<synchronized<global_view_status>> global_views;  ///< the status of each view
+  view_waiters view_readers{*this};
   /// One bit for each shard, which is set while that shard does not respond and asks to it are rejected.
   std::atomic<std::uint64_t> open_circuits{0};
   unreadable_input unreadable{system, settings.place.shards};

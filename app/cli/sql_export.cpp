@@ -19,8 +19,8 @@ using nlohmann::json;
 
 // Values are always quoted, so that an empty text differs from null.
 constexpr auto copy_options = R"((FORMAT csv, HEADER, AUTO_DETECT false, DELIMITER ',', QUOTE '"', ESCAPE '"', ALLOW_QUOTED_NULLS false))";
-constexpr auto first_page_query = "?sort=id&size=1000";
-constexpr int page_retries_max = 10;
+constexpr auto export_path = "/export.ndjson";
+constexpr int retries_max = 10;
 
 // Removes the files that it has written, unless keep() is called.
 class output_directory {
@@ -122,20 +122,9 @@ bool is_transient(const outbound::response& a) {
   return a.status == 429 || text_at(json_or_discarded(a.body), "type", long_text).ends_with("/problems/overloaded");
 }
 
-// Fetches a JSON document. Unlike remote::fetch(), this function keeps decimals exact, and retries after transient errors.
-parsed_json fetch_exactly(const remote& node, const std::string& target) {
-  auto a = node.send(node.request("GET", target));
-  for (int retries = 0; retries < page_retries_max && is_transient(a); ++retries) {
-    std::this_thread::sleep_for(a.retry_after.value_or(std::chrono::milliseconds(0)));
-    a = node.send(node.request("GET", target));
-  }
-  if (a.status == 401 || a.status == 403)
-    throw command_failed("The node rejected the request to list " + target.substr(0, target.find('?')) + " (" + std::to_string(a.status) +
-                         "). Give a manager's token with --token or CREMA_TOKEN.");
-  if (a.status != 200) node.fail(a);
-  node.require_all_shards();
-  auto document = parse_json(a.body);
-  if (!document) throw command_failed("The response to " + target + " is not JSON; does --url point to a Crema node?");
+parsed_json json_in(std::string_view text, const char* target) {
+  auto document = parse_json(text);
+  if (!document) throw command_failed(std::string("The response to ") + target + " is not JSON; does --url point to a Crema node?");
   return std::move(*document);
 }
 
@@ -148,7 +137,9 @@ const json_node& member_of(const json_node& object, std::string_view name) {
 
 // Finds the system that declares exactly the collections that the node serves, and returns these collections.
 std::vector<const resource_declaration*> served_collections(const remote& node, const std::vector<system_declaration>& systems) {
-  const auto profiles = fetch_exactly(node, "/profile");
+  const auto response = node.send(node.request("GET", "/profile"));
+  if (response.status != 200) node.fail(response);
+  const auto profiles = json_in(response.body, "/profile");
   const auto& links = member_of(profiles.root, "_links");
   for (const auto& system : systems) {
     std::vector<const resource_declaration*> all;
@@ -161,51 +152,75 @@ std::vector<const resource_declaration*> served_collections(const remote& node, 
   fail_as_other_program("The node's collections differ from those of this program.");
 }
 
-// Returns the URL of a link, or an empty string if there is no such link.
-std::string href_of(const json_node& resource, const char* relation) {
-  return std::string(member_of(member_of(member_of(resource, "_links"), relation), "href").text);
+struct exported_collection {
+  const resource_declaration* declared = nullptr;
+  std::vector<sql_table> tables{};  // the first has the rows, and the others have the items of their lists
+};
+
+// Writes the rows in one line of the node's response.
+void copy_rows(std::string_view line, std::vector<exported_collection>& collections, output_directory& to) {
+  auto listed = json_in(line, export_path);
+  const auto name = member_of(listed.root, "collection").text;
+  const auto of = std::ranges::find(collections, name, [](const auto& c) { return std::string_view(c.declared->collection); });
+  const auto rows = std::ranges::find(listed.root.items, std::string_view("rows"), &json_node::name);
+  if (of == collections.end() || rows == listed.root.items.end()) fail_as_other_program("The node has sent rows of an unknown collection.");
+  for (auto& resource : rows->items) {
+    const auto id = number_from<std::uint64_t>(member_of(resource, "id").text);
+    if (!id) fail_as_other_program("A row of /" + of->declared->collection + " has no id.");
+    std::erase_if(resource.items, [](const json_node& member) { return member.name == "id"; });
+    const auto row = read_response_row(*of->declared->row, resource);
+    if (!row)
+      fail_as_other_program("The field '" + row.why().field + "' of /" + of->declared->collection + " differs from this program's.");
+    for (auto& table : of->tables) table.add(*id, *row);
+  }
+  for (auto& table : of->tables) table.flush(to);
 }
 
-// Exports one collection. A row's lists are exported to separate tables. Each row is fetched only once, and written to all these tables, so
-// the tables are consistent with each other. Of the `next` link to the following page, only the query string is used, so that the token is
-// never sent to a host other than --url.
-void copy_rows(const remote& node, const resource_declaration& from, std::vector<sql_table>& tables, output_directory& to) {
-  for (std::string next = first_page_query; !next.empty();) {
-    const auto listed = fetch_exactly(node, "/" + from.collection + next.substr(next.find('?')));
-    const auto& rows = member_of(member_of(listed.root, "_embedded"), from.collection);
-    if (!rows.is(json_kind::array)) fail_as_other_program("The response to /" + from.collection + " has no rows.");
-    for (auto resource : rows.items) {
-      const auto self = href_of(resource, "self");
-      const auto id = std::stoull(self.substr(self.rfind('/') + 1));
-      std::erase_if(resource.items, [](const json_node& member) { return member.name == "id" || member.name == "_links"; });
-      const auto row = read_response_row(*from.row, resource);
-      if (!row) fail_as_other_program("The field '" + row.why().field + "' of /" + from.collection + " differs from this program's.");
-      for (auto& table : tables) table.add(id, *row);
+// All rows come in one response, because they must show one state. So a response that breaks off cannot be resumed.
+void copy_all_rows(const remote& node, std::vector<exported_collection>& collections, output_directory& to) {
+  std::string unfinished;
+  const auto on_chunk = [&](std::string_view chunk) {
+    for (auto end = chunk.find('\n'); end != std::string_view::npos; end = chunk.find('\n')) {
+      copy_rows(unfinished.append(chunk.substr(0, end)), collections, to);
+      unfinished.clear();
+      chunk.remove_prefix(end + 1);
     }
-    for (auto& table : tables) table.flush(to);
-    next = href_of(listed.root, "next");
+    unfinished.append(chunk);
+  };
+  const auto download = [&] { return node.send(node.request("GET", export_path, {}, std::chrono::seconds(0)), on_chunk); };
+  auto a = download();
+  for (int retries = 0; retries < retries_max && is_transient(a); ++retries) {
+    std::this_thread::sleep_for(a.retry_after.value_or(std::chrono::milliseconds(0)));
+    a = download();
   }
+  if (a.status == 401 || a.status == 403)
+    throw command_failed("The node rejected the request to list all collections (" + std::to_string(a.status) +
+                         "). Give a manager's token with --token or CREMA_TOKEN.");
+  if (a.status != 200) node.fail(a);
+  if (!unfinished.empty()) throw command_failed("The node's response ended in the middle of a line; export again.");
 }
 
 }  // namespace
 
 int export_tables(const remote& node, const std::vector<system_declaration>& systems, const std::filesystem::path& directory) {
-  const auto collections = served_collections(node, systems);
+  const auto served = served_collections(node, systems);
   output_directory to(directory);
   std::set<std::string> names;
-  std::string creates, copies;
-  auto summaries = json::array();
-  for (const auto* const one : collections) {
-    std::vector<sql_table> tables;
+  std::vector<exported_collection> collections;
+  for (const auto* const one : served) {
+    auto& tables = collections.emplace_back(exported_collection{one}).tables;
     for (const auto& flat : flat_tables_of(*one->row))
       tables.emplace_back(distinct_name(snake_case(one->collection + (flat.list.empty() ? "" : ".") + flat.list), names), flat);
-    copy_rows(node, *one, tables, to);
-    for (const auto& table : tables) {
+  }
+  copy_all_rows(node, collections, to);
+  std::string creates, copies;
+  auto summaries = json::array();
+  for (const auto& collection : collections)
+    for (const auto& table : collection.tables) {
       creates += table.create_statement();
       copies += table.copy_statement();
       summaries.push_back(table.summary());
     }
-  }
   // These files are written last, so that an export that was killed cannot be imported.
   to.append("load.sql", copies);
   to.append("schema.sql", creates);

@@ -13,6 +13,7 @@
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
 #include "core/messages/idempotency.hpp"
+#include "core/ports/abandonable_read.hpp"
 #include "core/queries/row_lookup.hpp"
 #include "core/queries/unknown_outcome.hpp"
 
@@ -192,24 +193,29 @@ void node_client::begin(const node_link::ports& node, const job_ptr& j) {
   await_current_rows(node, j);
 }
 
-// Waits until a read would see all acknowledged changes. The read then runs on the `reads_` queue instead of the caller's thread, because
-// it may wait for the disk or for another node.
-void node_client::await_current_rows(const node_link::ports& node, const job_ptr& j) {
-  const auto go = [weak = weak_from_this(), j](shard_mask silent) {
-    j->silent_shards = silent;
-    if (const auto self = weak.lock()) self->reads_.post([self, j] { self->attempt(&node_client::look_up, j); });
+// Runs the next step on the `reads_` queue instead of the caller's thread, because a read may wait for the disk or for another node. The
+// returned function may be called on any thread.
+std::function<void(const std::optional<rejection>&)> node_client::continuation(step next, const job_ptr& j) {
+  return [weak = weak_from_this(), next, j](const std::optional<rejection>& why) {
+    if (const auto self = weak.lock()) why ? self->finish(j->number, *why) : self->reads_.post([self, next, j] { self->attempt(next, j); });
   };
+}
+
+// Waits until a read would see all acknowledged changes.
+void node_client::await_current_rows(const node_link::ports& node, const job_ptr& j) {
+  const auto go = continuation(&node_client::look_up, j);
   const auto& to = j->request.to;
-  // No wait is needed for a read by id, because fetch() waits for acknowledged changes itself.
-  if (to && !to->key && !j->request.command) return go({});
+  // No wait is needed for a read of an aggregate by id, because fetch() waits for acknowledged changes itself.
+  if (to && !to->key && !j->request.command && !j->collection.view) return go({});
   const auto reads = !to       ? query_scope{j->collection}
                      : to->key ? scope_of_key(node.facade.system(), j->collection, *to->key)
                                : query_scope{j->collection, to->id};
-  node.facade.await_linearizable_of(reads,
-                                    [weak = weak_from_this(), &facade = node.facade, j, reads, go](const std::optional<rejection>& why) {
-                                      if (!why) return facade.await_committed_steps(reads, {}, go);
-                                      if (const auto self = weak.lock()) self->finish(j->number, *why);
-                                    });
+  await_acknowledged(node.facade, reads, {.accepts_older_data = j->request.options.accepts_stale_view},
+                     [j, go](const result<read_gaps>& gaps) {
+                       if (!gaps) return go(gaps.why());
+                       j->gaps = *gaps;
+                       go({});
+                     });
 }
 
 void node_client::look_up(const node_link::ports& node, const job_ptr& j) {
@@ -217,23 +223,51 @@ void node_client::look_up(const node_link::ports& node, const job_ptr& j) {
   if (link_->now_ms() >= j->deadline_ms)
     return finish(j->number,
                   rejection::overloaded("The deadline passed before the node could read. Try again, or raise the request's timeout."));
-  const auto reject_unknown_outcome = [&] { finish(j->number, unknown_transaction_outcome(node.facade, j->silent_shards)); };
+  const auto reject_unknown_outcome = [&] { finish(j->number, unknown_transaction_outcome(node.facade, j->gaps.pending)); };
   // A command goes on if its aggregate is known, and meets the intent there.
-  if (j->silent_shards.any() && !r.command) return reject_unknown_outcome();
+  if (j->gaps.pending.any() && !r.command) return reject_unknown_outcome();
+  // A result has no place for the names of the sources that a view lacks, so the rejection names them.
+  if (j->gaps.stale.any() && !r.options.accepts_stale_view)
+    return finish(j->number,
+                  rejection::overloaded(
+                      describe_unavailable(node.facade.system(), j->gaps.stale, static_cast<shard_id>(node.facade.shards().size())) +
+                      " The view may lack its latest changes. Try again later, or set request_options::accepts_stale_view."));
+  if (!r.to || j->collection.view) return open_state(node, j);
+  const auto id = r.to->key ? id_of_key(node.facade, j->collection, *r.to->key) : r.to->id;
+  if (!id) return j->gaps.pending.any() ? reject_unknown_outcome() : finish(j->number, rejection::no_such("resource"));
+  r.command ? ask(node, j, id) : fetch(node, j, *id);
+}
+
+void node_client::open_state(const node_link::ports& node, const job_ptr& j) {
+  node.facade.open_state({.collections = {j->collection}, .is_stale = j->gaps.stale.any()},
+                         [j, go = continuation(&node_client::read_state, j)](result<state_ptr> state) {
+                           if (!state) return go(state.why());
+                           j->state = std::move(*state);
+                           go({});
+                         });
+}
+
+void node_client::read_state(const node_link::ports& node, const job_ptr& j) {
+  const auto& r = j->request;
+  const auto state = std::exchange(j->state, nullptr);
+  const abandonable_read until([this, &j] {
+    const lock_guard lock(mutex_);
+    return !pending_.contains(j->number);  // the request has timed out
+  });
   if (r.query && r.totals) {
-    auto groups = totals_for_client({node.facade, j->collection, *r.query, node.time_zone});
+    auto groups = totals_for_client({*state, j->collection, *r.query, node.time_zone});
     if (!groups) return finish(j->number, groups.why());
     *r.totals = std::move(*groups);
     return finish(j->number, rows());
   }
   if (!r.to) {
-    auto found = r.query ? list_for_client({node.facade, j->collection, *r.query, node.time_zone})
-                         : find_all(node.facade, j->collection, r.finder, r.arguments);
+    auto found = r.query ? list_for_client({*state, j->collection, *r.query, node.time_zone})
+                         : find_all(*state, j->collection, r.finder, r.arguments);
     return found ? finish(j->number, versioned(std::move(*found))) : finish(j->number, found.why());
   }
-  const auto id = r.to->key ? id_of_key(node.facade, j->collection, *r.to->key) : r.to->id;
-  if (!id) return j->silent_shards.any() ? reject_unknown_outcome() : finish(j->number, rejection::no_such("resource"));
-  r.command ? ask(node, j, id) : fetch(node, j, *id);
+  const auto id = r.to->key ? id_of_key(*state, j->collection, *r.to->key) : r.to->id;
+  auto row = id ? state->get(j->collection, *id) : std::nullopt;
+  row ? finish(j->number, versioned({std::move(*row)})) : finish(j->number, rejection::no_such("resource"));
 }
 
 void node_client::fetch(const node_link::ports& node, const job_ptr& j, std::uint64_t id) {

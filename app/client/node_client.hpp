@@ -17,6 +17,7 @@
 #include "app/client/group_subscription.hpp"
 #include "app/client/node_link.hpp"
 #include "core/base/process/mutex.hpp"
+#include "core/queries/current_reads.hpp"
 #include "http/connection/request_telemetry.hpp"
 
 namespace crema {
@@ -50,15 +51,19 @@ class node_client final : public detail::client_port, public std::enable_shared_
     detail::client_request request;
     std::int64_t deadline_ms = 0;
     collection_ref collection{};
-    shard_mask silent_shards{};  // the result of query_port::await_committed_steps()
+    read_gaps gaps{};
+    state_ptr state{};  // set only until read_state() begins
   };
   using job_ptr = std::shared_ptr<job>;
   using step = void (node_client::*)(const node_link::ports&, const job_ptr&);
 
   void attempt(step next, const job_ptr& j);
   void begin(const node_link::ports& node, const job_ptr& j);
+  std::function<void(const std::optional<rejection>&)> continuation(step next, const job_ptr& j);
   void await_current_rows(const node_link::ports& node, const job_ptr& j);
   void look_up(const node_link::ports& node, const job_ptr& j);
+  void open_state(const node_link::ports& node, const job_ptr& j);
+  void read_state(const node_link::ports& node, const job_ptr& j);
   void fetch(const node_link::ports& node, const job_ptr& j, std::uint64_t id);
   void ask(const node_link::ports& node, const job_ptr& j, std::optional<std::uint64_t> id);
   telemetry::span begin_span(const detail::client_request& r);

@@ -73,6 +73,7 @@ http::server_settings facade_settings_of(const config::values& v, const config::
     settings.tokens.keys_file = keys->file();
     settings.tokens.refresh_keys = std::bind_front(&commands::issuer_keys::refresh_now, keys);
   }
+  settings.spool_directory = s.data_directory;
   settings.node = s.cluster.node;
   settings.pages = embedded_pages();
   settings.explained = dump_json(config::explain_json(v));

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "actors/reports/reports.hpp"
+#include "cluster/facade/reopening_state.hpp"
 #include "core/queries/health_report.hpp"
+#include "core/queries/read_sources.hpp"
 
 namespace crema::cluster {
 
@@ -32,14 +34,34 @@ cluster_facade::cluster_facade(facade_dependencies parts)
       requests_(std::make_shared<node_requests>(node_requests::parts{parts_.requests, parts_.shard,
                                                                      [forwarder = forwarder_] { return forwarder->leader().node; },
                                                                      [&host = parts_.host] { return host.reachable(); }})),
-      faults_(std::make_shared<node_faults>(fault_dependencies_of(parts_), parts_.requests, parts_.shard)) {}
+      faults_(std::make_shared<node_faults>(fault_dependencies_of(parts_), parts_.requests, parts_.shard)),
+      views_({*this, parts_.queries, parts_.requests, {parts_.shard, parts_.shards}, parts_.query_time_limit, [this] {
+                return forwarder_->leader().here;
+              }}) {}
+
+void cluster_facade::await_view(const query_scope& reads, shard_mask /*missing*/, bool accepts_older_data,
+                                std::function<void(result<shard_mask>)> go) {
+  const auto* const view = stored_view(parts_.system, *reads.collection);
+  if (view == nullptr) return go(shard_mask());
+  views_.await({view->index}, [accepts_older_data, go = std::move(go)](const result<view_freshness>& is) {
+    if (!is && !(accepts_older_data && is.why().kind == rejection_kind::overloaded)) return go(is.why());
+    go(shard_mask().set(0, !is));
+  });
+}
+
+void cluster_facade::open_state(state_request wanted, state_handler done) {
+  const auto port_of = [this](const shard_pins& pins) {
+    return pins.front() ? state_ptr(pins.front()) : state_ptr(state_ptr(), this);  // a system may have no collection
+  };
+  open_reopening_state({*this, {parts_.reader}}, std::move(wanted), port_of, std::move(done));
+}
 
 // A node without a replica does not ask the leader for events beyond the last sequence that the leader has reported. It returns an empty
 // page instead, and wakes its subscribers when the leader reports new events.
 event_page cluster_facade::events(const event_query& query) const {
   if (is_remote()) parts_.host.record_poll();
   if (is_remote() && query.from >= next_offset()) return {{}, query.from, true, false, nullptr};
-  return parts_.queries.events(query);
+  return parts_.queries.events(query, is_remote() && query.id ? parts_.reader->history() : storage::record_source());
 }
 
 std::uint64_t cluster_facade::next_offset() const try {

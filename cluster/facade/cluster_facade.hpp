@@ -28,6 +28,7 @@
 #include "cluster/facade/node_faults.hpp"
 #include "cluster/facade/node_requests.hpp"
 #include "cluster/facade/shard_reader.hpp"
+#include "cluster/facade/view_requests.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/ports/service_transport.hpp"
 #include "core/ports/system_facade.hpp"
@@ -97,6 +98,8 @@ struct facade_dependencies {
   const system_settings* settings = nullptr;
   /// Whether the node runs without a cluster. If so, reports show no cluster, and reads need no confirmation from a leader.
   bool is_standalone = false;
+  shard_id shards = 1;                               ///< the number of shards of the system
+  std::chrono::milliseconds query_time_limit{3000};  ///< how long a read waits for a view
 };
 
 class cluster_facade final : public shard_facade {
@@ -107,6 +110,7 @@ class cluster_facade final : public shard_facade {
   const std::shared_ptr<command_forwarder>& forwarder() const noexcept { return forwarder_; }
   const std::shared_ptr<node_requests>& requests() const noexcept { return requests_; }
   const std::shared_ptr<node_faults>& faults_between_nodes() const noexcept { return faults_; }
+  const view_requests& views() const noexcept { return views_; }
 
   const system_declaration& system() const noexcept override { return parts_.system; }
   void ask(command_request request, response_handler on_answer) override { forwarder_->ask(std::move(request), std::move(on_answer)); }
@@ -116,6 +120,10 @@ class cluster_facade final : public shard_facade {
   void await_linearizable(std::function<void(std::optional<rejection>)> resume) override {
     parts_.host.await_linearizable(std::move(resume));
   }
+  /// These two methods serve a system with one shard. With several shards, shard_router has its own.
+  void await_view(const query_scope& reads, shard_mask missing, bool accepts_older_data,
+                  std::function<void(result<shard_mask>)> go) override;
+  void open_state(state_request wanted, state_handler done) override;
   std::int64_t lag_ms() const noexcept override { return parts_.host.lag_ms(); }
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override {
     return is_remote() ? parts_.reader->get(from, id) : parts_.queries.get(from, id);
@@ -186,6 +194,7 @@ class cluster_facade final : public shard_facade {
   const std::shared_ptr<command_forwarder> forwarder_;
   const std::shared_ptr<node_requests> requests_;
   const std::shared_ptr<node_faults> faults_;
+  const view_requests views_;
   mutable mutex timeline_mutex_;
   // Every timeline id that this facade has seen. No id is ever removed, because callers keep string views of the ids.
   mutable std::set<std::string> timelines_ GUARDED_BY(timeline_mutex_);

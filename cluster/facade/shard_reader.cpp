@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <deque>
 #include <fstream>
 #include <future>
@@ -14,13 +15,17 @@
 
 #include "actors/network/requests/request_endpoint.hpp"
 #include "actors/stored_queries.hpp"
+#include "cluster/facade/long_reads.hpp"
+#include "cluster/facade/pin_table.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/encoding/reply_codec.hpp"
+#include "core/ports/abandonable_read.hpp"
 #include "core/queries/row_order.hpp"
 #include "core/queries/virtual_view.hpp"
 #include "recovery/tables/timeline.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/layout/layout.hpp"
@@ -31,60 +36,10 @@ namespace crema::cluster {
 
 namespace {
 
-// The kind of a remote read, which is the first byte of the query. FROZEN: docs/formats/peer-protocol.md describes the remaining bytes and
-// the responses.
-enum class query_kind : std::uint8_t {
-  value = 1,     ///< the value of one key
-  entries = 3,   ///< the entries of a table, starting at a key
-  last_entry,    ///< the last entry of a table before a key
-  count,         ///< the number of a table's entries
-  page,          ///< a page of a collection or of a finder's results
-  old_ids,       ///< the ids from before a resharding (storage/layout/shard_map.hpp)
-  copy,          ///< starts a copy of the whole state for a backup, and reports whether the copy is finished
-  piece,         ///< a chunk of a finished copy
-  row,           ///< one row, if it is readable (see derived_catalog::read_row), and whether its aggregate has an intent
-  open_entries,  ///< intents or commit decisions (storage/layout/open_records.hpp)
-};
-
-struct shard_answer {
-  result<std::string> is;
-
-  std::string encode() const {
-    auto out = cluster::encode(is.ok());
-    is ? void(out.append(*is)) : put_rejection(out, is.why());
-    return out;
-  }
-  static shard_answer decode(std::string_view bytes) {
-    wire::reader in(bytes);
-    if (in.byte() == 0) return {read_rejection(in)};
-    return {std::string(in.rest())};
-  }
-};
-
-// A remote read. The request layer may send it again while a long scan is still running. It is declared single_flight, so that the repeated
-// request does not occupy a second thread.
-struct shard_query {
-  static constexpr auto kind = actors::message_kind::shard_query;
-  static constexpr auto repeats = actors::repetition::single_flight;
-  using response = shard_answer;
-
-  std::string asked;  // a query_kind, followed by its arguments
-
-  query_kind what() const { return static_cast<query_kind>(asked.front()); }
-  std::string encode() const { return asked; }
-  static shard_query decode(std::string_view bytes) {
-    if (bytes.empty()) throw decode_error("a node sent an empty query");
-    return {std::string(bytes)};
-  }
-};
-
-// Receives the response to a remote read. It is called once, on any thread. It must not block, because it may run on the thread that
-// delivers all responses.
-using reply = std::function<void(result<std::string>)>;
-
 constexpr std::size_t server_threads = 2;  // so that one long sort does not block other requests
 constexpr std::uint64_t answer_bytes_max = 1U << 20U;
 constexpr std::chrono::milliseconds await_copy_for{100};  // how long a worker thread waits for a backup copy before it serves other queries
+constexpr std::chrono::milliseconds abandonment_check_interval{100};
 constexpr std::int64_t copy_expiry_ms = 30'000;
 
 rejection has_no_replica() { return rejection::stopped("This node has no replica of the shard any more; try again."); }
@@ -129,6 +84,21 @@ std::string open_entries_of(const storage::snapshot& now, wire::reader& in) {
   return out;
 }
 
+// The reader needs the records between two starting points of an aggregate's history (storage/queries/queries.hpp), and one more.
+std::string history_of(const storage::snapshot& now, const type_catalog& types, std::uint64_t sequence) {
+  std::string out;
+  storage::record_finder records(now);
+  for (auto left = storage::aggregate_walk_stride + 1; sequence != 0 && left > 0 && out.size() < answer_bytes_max; --left) {
+    const auto* const raw = records.find(sequence);
+    if (raw == nullptr) break;
+    encoder{out}(sequence, raw->partition, raw->body);
+    sequence = storage::decode_body(sequence, raw->partition, raw->body, types).previous;
+  }
+  return out;
+}
+
+std::string on_pin(std::uint64_t pin, std::string asked) { return pin == 0 ? std::move(asked) : encode(query_kind::pinned, pin) + asked; }
+
 std::vector<storage::open_entry> open_entries_from(std::string_view answer) {
   std::vector<storage::open_entry> all;
   for (wire::reader in(answer); !in.done();) {
@@ -154,32 +124,34 @@ class shard_server {
         name_(p.seed),
         queries_(replica_.system, replica_.state, p.runtime),
         directory_(p.directory),
-        has_other_shards_(p.runtime.place.shards > 1) {
+        has_other_shards_(p.runtime.place.shards > 1),
+        pins_(queries_, p.runtime.place, replica_.pin, time_),
+        scans_(time_, p.seed) {
     std::filesystem::remove_all(directory_);  // removes the copies that an earlier process left behind
     for (auto& worker : workers_) worker = env_.make_loop(loop_kind::waiting, [this] { return work(); });
   }
 
-  /// Serves one query. If this node has no replica, it declines the query, so that the request layer sends it to a node that has a replica.
-  void serve(const shard_query& query, const actors::responder<shard_answer>& respond) {
-    if (!replica_.is_present()) return respond.decline();
-    const auto until_ms = time_.steady_ms() + respond.origin().time_left_ms;
+  /// Serves one query. If the query finds no replica here, or is still queued at `until_ms`, it gets a rejection of the kind `stopped`.
+  /// `is_own` marks a query of this node, whose reader has already waited for this replica if it wants to.
+  void serve(const shard_query& query, std::int64_t until_ms, const answer_handler& respond, bool is_own = false) {
+    if (!replica_.is_present()) return respond({has_no_replica()});
+    // A pinned snapshot does not change by itself.
+    const bool reads_replica =
+        query.what() < query_kind::resume || query.what() == query_kind::advance || (query.what() == query_kind::pin && !is_own);
+    if (!reads_replica) return start(query, until_ms, respond);
     replica_.await_linearizable([this, query, respond, until_ms](std::optional<rejection> why) {
-      const auto what = query.what();
-      if (why)
-        reply_to(respond, std::move(*why));
-      else if (what == query_kind::value || what == query_kind::row || what == query_kind::open_entries)
-        reply_to(respond, answer(query.asked));
-      else
-        post([this, query, respond, until_ms] {
-          time_.steady_ms() < until_ms ? reply_to(respond, answer(query.asked)) : respond.decline();
-        });
+      why ? respond({std::move(*why)}) : start(query, until_ms, respond);
     });
   }
 
   const storage::derived_catalog& derived() const noexcept { return queries_.derived(); }
+  const type_catalog& types() const noexcept { return queries_.types(); }
+  pin_table& pins() noexcept { return pins_; }
 
-  /// Removes the finished copies that no node has asked for within `copy_expiry_ms`.
+  /// Also removes the finished copies that no node has asked for within `copy_expiry_ms`.
   void tick() {
+    pins_.tick();
+    scans_.tick();
     const lock_guard lock(mutex_);
     for (auto& [backup, copy] : copies_) {
       if (time_.steady_ms() - copy.asked_ms < copy_expiry_ms || copy.made.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
@@ -194,6 +166,7 @@ class shard_server {
   void stop() {
     stop_.request_stop();
     for (const auto& worker : workers_) worker->stop();
+    pins_.stop();
     unique_lock lock(mutex_);
     const auto copies = std::exchange(copies_, {});
     lock.unlock();
@@ -201,8 +174,37 @@ class shard_server {
   }
 
  private:
-  static void reply_to(const actors::responder<shard_answer>& respond, result<std::string> made) {
-    !made&& made.why().kind == rejection_kind::stopped ? respond.decline() : respond({std::move(made)});
+  enum class cost : std::uint8_t { one_row, bounded, scan };
+
+  cost cost_of(std::string_view asked) try {
+    using enum query_kind;
+    wire::reader in(asked);
+    auto what = static_cast<query_kind>(in.byte());
+    const auto id = what >= pin ? in.varint() : 0;
+    if (what == pinned) what = static_cast<query_kind>(in.byte());
+    if (what == advance) {
+      const auto has_followed = [&](const storage::cut_snapshot& cut, const auto&) { return cut.has_followed(*replica_.state.read()); };
+      return pins_.with(id, has_followed) ? cost::one_row : cost::bounded;
+    }
+    constexpr std::array cheap{value, row, open_entries, pin, renew, release};
+    return what == page ? cost::scan : std::ranges::count(cheap, what) > 0 ? cost::one_row : cost::bounded;
+  } catch (const std::exception&) { return cost::one_row; }  // answer() reports the error
+
+  void start(const shard_query& query, std::int64_t until_ms, const answer_handler& respond) {
+    if (query.what() == query_kind::resume) {
+      const auto number =
+          decoded<std::uint64_t>(query.asked.substr(1), [](std::string_view bytes) { return decode<std::uint64_t>(bytes); });
+      return number ? scans_.resume(*number, respond) : respond({number.why()});
+    }
+    const auto costs = cost_of(query.asked);
+    if (costs == cost::one_row) return respond({answer(query.asked)});
+    post([this, query, respond, until_ms, costs] {
+      if (time_.steady_ms() >= until_ms) return respond({rejection::stopped("The read has waited too long for a thread; try again.")});
+      if (costs == cost::bounded) return respond({answer(query.asked)});
+      const auto number = scans_.begin(respond);
+      const abandonable_read scope([&] { return stop_.stop_requested() || scans_.is_abandoned(number); });
+      scans_.finish(number, answer(query.asked));
+    });
   }
 
   result<std::string> answer(std::string_view asked) try {
@@ -213,6 +215,9 @@ class shard_server {
     if (!replica_.is_present()) return has_no_replica();
     return made;
   } catch (const query_rejected& e) { return e.why(); } catch (const std::exception& e) {
+    if (const auto* const of_store = dynamic_cast<const storage::storage_error*>(&e);
+        of_store != nullptr && of_store->code() == storage::storage_errc::expired)
+      return rejection::overloaded(e.what());
     telemetry::log(telemetry::level::error, "a shard query from another node failed", {{"what", e.what()}});
     return rejection::failed(e.what());
   }
@@ -225,29 +230,51 @@ class shard_server {
           const auto found = now.get(table, in.rest());
           return found ? std::string(1, '\1').append(*found) : std::string();
         });
-      case query_kind::row: return row_of(in);
+      case query_kind::row: return row_of(queries_, in);
       case query_kind::open_entries: return queries_.query([&](const storage::snapshot& now) { return open_entries_of(now, in); });
       case query_kind::entries: return queries_.query([&](const storage::snapshot& now) { return entries_of(now, in); });
       case query_kind::last_entry: return queries_.query([&](const storage::snapshot& now) { return last_entry_of(now, in); });
       case query_kind::count: return encode(replica_.state.read()->count(read_table(in)));
-      case query_kind::page: return page_of(in);
+      case query_kind::page: return page_of(queries_, in);
       case query_kind::old_ids: return queries_.query([&](const auto& now) { return storage::shard_map::list_old(now, replica_.system); });
       case query_kind::copy: return copy_for(in.fixed64());
       case query_kind::piece: return piece_of(in);
+      case query_kind::history: return queries_.query([&](const auto& now) { return history_of(now, queries_.types(), in.varint()); });
+      case query_kind::pin: {
+        const auto id = in.varint();
+        const bool has_lease = in.byte() != 0;
+        return encode(pins_.add(id, decode<storage::cut_scope>(in), has_lease));
+      }
+      case query_kind::advance:
+      case query_kind::records:
+      case query_kind::project:
+      case query_kind::pinned:
+        return pins_.with(in.varint(), [&](auto& cut, const auto& state) { return answer_of_pin(what, cut, state, in); });
+      case query_kind::renew: pins_.renew(in.varint()); return std::string();
+      case query_kind::release: pins_.release(in.varint()); return std::string();
+      case query_kind::resume: break;  // start() handles it
     }
     throw decode_error("a node sent an unknown kind of query");
+  }
+
+  result<std::string> answer_of_pin(query_kind what, storage::cut_snapshot& cut, const actors::stored_queries& state, wire::reader& in) {
+    if (what == query_kind::advance) return encode(cut.advance(*replica_.state.read(), in.varint()));
+    if (what == query_kind::records) return cut.records_from(in.varint());
+    if (what == query_kind::pinned) return static_cast<query_kind>(in.byte()) == query_kind::row ? row_of(state, in) : page_of(state, in);
+    cut.project(in.rest());
+    return std::string();
   }
 
   // Reads the fingerprint of the queried view or finder (declared query) from `in`, and returns whether this node has a definition with the
   // same fingerprint. The id alone is not enough, because the sender may run another version of the program.
   bool has_same_declaration(wire::reader& in) const { return queries_.derived().has(in.varint()); }
 
-  result<std::string> row_of(wire::reader& in) const {
+  result<std::string> row_of(const actors::stored_queries& state, wire::reader& in) const {
     if (!has_same_declaration(in)) return storage::declaration_mismatch();
     const collection_id from{in.varint() != 0, static_cast<stored_id>(in.varint())};
     const auto id = in.varint();
-    return queries_.query([&](const storage::snapshot& now) -> result<std::string> {
-      const auto found = queries_.read_row(now, from, id);
+    return state.query([&](const storage::snapshot& now) -> result<std::string> {
+      const auto found = state.read_row(now, from, id);
       if (!found) return found.why();
       const bool has_intent = has_other_shards_ && !from.view && !storage::read_open_entries(now, {from.id, id}).empty();
       auto out = encode(has_intent);
@@ -256,11 +283,11 @@ class shard_server {
     });
   }
 
-  result<std::string> page_of(wire::reader& in) const {
+  result<std::string> page_of(const actors::stored_queries& state, wire::reader& in) const {
     if (!has_same_declaration(in)) return storage::declaration_mismatch();
     const auto wanted = read_page_query(in, replica_.system);
-    const auto found = wanted.finder != nullptr ? queries_.find(wanted.from, *wanted.finder, wanted.arguments, wanted.request)
-                                                : queries_.list(wanted.from, wanted.request);
+    const auto found = wanted.finder != nullptr ? state.find(wanted.from, *wanted.finder, wanted.arguments, wanted.request)
+                                                : state.list(wanted.from, wanted.request);
     if (!found) return found.why();
     std::string out;
     put_page(out, *found);
@@ -342,6 +369,8 @@ class shard_server {
   const actors::stored_queries queries_;
   const std::filesystem::path directory_;
   const bool has_other_shards_;  // a system with one shard stores no intents
+  pin_table pins_;
+  long_reads scans_;
 
   struct served_copy {
     std::shared_future<void> made;
@@ -358,26 +387,49 @@ class shard_server {
 class shard_calls {
  public:
   shard_calls(const shard_reader::parts& p, shard_server& server) : parts_(p), endpoint_(p.requests, p.runtime.place.shard) {
-    endpoint_.handle<shard_query>([&server](shard_id, const shard_query& query, const auto& respond) { server.serve(query, respond); });
+    endpoint_.handle<shard_query>([&server, &time = p.time](shard_id, const shard_query& query, const auto& respond) {
+      // After a decline, the request layer sends the query to a node that has a replica.
+      server.serve(query, time.steady_ms() + respond.origin().time_left_ms, [respond](shard_answer made) {
+        const bool declines = !made.is && made.is.why().kind == rejection_kind::stopped;
+        declines ? respond.decline() : respond(std::move(made));
+      });
+    });
   }
 
-  void call(std::string asked, reply done) {
+  /// How often the other node has reported that a scan is still running. The scan is abandoned once this counter has been destroyed.
+  using scan_reports = std::atomic<std::uint64_t>;
+
+  void call(std::string asked, reply done, const std::weak_ptr<scan_reports>& reports = {}) {
     shard_query query{std::move(asked)};
     const bool is_for_row = query.what() == query_kind::value || query.what() == query_kind::row;
     endpoint_.call(actors::destination::replica_of(parts_.runtime.place.shard), std::move(query),
                    {.time_limit = parts_.time_limit, .follows_availability = true, .is_batched = is_for_row},
-                   [done = std::move(done)](const actors::request_result<shard_answer>& r) {
-                     r.response != nullptr ? done(std::move(r.response->is)) : done(no_replica_answers());
+                   [this, reports, done = std::move(done)](const actors::request_result<shard_answer>& r) {
+                     if (r.response != nullptr && r.response->running == 0) return done(std::move(r.response->is));
+                     const auto awaited = r.response != nullptr ? reports.lock() : nullptr;
+                     if (!awaited) return done(no_replica_answers());
+                     ++*awaited;
+                     call(encode(query_kind::resume, r.response->running), done, reports);
                    });
   }
 
-  /// Sends a query, and returns a function that waits for the response.
+  /// Sends a query, and returns a function that waits for the response. That function throws query_rejected if its read is abandoned.
   std::function<result<std::string>()> start(std::string asked) {
+    abandonable_read::check();
     const awaited_value<result<std::string>> answer;
-    call(std::move(asked), answer.handler());
-    // The request layer's timeouts do not fire on a node that has failed, so the wait needs its own limit.
-    const auto wait_max = 2 * parts_.time_limit + parts_.restart_time_limit;
-    return [this, answer, wait_max] { return answer.wait(*parts_.env, wait_max).value_or(no_replica_answers()); };
+    const auto reports = std::make_shared<scan_reports>(0);
+    call(std::move(asked), answer.handler(), reports);
+    return [this, answer, reports, silence_max = parts_.silence_max()]() -> result<std::string> {
+      const auto slice = abandonable_read::is_open() ? abandonment_check_interval : silence_max;
+      std::uint64_t seen = 0;
+      for (auto left = silence_max; left.count() > 0;) {
+        if (auto found = answer.wait(*parts_.env, slice)) return std::move(*found);
+        abandonable_read::check();
+        const auto before = std::exchange(seen, reports->load());
+        left = seen != before ? silence_max : left - slice;
+      }
+      return no_replica_answers();
+    };
   }
 
   /// Sends a query, and waits for the response. Throws query_rejected if the query fails.
@@ -479,13 +531,6 @@ std::optional<stored_row> row_in(std::string_view answer, const record_type& typ
   return answer.size() <= 1 ? std::nullopt : std::optional(storage::decode_row(type, id, answer.substr(1), newer_data::skip_fields));
 }
 
-// Decodes a response with `read`, which returns a T or throws decode_error. An exception is returned as a rejection.
-template <class T, class Read>
-result<T> decoded(const result<std::string>& answer, Read read) try {
-  if (!answer) return answer.why();
-  return read(std::string_view(*answer));
-} catch (const std::exception& e) { return rejection::failed(e.what()); }
-
 }  // namespace
 
 shard_reader::shard_reader(parts p)
@@ -525,24 +570,83 @@ void shard_reader::fetch_open_entries(const storage::open_query& wanted, bool is
                });
 }
 
-std::optional<stored_row> shard_reader::get(collection_ref from, std::uint64_t id) const {
-  if (const auto view = virtual_view::of(parts_.replica.system, from)) return view->select(get(view->source(), id));
-  return row_in(calls_->call(row_request(from, id)), *resource_of(parts_.replica.system, from).row, id);
+void shard_reader::fetch_end(std::function<void(result<std::uint64_t>)> done) {
+  const auto read_here = [this](std::string_view) { return storage::next_sequence(*parts_.replica.state.read()); };
+  if (is_here())
+    if (const auto end = decoded<std::uint64_t>(std::string(), read_here); is_here()) return done(end);
+  calls_->call(
+      encode(query_kind::value, storage::table::meta).append(storage::next_sequence_key()),
+      [done = std::move(done)](const result<std::string>& answer) {
+        done(decoded<std::uint64_t>(answer, [](std::string_view bytes) { return bytes.empty() ? 1 : storage::tail_number(bytes); }));
+      });
 }
 
-pending_page shard_reader::request_page(const page_query& wanted) const {
+storage::record_source shard_reader::history() const {
+  struct fetched_record {
+    std::uint16_t partition = 0;
+    std::string body;
+  };
+  return [this, fetched = std::map<std::uint64_t, fetched_record>()](std::uint64_t sequence) mutable {
+    if (!fetched.contains(sequence)) {
+      fetched.clear();
+      const auto answer = calls_->call(encode(query_kind::history, sequence));
+      for (wire::reader in(answer); !in.done();) {
+        auto& r = fetched[in.varint()];
+        decoder{in}(r.partition, r.body);
+      }
+    }
+    const auto r = fetched.find(sequence);
+    return r == fetched.end() ? std::nullopt
+                              : std::optional(storage::decode_body(sequence, r->second.partition, r->second.body, server_->types()));
+  };
+}
+
+pin_ref shard_reader::new_pin() {
+  const pin_ref pin{random_.next() | 1U, is_here()};
+  const lock_guard lock(leases_mutex_);
+  if (!pin.is_here) leases_.emplace(pin.id, parts_.time.steady_ms());
+  return pin;
+}
+
+std::function<void()> shard_reader::releaser_of(pin_ref pin) {
+  return running_.guard([this, pin] {
+    if (pin.is_here) return pins().release(pin.id);
+    ask_pin(pin, query_kind::release, {}, [](const auto&) {});  // if it is lost, the lease ends
+    const lock_guard lock(leases_mutex_);
+    leases_.erase(pin.id);
+  });
+}
+
+void shard_reader::ask_pin(pin_ref pin, query_kind what, std::string_view arguments, reply done) {
+  auto asked = encode(what, pin.id).append(arguments);
+  if (!pin.is_here) return calls_->call(std::move(asked), std::move(done));
+  server_->serve(
+      {std::move(asked)}, parts_.time.steady_ms() + parts_.time_limit.count(),
+      [done = std::move(done)](shard_answer made) { done(std::move(made.is)); }, true);
+}
+
+pin_table& shard_reader::pins() const noexcept { return server_->pins(); }
+
+std::optional<stored_row> shard_reader::get(collection_ref from, std::uint64_t id, std::uint64_t pin) const {
+  if (const auto view = virtual_view::of(parts_.replica.system, from)) return view->select(get(view->source(), id, pin));
+  return row_in(calls_->call(on_pin(pin, row_request(from, id))), *resource_of(parts_.replica.system, from).row, id);
+}
+
+pending_page shard_reader::request_page(const page_query& wanted, std::uint64_t pin) const {
   if (const auto view = virtual_view::of(parts_.replica.system, wanted.from)) {
     auto of_source = wanted;
     of_source.from = view->source();
     of_source.request = view->in_source(wanted.request);
     if (wanted.finder != nullptr) of_source.finder = &view->in_source(*wanted.finder);
-    return [view, source = request_page(of_source)] { return view->select(source()); };
+    return [view, source = request_page(of_source, pin)] { return view->select(source()); };
   }
   auto asked =
       encode(query_kind::page, server_->derived().fingerprint_of(resource_of(parts_.replica.system, wanted.from).id, wanted.finder));
   put_page_query(asked, wanted, parts_.replica.system);
+  asked = on_pin(pin, std::move(asked));
   return [answer = calls_->start(std::move(asked)), &row = *resource_of(parts_.replica.system, wanted.from).row]() -> result<page> {
     const auto bytes = answer();
+    if (!bytes && is_lost_snapshot(bytes.why())) throw query_rejected(bytes.why());  // unlike a rejection, it says nothing about the shard
     if (!bytes) return bytes.why();
     wire::reader in(*bytes);
     return crema::cluster::read_page(in, row);
@@ -615,9 +719,23 @@ void shard_reader::fetch_copy(const std::filesystem::path& file, const std::stop
   } catch (const query_rejected&) {}  // harmless: this last read only lets the other node delete its copy early
 }
 
-void shard_reader::tick() { server_->tick(); }
+void shard_reader::tick() {
+  server_->tick();
+  std::vector<std::uint64_t> due;
+  {
+    const auto now_ms = parts_.time.steady_ms();
+    const lock_guard lock(leases_mutex_);
+    for (auto& [id, renewed_ms] : leases_) {
+      if (now_ms - renewed_ms < pin_table::lease_ms / 4) continue;
+      renewed_ms = now_ms;
+      due.push_back(id);
+    }
+  }
+  for (const auto id : due) ask_pin({id}, query_kind::renew, {}, [](const auto&) {});
+}
 
 void shard_reader::stop() {
+  running_.close();
   server_->stop();
   calls_->stop();
 }

@@ -15,6 +15,8 @@
 #include "cluster/facade/merged_events.hpp"
 #include "cluster/facade/merged_groups.hpp"
 #include "cluster/facade/merged_page.hpp"
+#include "cluster/facade/reopening_state.hpp"
+#include "cluster/facade/view_awaiter.hpp"
 #include "cluster/facade/watermark_advancer.hpp"
 #include "cluster/host/cluster_status.hpp"
 #include "core/base/process/mutex.hpp"
@@ -22,6 +24,7 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
 #include "core/queries/health_report.hpp"
+#include "core/queries/read_sources.hpp"
 #include "core/queries/row_lookup.hpp"
 #include "core/queries/row_matcher.hpp"
 #include "core/queries/row_order.hpp"
@@ -191,10 +194,57 @@ shard_range shard_router::shards_for(const query_scope& reads) const {
   return is_anywhere ? all : shard_range{all.of(*reads.id), 1};
 }
 
-std::optional<stored_row> shard_router::get(collection_ref from, std::uint64_t id) const {
+class shard_router::pinned_state final : public query_port {
+ public:
+  pinned_state(const shard_router& router, shard_pins pins) : router_(router), pins_(std::move(pins)) {}
+
+  const system_declaration& system() const noexcept override { return router_.system(); }
+  std::string_view timeline() const noexcept override { return router_.timeline(); }
+  std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override { return router_.get_in(pins_, from, id); }
+  result<page> list(collection_ref from, const page_request& request) const override { return router_.list_in(pins_, from, request); }
+  result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
+                    const page_request& request) const override {
+    return router_.find_in(pins_, from, finder, arguments, request);
+  }
+  bool queries_wait(const query_scope& reads) const noexcept override {
+    return router_.queries_wait(reads) || std::ranges::any_of(pins_, [](const auto& pin) { return pin && pin->queries_wait({}); });
+  }
+
+ private:
+  const shard_router& router_;
+  const shard_pins pins_;
+};
+
+const query_port& shard_router::rows_of(shard_id shard, pin_list pins) const {
+  if (shard < pins.size() && pins[shard]) return *pins[shard];
+  return *shards_[shard];
+}
+
+bool shard_router::spans_shards(const query_scope& reads) const noexcept {
+  const auto from = *reads.collection;
+  if (is_global(from)) return source_shards(system(), from, count()).count() > 1;
+  return shards_of(system(), from, count()).count > 1 && (!reads.id || adds_up(from));
+}
+
+void shard_router::open_state(state_request wanted, state_handler done) {
+  if (parts_.readers.empty()) return system_facade::open_state(std::move(wanted), std::move(done));
+  const auto raise = [this](shard_range of) { parts_.advancer->raise_watermarks(of, [] {}); };
+  const auto port_of = [this](shard_pins pins) { return std::make_shared<pinned_state>(*this, std::move(pins)); };
+  open_reopening_state({*this, parts_.readers, raise}, std::move(wanted), port_of, std::move(done));
+}
+
+void shard_router::await_view(const query_scope& reads, shard_mask missing, bool accepts_older_data,
+                              std::function<void(result<shard_mask>)> resume) {
+  if (parts_.views.empty()) return resume(shard_mask());
+  const auto await_sources = [this](shard_mask wanted, auto done) { await_shards(wanted, {}, std::move(done)); };
+  await_current_view({*this, parts_.readers, parts_.views, await_sources},
+                     {reads, mask_of(shards_for(reads)) & ~missing, missing, accepts_older_data}, std::move(resume));
+}
+
+std::optional<stored_row> shard_router::get_in(pin_list pins, collection_ref from, std::uint64_t id) const {
   const auto read = [&](shard_id shard) {
     if (is_down(shard)) throw query_rejected(unavailable(shard));
-    return shards_[shard]->get(from, id);
+    return rows_of(shard, pins).get(from, id);
   };
   const auto all = shards_for({from, id});
   std::optional<stored_row> row;
@@ -306,7 +356,7 @@ void shard_router::await_linearizable_of(const query_scope& reads, std::function
       why ? next(std::move(why)) : parts_.advancer->raise_watermarks(all, [next] { next(std::nullopt); });
     };
   if (all.count == 1 && !is_down(all.first)) return shards_[all.first]->await_linearizable(std::move(resume));
-  await_shards(all, {}, [resume = std::move(resume)](shard_mask, std::optional<rejection> why) { resume(std::move(why)); });
+  await_shards(mask_of(all), {}, [resume = std::move(resume)](shard_mask, std::optional<rejection> why) { resume(std::move(why)); });
 }
 
 shard_mask shard_router::leaderless_shards_in(shard_range of) const {
@@ -316,14 +366,14 @@ shard_mask shard_router::leaderless_shards_in(shard_range of) const {
   return found;
 }
 
-void shard_router::await_shards(shard_range wanted, shard_mask skipped, std::function<void(shard_mask, std::optional<rejection>)> resume) {
+void shard_router::await_shards(shard_mask wanted, shard_mask skipped, std::function<void(shard_mask, std::optional<rejection>)> resume) {
   const auto missing = std::make_shared<std::atomic<std::uint64_t>>(0);
   const auto all =
-      std::make_shared<result_collector>(wanted.count, [this, missing, resume = std::move(resume)](std::optional<rejection> why) {
+      std::make_shared<result_collector>(wanted.count(), [this, missing, resume = std::move(resume)](std::optional<rejection> why) {
         const shard_mask shards(missing->load());
         resume(shards, why ? std::optional(with_missing_shards(shards, std::move(*why))) : std::nullopt);
       });
-  for (auto shard = wanted.first; shard < wanted.end(); ++shard) {
+  for (const auto shard : shards_in(wanted)) {
     // If the wait for a shard fails, mark the shard as unavailable, so that later requests fail at once. Do not mark a shard that is in
     // `skipped`. No request has timed out on such a shard, so other requests should still wait for the shard's next leader.
     auto on_shard_result = [all, missing, shard,
@@ -344,7 +394,7 @@ void shard_router::await_available_shards(const query_scope& reads, std::functio
   const bool has_copies = reads.collection && !reads.collection->view && system().contexts[reads.collection->index].is_reference_data;
   const auto wanted = shards_for(reads.is_stream ? reads : query_scope{has_copies ? std::nullopt : reads.collection});
   const auto skipped = reads.is_stream ? leaderless_shards_in(wanted) : shard_mask();
-  await_shards(wanted, skipped.count() < wanted.count ? skipped : shard_mask(),
+  await_shards(mask_of(wanted), skipped.count() < wanted.count ? skipped : shard_mask(),
                [wanted, resume = std::move(resume)](shard_mask missing, std::optional<rejection> why) {
                  missing.count() < wanted.count ? resume(missing) : resume(std::move(*why));
                });
@@ -374,8 +424,8 @@ std::vector<stored_row> shard_router::copied_rows(collection_ref from, std::size
   return storage::reference_part::read_rows(*newest->read(), of, system().contexts[from.index]);
 }
 
-result<page> shard_router::merged(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
-                                  const page_request& request) const {
+result<page> shard_router::merged(pin_list pins, collection_ref from, const finder_declaration* finder,
+                                  const std::vector<scalar>& arguments, const page_request& request) const {
   const auto& row = *resource_of(system(), from).row;
   const auto in_canonical_form = [&](page_request wanted) {
     for (auto& filter : wanted.filters) filter = canonical_filter(std::move(filter), row, system().formats);
@@ -396,43 +446,47 @@ result<page> shard_router::merged(collection_ref from, const finder_declaration*
     const auto shard = all.first + position;
     if (request.without_shards[shard]) return [&copied_page, shard, wanted] { return copied_page(shard, wanted); };
     const auto& facade = *shards_[shard];
-    if (!facade.queries_wait({})) return facade.request_page(from, finder, arguments, wanted);
-    return [this, &facade, shard, asked = is_unavailable(facade) ? pending_page() : facade.request_page(from, finder, arguments, wanted)] {
+    const auto& rows = rows_of(static_cast<shard_id>(shard), pins);
+    if (!rows.queries_wait({})) return rows.request_page(from, finder, arguments, wanted);
+    return [this, &facade, shard, asked = is_unavailable(facade) ? pending_page() : rows.request_page(from, finder, arguments, wanted)] {
       auto part = asked ? asked() : result<page>(has_no_leader());
       if (part || part.why().kind != rejection_kind::overloaded) return part;
       if (auto* const others = facade.others()) others->mark_unavailable();
       return result<page>(with_missing_shards(shard_mask().set(shard), part.why()));
     };
   };
-  const auto missing = request.without_shards & (shard_mask().set() >> (shard_mask().size() - all.count) << all.first);
+  const auto missing = request.without_shards & mask_of(all);
   if (missing.any() && (is_global(from) || adds_up(from))) return with_missing_shards(missing, has_no_leader());
   if (all.count == 1 && missing.none()) return part_of(0, request)();  // a shortcut: one shard needs no merge
   if (!adds_up(from))
     return request.totals ? merged_groups(request, all.count, part_of) : merged_page(request, all.count, parts_.rows_max, part_of);
   const auto wanted = in_canonical_form(request);
   added_source source{part_of, [matcher = row_matcher(row, wanted.filters)](const stored_row& r) { return matcher.matches(r); }};
-  if (finder != nullptr) source.get = [&](std::size_t position, std::uint64_t id) { return shards_[all.first + position]->get(from, id); };
+  if (finder != nullptr)
+    source.get = [&](std::size_t position, std::uint64_t id) {
+      return rows_of(all.first + static_cast<shard_id>(position), pins).get(from, id);
+    };
   const auto read_rows = [&](const page_request& r) {
     return added_page(system().views[from.index], r, all.count, parts_.rows_max, source);
   };
   return wanted.totals ? grouped_rows(row, wanted, read_rows) : read_rows(wanted);
 }
 
-result<page> shard_router::list(collection_ref from, const page_request& request) const {
-  if (request.key.empty()) return merged(from, nullptr, {}, request);
+result<page> shard_router::list_in(pin_list pins, collection_ref from, const page_request& request) const {
+  if (request.key.empty()) return merged(pins, from, nullptr, {}, request);
   const auto all = shards_for(scope_of_key(system(), from, request.key));
   for (auto shard = all.first; shard < all.end(); ++shard) {
     if (is_down(shard)) return unavailable(shard);
-    if (auto found = shards_[shard]->list(from, request); !found || !found->end.empty()) return found;
+    if (auto found = rows_of(shard, pins).list(from, request); !found || !found->end.empty()) return found;
   }
   return page();
 }
 
-result<page> shard_router::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
-                                const page_request& request) const {
+result<page> shard_router::find_in(pin_list pins, collection_ref from, const finder_declaration& finder,
+                                   const std::vector<scalar>& arguments, const page_request& request) const {
   auto ordered = request;
   if (ordered.sort.empty() && finder.up_to) ordered.sort = {{finder.fields.back(), false}};
-  return merged(from, &finder, arguments, ordered);
+  return merged(pins, from, &finder, arguments, ordered);
 }
 
 shard_range shard_router::source_shards_of(const event_query& query) const {

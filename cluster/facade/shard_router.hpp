@@ -27,6 +27,9 @@
 namespace crema::cluster {
 
 class intent_resolver;
+class shard_pin;
+class shard_reader;
+class view_requests;
 class watermark_advancer;
 
 class shard_router final : public system_facade {
@@ -45,6 +48,9 @@ class shard_router final : public system_facade {
     /// Whether this node has joined the cluster. Once it has, the router is ready as long as at least one shard is ready.
     std::function<bool()> has_joined = [] { return true; };
     intent_resolver* intents = nullptr;  ///< if null, reads do not wait for the intents of committed transactions to be applied
+    /// By shard. If they are empty, reads neither pin snapshots nor wait for views.
+    std::vector<shard_reader*> readers{};
+    std::vector<const view_requests*> views{};
   };
   explicit shard_router(parts p) : parts_(std::move(p)), random_(parts_.seed) {}
 
@@ -59,16 +65,22 @@ class shard_router final : public system_facade {
   void await_linearizable_of(const query_scope& reads, std::function<void(std::optional<rejection>)> resume) override;
   void await_available_shards(const query_scope& reads, std::function<void(result<shard_mask>)> resume) override;
   void await_committed_steps(const query_scope& reads, shard_mask missing, std::function<void(shard_mask)> resume) override;
+  void await_view(const query_scope& reads, shard_mask missing, bool accepts_older_data,
+                  std::function<void(result<shard_mask>)> resume) override;
+  bool spans_shards(const query_scope& reads) const noexcept override;
+  void open_state(state_request wanted, state_handler done) override;
   bool queries_wait(const query_scope& reads) const noexcept override;
   void fetch(collection_ref from, std::uint64_t id, row_handler done) override;
   std::int64_t lag_ms() const noexcept override;
   other_nodes* others() const noexcept override { return shards_.front()->others(); }
   /// Uses the first shard. Any shard would do, because faults between nodes need neither a shard's leader nor its data.
   node_fault_port* faults_of_nodes() const noexcept override { return shards_.front()->faults_of_nodes(); }
-  std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override;
-  result<page> list(collection_ref from, const page_request& request) const override;
+  std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override { return get_in({}, from, id); }
+  result<page> list(collection_ref from, const page_request& request) const override { return list_in({}, from, request); }
   result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
-                    const page_request& request) const override;
+                    const page_request& request) const override {
+    return find_in({}, from, finder, arguments, request);
+  }
   event_page events(const event_query& query) const override;
   /// Returns the id of shard 0's timeline (its history since the last restore). The id is empty if this node has no replica of shard 0, and
   /// has had no contact with that shard's leader since the node started.
@@ -87,6 +99,15 @@ class shard_router final : public system_facade {
   void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override;
 
  private:
+  class pinned_state;
+  /// The snapshots that a query reads, by shard. A shard without one is read in its present state.
+  using pin_list = std::span<const std::shared_ptr<const shard_pin>>;
+
+  const query_port& rows_of(shard_id shard, pin_list pins) const;
+  std::optional<stored_row> get_in(pin_list pins, collection_ref from, std::uint64_t id) const;
+  result<page> list_in(pin_list pins, collection_ref from, const page_request& request) const;
+  result<page> find_in(pin_list pins, collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
+                       const page_request& request) const;
   shard_id count() const noexcept { return static_cast<shard_id>(shards_.size()); }
   shard_id shard_of_aggregate(std::uint16_t context, std::uint64_t id) const {
     return parts_.shard_map != nullptr ? parts_.shard_map->of(context, id) : shards_of(system(), {false, context}, count()).of(id);
@@ -105,14 +126,14 @@ class shard_router final : public system_facade {
   shard_mask leaderless_shards_in(shard_range of) const;
   /// Calls await_linearizable() on the `wanted` shards, and then calls `resume` with the shards that failed and the first rejection. The
   /// `skipped` shards are not asked, and are reported as missing.
-  void await_shards(shard_range wanted, shard_mask skipped, std::function<void(shard_mask missing, std::optional<rejection> why)> resume);
+  void await_shards(shard_mask wanted, shard_mask skipped, std::function<void(shard_mask missing, std::optional<rejection> why)> resume);
   bool adds_up(collection_ref from) const { return from.view && system().views[from.index].adds_up(); }
   bool is_global(collection_ref from) const { return from.view && system().views[from.index].is_global(); }
   void fetch_after_steps(collection_ref from, std::uint64_t id, row_handler done);
   void fetch_parts(shard_range parts, collection_ref from, std::uint64_t id, row_handler done);
   std::vector<stored_row> copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const;
   /// Returns one page of the rows of all shards: the results of the declared query `finder`, or the whole collection if `finder` is null.
-  result<page> merged(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
+  result<page> merged(pin_list pins, collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
                       const page_request& request) const;
   shard_range source_shards_of(const event_query& query) const;
   std::uint64_t furthest_end(shard_range of) const;

@@ -44,7 +44,7 @@ struct shutdown_notice {
 /// The channel for a request of this kind, and for its replies.
 constexpr host_channel channel_of(actors::message_kind kind) noexcept {
   using enum actors::message_kind;
-  if (kind >= deliver_messages) return shard_request_channel;
+  if (kind >= deliver_messages && kind <= read_lost_records) return shard_request_channel;
   return kind == shard_query || kind == operator_read || kind == operator_change ? bulk_request_channel : request_channel;
 }
 

@@ -75,7 +75,7 @@ class shard_host final : public storage::commit_order, public facade_host {
   void stop();
 
   /// This node's copy of the shard's state.
-  storage::store& state() noexcept { return readers_.state; }
+  shared_state& state() noexcept { return readers_.state; }
   /// Whether state() may be read; see read_access::has_replica.
   bool has_replica() const noexcept { return readers_.has_replica; }
   /// Returns false if the message was dropped.

@@ -183,7 +183,7 @@ void hosted_shard::prepare_for_total_loss(host_settings& h, std::span<const std:
 
 shard_reader::parts hosted_shard::reader_dependencies_of() {
   return {.replica = {*parts_.shard.system, host_.state(), [this] { return host_.has_replica(); },
-                      [this](read_handler go) { host_.await_linearizable(std::move(go)); }},
+                      [this](read_handler go) { host_.await_linearizable(std::move(go)); }, [this] { return host_.state().pin(); }},
           .time = *parts_.shard.time,
           .env = parts_.env,
           .seed = parts_.env->random(),
@@ -226,7 +226,9 @@ facade_dependencies hosted_shard::facade_dependencies_of() {
           .reader = reader_.get(),
           .transport = parts_.shard.transport.get(),
           .settings = &parts_.runtime.system,
-          .is_standalone = parts_.cluster.is_standalone()};
+          .is_standalone = parts_.cluster.is_standalone(),
+          .shards = parts_.runtime.place.shards,
+          .query_time_limit = parts_.cluster.query_time_limit};
 }
 
 }  // namespace crema::cluster

@@ -40,7 +40,7 @@ class hosted_shard final {
   explicit hosted_shard(parts p);
   ~hosted_shard() { stop(); }
 
-  shard_facade& facade() noexcept { return facade_; }
+  cluster_facade& facade() noexcept { return facade_; }
   shard_host& host() noexcept { return host_; }
   feed_source& feed() noexcept { return feed_; }
   bool is_confirmed_leader() const;

@@ -143,6 +143,10 @@ node::node(const node_dependencies& p)
   facade.loads_shard_map = p.cluster.replicas != 0 || is_split;
   facade.has_joined = [this] { return has_joined_.load(); };
   facade.intents = &intents_;
+  for (auto& s : shards_) {
+    facade.readers.push_back(&s.reader());
+    facade.views.push_back(&s.facade().views());
+  }
   router_ = std::make_unique<shard_router>(std::move(facade));
 }
 

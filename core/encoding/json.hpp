@@ -15,6 +15,7 @@
 #include <crema/result.hpp>
 #include "core/base/text/text.hpp"
 #include "core/encoding/parsed_json.hpp"
+#include "core/values/merge_patch.hpp"
 
 namespace crema {
 
@@ -78,6 +79,8 @@ void append_json_fields(text_appender& out, const record_type& type, const void*
 /// sees it. The client may send back the aggregate's read-only fields: nulls are ignored, and other values are returned as echoed_fields.
 result<std::pair<value, echoed_fields>> read_record(const record_type& type, const record_type& shown, const json_node& object,
                                                     std::span<const std::string_view> ignored);
+/// Returns the fields of a command that the merge patch `object` leaves out, and whose values `state` can supply.
+kept_fields fields_kept_by(const record_type& command, const record_type& state, const json_node& object);
 /// Reads and validates a record from a JSON object that the program has built. Read-only fields are not accepted.
 result<value> read_record(const record_type& type, const nlohmann::json& object);
 

@@ -415,6 +415,21 @@ result<value> read_fields(const record_type& type, sent_back& back, const json_n
   return value(type, std::move(made));
 }
 
+// A list and an amount of money are replaced as a whole. The members of any other record are merged.
+void add_kept_fields(const field_list& fields, const field_list& state, const json_node& object, const std::string& outer,
+                     kept_fields& kept) {
+  for (const auto& f : fields) {
+    const auto* const present = replaced_field(f, state);
+    if (present == nullptr) continue;
+    const auto sent = std::ranges::find_if(object.items, [&](const json_node& j) { return find_field(fields, j.name) == &f; });
+    const auto path = outer + std::string(f.stored_name);
+    if (sent == object.items.end())
+      kept.push_back(path);
+    else if (f.kind == field_kind::record && !f.is_money && sent->is(json_kind::object))
+      add_kept_fields(f.parts, present->parts, *sent, path + ".", kept);
+  }
+}
+
 json object_schema(const field_list& fields) {
   json schema{{"type", "object"}};
   auto& properties = schema["properties"] = json::object();
@@ -478,6 +493,13 @@ result<std::pair<value, echoed_fields>> read_record(const record_type& type, con
   auto made = read_fields(type, back, object, ignored);
   if (!made) return made.why();
   return std::pair(std::move(*made), std::move(back).take());
+}
+
+kept_fields fields_kept_by(const record_type& command, const record_type& state, const json_node& object) {
+  kept_fields kept;
+  add_kept_fields(command.fields, state.fields, object, {}, kept);
+  std::ranges::sort(kept);  // they are part of the request's fingerprint, which must not depend on the order of the declaration
+  return kept;
 }
 
 result<value> read_response_row(const record_type& type, const json_node& object) {

@@ -73,6 +73,7 @@ std::string canonical_request(const command_request& command, const json_node& b
   wire::put_varint(canonical_bytes, command.id.value_or(0));
   add_fields(canonical_bytes, type.fields, command.command.data(), type.has_former_default ? type.make_request().get() : nullptr);
   add_unsanitized_texts(canonical_bytes, type.fields, body);
+  for (const auto& path : command.kept) wire::put_bytes(canonical_bytes, path);  // in a merge patch, absence differs from the default
   return canonical_bytes;
 }
 

@@ -17,6 +17,7 @@
 #include "core/messages/owner_claim.hpp"
 #include "core/ports/caller.hpp"
 #include "core/queries/stored.hpp"
+#include "core/values/merge_patch.hpp"
 
 namespace crema {
 
@@ -37,6 +38,7 @@ struct command_request {
   owner_claims owners = {};
   crema::principal principal = {};
   process::sender_id sender = {};
+  kept_fields kept = {};  ///< the fields that a merge patch leaves out
 };
 
 struct command_response {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -50,6 +51,21 @@ class query_rejected : public std::runtime_error {
   rejection why_;
 };
 
+class query_port;
+
+/// Describes one state of the data, from which several queries or several shards are read.
+struct state_request {
+  std::vector<collection_ref> collections{};
+  shard_mask missing{};  ///< the unavailable shards that the read omits
+  /// Whether the response already says that it may lack changes. Views are then read as they are, and unknown outcomes are not awaited.
+  bool is_stale = false;
+  bool is_local = false;  ///< whether the client accepts this node's replicas as they are, so that no leader is asked
+};
+/// A port whose get(), list() and find() all see the same state of the requested collections. It holds snapshots, so release it as soon as
+/// possible. Only one thread at a time may use it.
+using state_ptr = std::shared_ptr<const query_port>;
+using state_handler = std::function<void(result<state_ptr>)>;
+
 class query_port {
  public:
   virtual ~query_port() = default;
@@ -94,14 +110,28 @@ class query_port {
 
   /// Waits until every transaction that committed before this call has been applied to the data in the scope. First call
   /// await_linearizable(), await_linearizable_of() or await_available_shards(), and pass the shards that were unavailable as `missing`.
-  /// `go` is called on any thread, and receives the shards for which the wait did not succeed in time.
+  /// `go` is called on any thread, and receives the shards for which the wait did not succeed in time. For a view, use await_view().
   virtual void await_committed_steps(const query_scope& /*reads*/, shard_mask /*missing*/, std::function<void(shard_mask pending)> go) {
     go({});
   }
 
+  /// Waits until the view of the scope has applied every change that was acknowledged before this call. Call it under the same conditions
+  /// as await_committed_steps(), which it includes. `go` receives the shards whose events the view may still lack. These are the shards of
+  /// source microservices that are down, and with `accepts_older_data` any shard for which the wait has failed.
+  virtual void await_view(const query_scope& /*reads*/, shard_mask /*missing*/, bool /*accepts_older_data*/,
+                          std::function<void(result<shard_mask>)> go) {
+    go(shard_mask());
+  }
+
+  /// Whether even a single query of this scope needs open_state(), because its result depends on the steps of several shards.
+  virtual bool spans_shards(const query_scope& /*reads*/) const noexcept { return false; }
+  /// Opens one state of the data. Use open_current_state() (core/queries/current_reads.hpp), which also waits for acknowledged changes.
+  /// `done` is called on any thread, unless the node stops. The default suits a port whose data do not change during a read.
+  virtual void open_state(state_request /*wanted*/, state_handler done) { done(state_ptr(state_ptr(), this)); }
+
   /// Whether queries with this scope block while they wait for other nodes, and so must not run on an I/O thread.
   virtual bool queries_wait(const query_scope& /*reads*/) const noexcept { return false; }
-  /// Combines await_linearizable_of(), await_committed_steps() and get() without blocking.
+  /// Combines await_linearizable_of(), await_committed_steps() and get() without blocking. It does not wait for a view.
   virtual void fetch(collection_ref from, std::uint64_t id, row_handler done) { done(get(from, id), {}); }
 
   /// By how many milliseconds queries may be behind the acknowledged changes.

@@ -2,6 +2,7 @@
 // error names the leader. Thread-safe. The OpenAPI document describes the reports.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -14,6 +15,7 @@
 #include <crema/external/http_message.hpp>
 #include <crema/result.hpp>
 #include "core/ports/causal_tree_draft.hpp"
+#include "core/ports/view_goal.hpp"
 #include "core/queries/backlog.hpp"
 #include "core/queries/barrier.hpp"
 #include "core/queries/settlement.hpp"
@@ -71,6 +73,10 @@ class shard_operations {
   /// Reports this shard's unfinished work to a barrier, which waits until earlier changes have had all their effects (barrier.hpp). Reads
   /// the store on the caller's thread, and may throw query_rejected. `done` is called once, on any thread.
   virtual void probe_barrier(const barrier_probe& probe, std::function<void(result<barrier_report>)> done) = 0;
+  /// Calls `done` once the view's stored rows have reached the goal, or cannot reach it. `done` is not called after `time_limit`.
+  virtual void hurry_view(view_goal /*goal*/, std::chrono::milliseconds /*time_limit*/, const freshness_handler& done) {
+    done(view_freshness::current);
+  }
   using erasure_handler = std::function<void(const result<nlohmann::json>&)>;
   /// Begins to erase a person's data in all shards. `done` receives the erasure's report once the request is durable.
   virtual void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) = 0;

@@ -51,6 +51,14 @@ std::optional<std::uint64_t> id_of_key(const query_port& port, collection_ref c,
   return found->end.empty() ? std::nullopt : std::optional(found->end.front().id);
 }
 
+std::optional<stored_row> row_of(const query_port& port, collection_ref from, std::uint64_t id, shard_mask missing) {
+  if (missing.none()) return port.get(from, id);
+  // Use list() with a limit of 1. If the row's shard is unavailable, list() can read a copy of the row in another shard, but get() cannot.
+  const auto found = port.list(from, {.limit = 1, .sort = {{{}, false}}, .after = {{id - 1}}, .without_shards = missing});
+  if (!found) throw query_rejected(found.why());
+  return !found->rows.empty() && found->rows.front().id == id ? std::optional(found->rows.front()) : std::nullopt;
+}
+
 result<std::vector<stored_row>> find_all(const query_port& port, collection_ref c, std::string_view name,
                                          std::span<const finder_argument> arguments) {
   const auto& resource = resource_of(port.system(), c);

@@ -23,6 +23,10 @@ query_scope scope_of_key(const system_declaration& system, collection_ref c, std
 /// The id of the row with this key, or nullopt. Requires has_keys(). Also finds an archived aggregate. Throws query_rejected.
 std::optional<std::uint64_t> id_of_key(const query_port& port, collection_ref c, std::string_view key);
 
+/// Reads one row. If the row's shard is in `missing` (unavailable) and the row is reference data, which every shard has a copy of, reads
+/// the newest copy. May block and throw, like query_port::get.
+std::optional<stored_row> row_of(const query_port& port, collection_ref from, std::uint64_t id, shard_mask missing);
+
 /// Returns all rows of a finder or a sum, reading as many pages as needed. Throws query_rejected.
 result<std::vector<stored_row>> find_all(const query_port& port, collection_ref c, std::string_view finder,
                                          std::span<const finder_argument> arguments);

@@ -45,7 +45,7 @@ constexpr std::string_view cors_request_headers =
     "Accept, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Prefer, traceparent, tracestate";
 constexpr std::string_view cors_answer_headers =
     "Accept-Patch, Allow, Crema-From, Crema-Receipt, Crema-Timeline, ETag, Idempotency-Replayed, Link, Location, Preference-Applied, "
-    "Retry-After, traceparent, Crema-Pending-Shards, Crema-Missing-Shards, Crema-Stale-Shards";
+    "Retry-After, traceparent, Crema-Pending-Shards, Crema-Missing-Shards, Crema-Stale-Shards, Crema-Stale-Sources";
 
 // Compares in constant time, so that the response time does not reveal how much of a guessed token is correct.
 bool same_secret(std::string_view a, std::string_view b) noexcept {

@@ -8,6 +8,8 @@
 #include "core/base/process/socket_owner.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
+#include "core/queries/current_reads.hpp"
+#include "core/queries/read_sources.hpp"
 #include "core/queries/unknown_outcome.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/handlers/revoked_tokens.hpp"
@@ -53,6 +55,20 @@ std::string address_text(const tcp::endpoint& at, bool with_port) {
 
 // Whether the request is a read whose client has asked for data that may lack a committed transaction.
 bool accepts_older_data(const request& r) { return is_reading(r.verb) && (prefers_partial(r.prefer) || r.crema_read == "local"); }
+
+// The header lines that name the sources whose latest events a view may lack.
+std::string stale_view_lines(const system_facade& facade, shard_mask stale) {
+  std::string lines, names;
+  append_header(lines, "Crema-Stale-Shards", list_shards(stale));
+  const auto& system = facade.system();
+  for (shard_id index = 0; index < system.microservices.size(); ++index) {
+    const auto own =
+        system.contexts[system.microservices[index].front()].microservice.shards(static_cast<shard_id>(facade.shards().size()));
+    if ((stale & mask_of(own)).any()) names.append(names.empty() ? "" : ", ").append(microservice_name(system, index));
+  }
+  if (!names.empty()) append_header(lines, "Crema-Stale-Sources", names);
+  return lines;
+}
 
 // The 503 for a request that depends on an intent whose outcome is unknown. `r.pending_shards` are the shards that have not answered.
 response reject_unknown_outcome(const system_facade& facade, request& r) {
@@ -421,8 +437,9 @@ void session::on_session_found(found_session found) {
 
 void session::dispatch() {
   if (auto allowed = engine_->cross_origin.preflight(request_)) return write(std::move(*allowed));
-  if (at_ == nullptr || !at_->facade.may_lag() || !reads_rows()) return execute_action(find_route());
+  if (at_ == nullptr || !(at_->facade.may_lag() ? reads_rows() : at_->reads_view(request_))) return execute_action(find_route());
   if (request_.crema_read != "local") return await_linearizable();
+  if (!at_->facade.may_lag()) return execute_action(find_route());
   local_read_lag_ms_ = at_->facade.lag_ms();
   const bool may_be_partial = at_->fallback_for(request_) != site::fallback::rejection;
   const auto shards = at_->facade.shards();
@@ -467,7 +484,7 @@ void session::await_linearizable() {
   const auto reads = at_->reads_of(request_);
   const bool may_be_partial = at_->fallback_for(request_) != site::fallback::rejection;
   const auto named = may_be_partial ? std::nullopt : at_->item_in(request_);
-  if (named && named->is_whole_path && is_reading(request_.verb) && at_->facade.queries_wait(reads)) {
+  if (named && named->is_whole_path && !named->of.view && is_reading(request_.verb) && at_->facade.queries_wait(reads)) {
     auto on_row_read = back_on_loop([this](result<std::optional<stored_row>> row, shard_mask silent) {
       if (!row) {
         request_.pending_shards = silent;
@@ -478,20 +495,14 @@ void session::await_linearizable() {
     });
     return at_->facade.fetch(named->of, named->id, std::move(on_row_read));
   }
-  auto go = back_on_loop([this](const result<shard_mask>& missing, shard_mask pending) {
-    if (!missing) return reject_read(missing.why());
-    request_.missing_shards = *missing;
-    request_.pending_shards = pending;
-    route_read_request();
-  });
-  auto await_steps = [&facade = at_->facade, reads, go = std::move(go),
-                      awaits = !at_->shards.empty() && at_->awaits_steps(request_)](const result<shard_mask>& missing) {
-    if (!missing || !awaits) return go(missing, shard_mask());
-    facade.await_committed_steps(reads, *missing, [go, missing](shard_mask pending) { go(missing, pending); });
-  };
-  if (may_be_partial) return at_->facade.await_available_shards(reads, std::move(await_steps));
-  at_->facade.await_linearizable_of(
-      reads, [next = std::move(await_steps)](const std::optional<rejection>& why) { why ? next(*why) : next(shard_mask()); });
+  const read_tolerance tolerates{may_be_partial, accepts_older_data(request_), at_->awaits_steps(request_)};
+  await_acknowledged(at_->facade, reads, tolerates, back_on_loop([this](const result<read_gaps>& gaps) {
+                       if (!gaps) return reject_read(gaps.why());
+                       request_.missing_shards = gaps->missing;
+                       request_.pending_shards = gaps->pending;
+                       request_.stale_shards = gaps->stale;
+                       route_read_request();
+                     }));
 }
 
 void session::reject_read(const rejection& why) {
@@ -538,6 +549,7 @@ void session::execute_action(action a) {
     return write(std::move(*ready));
   }
   if (auto* plan = std::get_if<reader_plan>(&a.what)) return run_reader(std::move(*plan));
+  if (auto* plan = std::get_if<state_plan>(&a.what)) return open_state(std::move(*plan), a.route);
   if (!pay_for_write(a)) return;
   if (auto* stream = std::get_if<stream_plan>(&a.what)) return start_stream(std::move(*stream));
   if (!try_enter(engine_->in_flight, engine_->settings.in_flight_max))
@@ -616,6 +628,35 @@ void session::run_reader(reader_plan plan) {
                          })});
 }
 
+void session::open_state(state_plan plan, route_id route) {
+  begin_waiting();
+  set_deadline_ms(engine_->settings.request_time_limit_ms);
+  plan.wanted.missing = request_.missing_shards;
+  plan.wanted.is_stale = request_.pending_shards.any() || request_.stale_shards.any();
+  plan.wanted.is_local = request_.crema_read == "local";
+  auto with_state = back_on_loop([this, route, then = std::move(plan.then)](result<state_ptr> state) {
+    if (!state) return reject_read(state.why());
+    const processor_meter meter(payer_);
+    const bool may_block = (*state)->queries_wait({});
+    auto work = [this, route, then, state = std::move(*state)]() mutable {
+      auto next = guarded([&] { return then(std::move(state)); });
+      next.route = route;
+      return next;
+    };
+    if (!may_block) return execute_action(work());
+    no_deadline();  // the pool reads request_, so no timeout may start the next request
+    start_off_loop(pool_for(false), std::move(work), [this](action next) { execute_action(std::move(next)); });
+  });
+  open_current_state(at_->facade, std::move(plan.wanted), plan.awaited, std::move(with_state));
+}
+
+// A client that has only half-closed its connection looks the same as one that has gone. It gets its response if that takes little time.
+std::function<bool()> session::abandonment() const {
+  constexpr std::chrono::milliseconds grace{250};
+  if (!is_reading(request_.verb)) return {};
+  return [peer = socket_.peer(), from = started_ + grace] { return steady::now() >= from && peer->has_disconnected(); };
+}
+
 void session::operate(operation_plan plan) {
   auto answer = back_on_loop([this](const make_response& make) {
     request_.client_has_gone = socket_.peer()->has_disconnected();
@@ -672,7 +713,7 @@ void session::write(response r, framing f) {
     const auto as = coding_for(r, request_, bytes_min);
     // A committed transaction may not have been applied to this row yet. So the row cannot prove that the client's cached response is
     // current: never respond with 304.
-    if (request_.pending_shards.any()) request_.if_none_match.clear();
+    if (request_.pending_shards.any() || request_.stale_shards.any()) request_.if_none_match.clear();
     validate(r, request_, engine_->systems.cache_policy_of(route_) != cache_policy::no_store, as, r.scope);
     // Check the body's size again before compressing it, because validate() replaces the body if it turns the response into 304 or 412.
     if (as != coding::identity && r.body.size() >= bytes_min) return encode(std::move(r), as);
@@ -738,10 +779,12 @@ void session::append_head(const response& r, framing f) {
   }
   const bool is_pending = (r.status == 200 || r.status == 404) && is_reading(request_.verb) && request_.pending_shards.any();
   if (is_pending) lines.append("Crema-Pending-Shards: ").append(list_shards(request_.pending_shards)).append("\r\n");
+  const bool is_stale = (r.status == 200 || r.status == 404) && request_.stale_shards.any();
+  if (is_stale) lines.append(stale_view_lines(at_->facade, request_.stale_shards));
   if (!r.tag.empty()) lines.append("ETag: \"").append(r.tag).append("\"\r\n");
   lines.flush();
   const bool read = is_reading(request_.verb) && (r.status == 200 || r.status == 304);
-  const auto policy = read && !is_partial && !is_pending ? engine_->systems.cache_policy_of(route_) : cache_policy::no_store;
+  const auto policy = read && !is_partial && !is_pending && !is_stale ? engine_->systems.cache_policy_of(route_) : cache_policy::no_store;
   if (f == framing::length) append_cache_lines(head_, policy, r.has_immutable_content, engine_->settings.compress_bytes_min > 0);
   engine_->cross_origin.append_lines(head_, request_);
   // HSTS covers all ports of a host, so on localhost it would break a developer's other servers.

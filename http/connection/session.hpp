@@ -25,6 +25,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/ports/abandonable_read.hpp"
 #include "http/connection/engine.hpp"
 #include "http/connection/parser.hpp"
 #include "http/connection/payer.hpp"
@@ -91,6 +92,9 @@ class session : public std::enable_shared_from_this<session> {
   void on_answer(const command_response& answer);
   void run_in_background(background_plan plan);
   void run_reader(reader_plan plan);
+  void open_state(state_plan plan, route_id route);
+  /// Returns a function that tells, on any thread, whether the current request is a read whose client has gone. Empty for other requests.
+  std::function<bool()> abandonment() const;
   void operate(operation_plan plan);
   void await_result(wait_plan plan);
   void end_wait_early();
@@ -152,8 +156,10 @@ class session : public std::enable_shared_from_this<session> {
   /// overwrites the current request.
   template <class Work, class Then>
   void off_loop(query_pool& pool, Work work, Then then) {
-    auto task = [who = payer_, kind = work_off_loop(), finish = on_loop_afterwards(), work = std::move(work), then]() mutable {
+    auto task = [who = payer_, kind = work_off_loop(), finish = on_loop_afterwards(), is_abandoned = abandonment(), work = std::move(work),
+                 then]() mutable {
       const processor_meter meter(who, kind);
+      const abandonable_read scope(is_abandoned);
       finish([then, made = work()]() mutable { then(std::move(made)); });
     };
     if (!engine_->fair_queue_of(pool)) return pool.post(std::move(task));
@@ -163,12 +169,13 @@ class session : public std::enable_shared_from_this<session> {
   /// off_loop(), it rejects the request if the wait for the pool would be too long, or if the client disconnects during that wait.
   template <class Work, class Then>
   void start_off_loop(query_pool& pool, Work work, Then then) {
-    auto task = [this, who = payer_, kind = work_off_loop(), finish = on_loop_afterwards(), work = std::move(work), then](
-                    bool has_waited, const fair_shares::retry_delay& rejected = {}) mutable {
+    auto task = [this, who = payer_, kind = work_off_loop(), finish = on_loop_afterwards(), is_abandoned = abandonment(),
+                 work = std::move(work), then](bool has_waited, const fair_shares::retry_delay& rejected = {}) mutable {
       if (rejected) return finish([this, rejected] { end_wait_with(over_quota(quota::processor_ms, *rejected)); });
       if (has_waited && socket_.peer()->has_disconnected())
         return finish([this] { end_wait_with(render(caller_disconnected(), request_)); });
       const processor_meter meter(who, kind);
+      const abandonable_read scope(is_abandoned);
       finish([then, made = work()]() mutable { then(std::move(made)); });
     };
     if (engine_->fair_queue_of(pool))

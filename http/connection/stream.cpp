@@ -6,6 +6,7 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/json.hpp"
 #include "http/connection/session.hpp"
+#include "http/connection/spool.hpp"
 #include "http/resources/feed.hpp"
 
 namespace crema::http {
@@ -109,8 +110,13 @@ void session::respond_chunked(chunked_plan plan) {
     stop_waiting();
     first.headers.append(stream_lines);
     if (!begin_stream(first, false)) return;
-    stream_->pieces = pieces;
-    body_ = std::move(first.body);
+    // The first chunk goes through the spool, too, because a client that does not read would block its write.
+    auto whole = [rest = std::exchange(*pieces, nullptr), begin = std::move(first.body)](std::string& body) mutable {
+      body = std::exchange(begin, {});
+      return rest(body);
+    };
+    stream_->pieces = std::make_shared<chunk_producer>(spooled(std::move(whole), engine_->settings.spool_directory));
+    body_.clear();
     write_chunk(false);
   });
 }
@@ -177,6 +183,7 @@ std::optional<session::stream_update> session::read_update(const event_query& qu
     if (stored && !at_->principal_of(*stored, missing)) next_update.ends = true;
     return next_update;
   } catch (const std::exception& e) {
+    if (socket_.peer()->has_disconnected()) return std::nullopt;
     telemetry::log(telemetry::level::error, "an event stream failed", {{"what", e.what()}, {"trace", trace_id_text(request_.trace)}});
     return std::nullopt;
   }
@@ -199,7 +206,9 @@ void session::stream_page(std::optional<stream_update> next_update) {
   if (found->at_end && !found->waits && !stream_->plan.follow) return write_chunk(true);
   if (!body_.empty() || !stream_->head_sent) return write_chunk(false);
   if (found->at_end) return stream_->confirmed || steady::now() >= stream_->heartbeat_at ? send_heartbeat() : stream_wait();
-  // No event has matched yet. Let other connections run before scanning on.
+  // No event has matched yet, so no write would notice that the client has gone.
+  if (abandonment()()) return hard_close();
+  // Let other connections run before scanning on.
   net::post(socket_.get_executor(), [self = shared_from_this()] { self->stream_step(); });
 }
 

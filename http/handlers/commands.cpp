@@ -159,6 +159,7 @@ std::optional<problem> read_command_body(const site& s, const resource_entry& en
   if (!made) return to_problem(made.why());
   command.command = std::move(made->first);
   command.read_only = std::move(made->second);
+  if (r.verb == method::patch && chosen->status.empty()) command.kept = fields_kept_by(*chosen->command, row, body);
   if (const auto& read_only_fields = command.read_only.fields; !command.id && !read_only_fields.empty())
     return invalid_field(row.fields[read_only_fields.front()].name,
                          "this field is read-only, and the server assigns it; leave it out, or send null.");

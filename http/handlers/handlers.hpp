@@ -147,6 +147,7 @@ action read_totals(const site& s, const call_ptr& c, const resource_entry& entry
 
 // events.cpp
 action handle_events(const site& s, const call_ptr& c);
+action handle_export(const site& s, const call_ptr& c);
 action handle_aggregate_events(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id);
 action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id);
 action acknowledge_batch(const site& s, const call_ptr& c);

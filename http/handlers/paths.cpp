@@ -231,6 +231,7 @@ constexpr std::array all{
     fixed_path{"/problems/{slug}", document | server_wide, read_only, handle_problems},
     fixed_path{"/ui/{page}", document | is_page, read_only, handle_page},
     fixed_path{"/events", reads_data | no_store, read_only, handle_events},
+    fixed_path{"/export.ndjson", reads_data | no_store, read_only, handle_export},
     fixed_path{"/events/acknowledgements", no_store, "POST, OPTIONS", acknowledge_batch},
 
     fixed_path{"/session", signing_in, "GET, HEAD, OPTIONS, POST, DELETE", handle_session},

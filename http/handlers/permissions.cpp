@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include <crema/sender.hpp>
+#include "core/queries/row_lookup.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
@@ -61,7 +62,7 @@ std::optional<problem> authorize_operator(const site& s, const request& r) {
 
 std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
   if (read_scope(c, entry).nothing()) return std::nullopt;
-  auto row = c.r.fetched ? *c.r.fetched : s.row(entry.ref, id, c.r.missing_shards);
+  auto row = c.r.fetched ? *c.r.fetched : row_of(s.facade, entry.ref, id, c.r.missing_shards);
   if (row && !is_visible_to(s, c, entry, *row)) return std::nullopt;
   return row;
 }

@@ -100,6 +100,17 @@ result<std::vector<expandable>> expanded_in(const call& c, const resource_entry&
   return text != nullptr ? parse_expand(*text, entry) : std::vector<expandable>();
 }
 
+// Continues with one state of the entry's collection, and of the collections that `expanded` leads to.
+state_plan in_one_state(const resource_entry& entry, std::span<const expandable> expanded, std::function<action(state_ptr)> then) {
+  state_request wanted{{entry.ref}};
+  for (const auto& link : expanded)
+    if (const collection_ref target{false, link.context}; std::ranges::count(wanted.collections, target) == 0)
+      wanted.collections.push_back(target);
+  // For a single row, the session has waited for that row alone, whereas its references may lead to other rows of the same collection.
+  const bool leads_to_itself = !entry.ref.view && std::ranges::count(expanded, entry.ref.index, &expandable::context) > 0;
+  return {std::move(wanted), leads_to_itself ? 0U : 1U, std::move(then)};
+}
+
 // Returns the rows in the order of `wanted`.
 result<page> read_in_order(const query_port& port, const list_call& l, page_request wanted) {
   wanted.without_shards = l.c->r.missing_shards;
@@ -155,17 +166,20 @@ action rows_as_csv(list_call l) {
     if (l.is_sum()) wanted.bytes_max = groups_bytes_max;  // each further chunk would compute all sums again
     if (std::exchange(l.paged.newest_page_first, false) || wanted.sort.empty()) wanted.sort = {{{}, false}};
   }
-  return chunked_plan{csv_head(l.entry.declared->collection), [=, is_first = true](std::string& out) mutable -> result<bool> {
-                        const auto read = read_rows(l.s.facade, l, wanted);
-                        if (!read) return read.why();
-                        const auto& found = read->found;
-                        if (one_page && found.is_cut) return page_too_large();  // a file has no link to the rest
-                        if (std::exchange(is_first, false)) format->append_names(out);
-                        for (const auto& row : found.rows) format->append_row(out, row);
-                        wanted.after = found.end;
-                        if (found.needed_full_sort && !l.c->r.has_quota) wanted.limit = std::max(wanted.limit, csv_rows_per_full_sort);
-                        return !one_page && found.has_more;
-                      }};
+  return in_one_state(l.entry, {}, [l, format, wanted, one_page](const state_ptr& state) -> action {
+    auto next = [l, format, one_page, state, rest = wanted, is_first = true](std::string& out) mutable -> result<bool> {
+      const auto read = read_rows(*state, l, rest);
+      if (!read) return read.why();
+      const auto& found = read->found;
+      if (one_page && found.is_cut) return page_too_large();  // a file has no link to the rest
+      if (std::exchange(is_first, false)) format->append_names(out);
+      for (const auto& row : found.rows) format->append_row(out, row);
+      rest.after = found.end;
+      if (found.needed_full_sort && !l.c->r.has_quota) rest.limit = std::max(rest.limit, csv_rows_per_full_sort);
+      return !one_page && found.has_more;
+    };
+    return chunked_plan{csv_head(l.entry.declared->collection), std::move(next)};
+  });
 }
 
 response rejected_query(const rejection& why, const request& r) {
@@ -199,8 +213,17 @@ response list_answer(const list_call& l, const result<expanded_page>& read) {
   return answer;
 }
 
-// Reads a list of rows. A cheap query runs on the I/O thread, and a query that needs a long scan runs in a pool. Queries of clients with a
-// quota (all except staff) always run in the pool, because even a large page would delay the I/O thread's other connections.
+// Reads a page. A cheap query runs on the I/O thread, and a query that needs a long scan runs in a pool. Queries of clients with a quota
+// (all except staff) always run in the pool, because even a large page would delay the I/O thread's other connections.
+action read_page(state_ptr rows, list_call l, const page_request& wanted) {
+  if (!l.c->r.has_quota && !l.is_sum() && l.expanded.empty() && wanted.offset <= l.s.settings.deep_offset) {
+    auto bounded = wanted;
+    bounded.scan_limit = l.s.settings.deep_offset + wanted.limit;
+    if (const auto read = read_rows(*rows, l, bounded); !read || read->found.complete) return list_answer(l, read);
+  }
+  return background_plan{[rows = std::move(rows), l = std::move(l), wanted] { return list_answer(l, read_rows(*rows, l, wanted)); }, true};
+}
+
 action read_list(list_call l) {
   auto expanded = l.is_sum() ? std::vector<expandable>() : expanded_in(*l.c, l.entry);
   if (!expanded) return rejected_query(expanded.why(), l.c->r);
@@ -217,12 +240,12 @@ action read_list(list_call l) {
   wanted.may_be_short = l.finder == nullptr && l.c->target.parameter("page") == nullptr;
   if (l.paged.cursor) wanted.count_limit = l.s.settings.deep_offset;
   if (!wanted.filters.empty()) wanted.count_limit = l.paged.cursor ? counted_with_cursor_max : counted_matches_max;
-  if (!l.c->r.has_quota && !l.is_sum() && l.expanded.empty() && wanted.offset <= l.s.settings.deep_offset) {
-    auto bounded = wanted;
-    bounded.scan_limit = l.s.settings.deep_offset + wanted.limit;
-    if (const auto read = read_rows(l.s.facade, l, bounded); !read || read->found.complete) return list_answer(l, read);
+  // One query of one shard sees one state by itself.
+  if (!l.is_sum() && l.expanded.empty() && !l.s.facade.spans_shards({l.entry.ref})) {
+    state_ptr latest(state_ptr(), &l.s.facade);
+    return read_page(std::move(latest), std::move(l), wanted);
   }
-  return background_plan{[l = std::move(l), wanted] { return list_answer(l, read_rows(l.s.facade, l, wanted)); }, true};
+  return in_one_state(l.entry, l.expanded, [l, wanted](state_ptr state) { return read_page(std::move(state), l, wanted); });
 }
 
 action read_finder(const site& s, const call_ptr& c, const resource_entry& entry, const finder_declaration& finder) {
@@ -256,6 +279,19 @@ response show_expanded(const query_port& port, const site& s, const call& c, con
   append_resource(answer.body, entry, s.base(c.r), row);
   append_embedded(answer.body, embedded->front());
   return answer;
+}
+
+// Reads a row that embeds other rows, or that depends on the steps of several shards.
+action read_item_of_state(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id,
+                          const std::vector<expandable>& expanded) {
+  return in_one_state(entry, expanded, [&s, c, &entry, id, expanded](const state_ptr& state) -> action {
+    auto answer = [&s, c, &entry, id, expanded, state] {
+      const auto row = row_of(*state, entry.ref, id, c->r.missing_shards);
+      if (!row || !is_visible_to(s, *c, entry, *row)) return render(no_such_resource(), c->r);
+      return expanded.empty() ? show_item(s, c->r, entry, *row) : show_expanded(*state, s, *c, entry, *row, expanded);
+    };
+    return expanded.empty() ? action(answer()) : action(background_plan{std::move(answer)});
+  });
 }
 
 // A client that may read only its own rows may ask for totals if it could list these rows with a finder. The parameter that names the owner
@@ -297,16 +333,19 @@ response totals_answer(const query_port& port, const totals_call& t) {
 action totals_as_csv(const totals_call& t) {
   const auto format = csv_format_of(t.s, t.c->r, *t.entry.declared->row);
   if (!format) return render(as_parameter(format.why()), t.c->r);
-  return chunked_plan{csv_head(t.entry.declared->collection + "-totals"), [t, format](std::string& out) -> result<bool> {
-                        const auto lines = t.read(t.s.facade);
-                        if (!lines) return lines.why();
-                        const auto columns = t.columns();
-                        const bool one_page = t.c->target.parameter("page") || t.c->target.parameter("size");
-                        format->append_names(out, columns);
-                        for (const auto& line : one_page ? page_of_lines(*lines, t.asked.paged) : std::span(*lines))
-                          format->append_totals(out, columns, line);
-                        return false;
-                      }};
+  return in_one_state(t.entry, {}, [t, format](const state_ptr& state) -> action {
+    auto whole = [t, format, state](std::string& out) -> result<bool> {
+      const auto lines = t.read(*state);
+      if (!lines) return lines.why();
+      const auto columns = t.columns();
+      const bool one_page = t.c->target.parameter("page") || t.c->target.parameter("size");
+      format->append_names(out, columns);
+      for (const auto& line : one_page ? page_of_lines(*lines, t.asked.paged) : std::span(*lines))
+        format->append_totals(out, columns, line);
+      return false;
+    };
+    return chunked_plan{csv_head(t.entry.declared->collection + "-totals"), std::move(whole)};
+  });
 }
 
 }  // namespace
@@ -321,14 +360,12 @@ action read_collection(const site& s, const call_ptr& c, const resource_entry& e
 }
 
 action read_item(const site& s, const call_ptr& c, const resource_entry& entry, std::uint64_t id) {
+  const auto expanded = expanded_in(*c, entry);
+  if (expanded && (!expanded->empty() || (entry.ref.view && s.facade.spans_shards({entry.ref, id}))))
+    return read_item_of_state(s, c, entry, id, *expanded);
   auto row = visible_row(s, *c, entry, id);
   if (!row) return render(no_such_resource(), c->r);
-  auto expanded = expanded_in(*c, entry);
   if (!expanded) return rejected_query(expanded.why(), c->r);
-  if (!expanded->empty())
-    return background_plan{[&s, c, &entry, shown = std::move(*row), links = std::move(*expanded)] {
-      return show_expanded(s.facade, s, *c, entry, shown, links);
-    }};
   const auto wait_s = wait_s_of(s, c->r, entry);
   if (wait_s == 0 || !satisfies(*row, *entry.context, "pending", entry.context->is_pending)) return show_item(s, c->r, entry, *row);
   return wait_plan{entry.context, std::move(*row), wait_s, [&s, c, &entry](const std::optional<stored_row>& now) {
@@ -343,7 +380,9 @@ action read_totals(const site& s, const call_ptr& c, const resource_entry& entry
   if (!asked) return render(as_parameter(asked.why()), c->r);
   totals_call t{s, c, entry, std::move(*asked)};
   if (prefers_csv(c->r.accept)) return totals_as_csv(t);
-  return background_plan{[t = std::move(t)] { return totals_answer(t.s.facade, t); }, true};
+  return in_one_state(entry, {}, [t = std::move(t)](const state_ptr& state) -> action {
+    return background_plan{[t, state] { return totals_answer(*state, t); }, true};
+  });
 }
 
 action read_search(const site& s, const call_ptr& c, const resource_entry& entry) {

@@ -169,7 +169,7 @@ bool site::is_webhook(const request& r) const noexcept {
 }
 
 principal_ptr site::principal_of(const stored_session& session, shard_mask missing) const {
-  return settings.sessions->principal_of(*this, session, row(settings.sessions->rows(), session.id, missing));
+  return settings.sessions->principal_of(*this, session, row_of(facade, settings.sessions->rows(), session.id, missing));
 }
 
 shard_mask site::missing_for_sessions() const {
@@ -182,14 +182,6 @@ shard_mask site::missing_for_sessions() const {
     has_sessions = has_sessions || shards_of(facade.system(), settings.sessions->rows(), static_cast<shard_id>(all.size())).contains(shard);
   }
   return has_sessions ? missing : shard_mask();
-}
-
-std::optional<stored_row> site::row(collection_ref from, std::uint64_t id, shard_mask missing) const {
-  if (missing.none()) return facade.get(from, id);
-  // Use list() with a limit of 1. If the row's shard is unavailable, list() can read a copy of the row in another shard, but get() cannot.
-  const auto found = facade.list(from, {.limit = 1, .sort = {{{}, false}}, .after = {{id - 1}}, .without_shards = missing});
-  if (!found) throw query_rejected(found.why());
-  return !found->rows.empty() && found->rows.front().id == id ? std::optional(found->rows.front()) : std::nullopt;
 }
 
 // Public paths skip the lookup of the sign-in session, so that they are served even while the shard that stores the session is unavailable.
@@ -241,6 +233,12 @@ shard_mask site::unavailable_for(const query_scope& reads) const {
 }
 
 query_scope site::reads_of(const stored_session& session) const { return {settings.sessions->rows(), session.id}; }
+
+bool site::reads_view(const request& r) const {
+  const auto path = r.path().substr(prefix.size());
+  const auto* const entry = path.empty() || !is_reading(r.verb) ? nullptr : table.find(path.substr(1, path.find('/', 1) - 1));
+  return entry != nullptr && entry->ref.view && reads_data(r);
+}
 
 query_scope site::reads_of(const request& r) const {
   if (const auto named = item_in(r)) return {named->of, named->id};

@@ -110,9 +110,16 @@ struct reader_plan {
   std::function<action(const request&, result<webhook_result>)> then;
 };
 
+/// Continues a read with one state of its collections (query_port::open_state). `then` runs where a handler would run.
+struct state_plan {
+  state_request wanted;     ///< the session adds what the request accepts
+  std::size_t awaited = 0;  ///< how many of the collections, from the first, the session has waited for because of the request's path
+  std::function<action(state_ptr)> then;
+};
+
 /// A handler's plan for a request, which the session executes.
 struct action {
-  std::variant<response, ask_plan, background_plan, operation_plan, stream_plan, chunked_plan, wait_plan, reader_plan> what;
+  std::variant<response, ask_plan, background_plan, operation_plan, stream_plan, chunked_plan, wait_plan, reader_plan, state_plan> what;
   route_id route = unmatched;  ///< filled in by the router
 
   action() = default;
@@ -184,9 +191,6 @@ struct site {
   principal_ptr principal_of(const stored_session& session, shard_mask missing = {}) const;
   /// If a shard that stores sign-in sessions is unavailable, returns all unavailable shards. Otherwise returns an empty set.
   shard_mask missing_for_sessions() const;
-  /// Reads one row. If the row's shard is in `missing` (unavailable) and the row is reference data, which every shard has a copy of, reads
-  /// the newest copy. May block and throw, like query_port::get.
-  std::optional<stored_row> row(collection_ref from, std::uint64_t id, shard_mask missing) const;
   /// The base URL of links, as this client sees the system.
   std::string base(const request& r) const { return base_url(r, prefix); }
   /// Returns the path of base(), without the scheme and the host.
@@ -215,6 +219,8 @@ struct site {
   /// Returns the data that the request reads: the path's collection, narrowed to one row if the request needs only that row.
   query_scope reads_of(const request& r) const;
   query_scope reads_of(const stored_session& session) const;
+  /// Whether the request reads the rows of a view.
+  bool reads_view(const request& r) const;
   /// Whether a read must first wait until committed transactions have been applied in all shards that it reads
   /// (query_port::await_committed_steps). A consumer group need not wait, because it receives the remaining events in a later batch.
   bool awaits_steps(const request& r) const { return r.path().substr(prefix.size()) != "/events" || reads_of(r).is_stream; }

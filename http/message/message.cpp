@@ -16,6 +16,7 @@ void request::clear() {
   session_principal.reset();
   missing_shards.reset();
   pending_shards.reset();
+  stale_shards.reset();
   body.clear();
   all_headers.clear();
   // Free large strings. Otherwise a client could grow one field after another to the size of a whole header, and the connection would keep

@@ -78,6 +78,8 @@ struct request {
   shard_mask missing_shards;
   /// The shards that may not yet have applied their part of a committed transaction, so that their rows may be outdated.
   shard_mask pending_shards;
+  /// The shards whose latest events the requested view may lack.
+  shard_mask stale_shards;
 
   // These two members are set only for a request that another node has forwarded.
   bool from_node = false;  ///< another node has authenticated the client and forwarded the request

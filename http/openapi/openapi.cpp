@@ -49,7 +49,8 @@ json shared_headers() {
       "Links by RFC 8288. For a list: the pages `first`, `prev`, `next` and `last`. For a change: the child resources that it creates, as "
       "`related`.");
   add("Crema-Stale-Shards", text,
-      "The unavailable shards, such as `0, 3`. Their rows were read from a copy, which may lack their last changes.");
+      "The shards whose last changes the response may lack, such as `0, 3`. The rows come from a copy or from a view.");
+  add("Crema-Stale-Sources", text, "The microservices whose last events the view may lack, such as `payment, drink`.");
   add("Crema-Missing-Shards", text, "The unavailable shards whose data the response lacks, such as `0, 3`.");
   add("Crema-Timeline", text, "The timeline id of the offsets. Every restore or recovery starts a new timeline.");
   add("Crema-From", text, "The start of a stream requested with `from=end`. Use it as `from` to reconnect before the first event.");

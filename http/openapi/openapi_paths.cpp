@@ -362,19 +362,30 @@ void add_violations(json& paths, const system_declaration& system, const context
     if (v.on == verb::action) describe_violations(paths[item + "/" + v.action]["post"], system, c, v.on);
 }
 
-// Adds the response header Crema-Pending-Shards to each operation that reads rows of the context's collection. For reference data, which is
-// copied to every shard, also replaces Crema-Missing-Shards with Crema-Stale-Shards.
-void add_headers_of_reads(json& paths, const context_declaration& c) {
+// The response headers of each operation that reads rows of the collection.
+std::vector<json*> headers_of_reads(json& paths, const resource_declaration& r) {
   std::vector<std::string> below{"", "/{id}", "/totals"};
-  for (const auto& f : c.resource->finders)
+  for (const auto& f : r.finders)
     if (!f.is_index) below.push_back("/search/" + f.name);
-  for (const auto& path : below) {
-    auto& headers = paths["/" + c.resource->collection + path]["get"]["responses"]["200"]["headers"];
-    headers["Crema-Pending-Shards"] = header_ref("Crema-Pending-Shards");
+  std::vector<json*> all;
+  all.reserve(below.size());
+  for (const auto& path : below) all.push_back(&paths["/" + r.collection + path]["get"]["responses"]["200"]["headers"]);
+  return all;
+}
+
+// Reference data is copied to every shard, so its reads have Crema-Stale-Shards in place of Crema-Missing-Shards.
+void add_headers_of_reads(json& paths, const context_declaration& c) {
+  for (auto* const headers : headers_of_reads(paths, *c.resource)) {
+    (*headers)["Crema-Pending-Shards"] = header_ref("Crema-Pending-Shards");
     if (!c.is_reference_data) continue;
-    headers["Crema-Stale-Shards"] = header_ref("Crema-Stale-Shards");
-    headers.erase("Crema-Missing-Shards");
+    (*headers)["Crema-Stale-Shards"] = header_ref("Crema-Stale-Shards");
+    headers->erase("Crema-Missing-Shards");
   }
+}
+
+void add_headers_of_reads(json& paths, const view_declaration& v) {
+  for (auto* const headers : headers_of_reads(paths, v.resource))
+    for (const auto* const name : {"Crema-Stale-Shards", "Crema-Stale-Sources"}) (*headers)[name] = header_ref(name);
 }
 
 // Adds Prefer: wait to each operation that responds with one resource of the collection.
@@ -536,6 +547,16 @@ void add_events(json& document, const system_declaration& system, const server_s
     events["get"] =
         operation{name, "Watch a row of /" + name + " for changes", ok("The row, on one line.", media), {404}, json::array({follow})};
   }
+}
+
+void add_export(json& document) {
+  add_tag(document, "export", "All data at once.");
+  const json lines = {{"type", "string"},
+                      {"contentMediaType", "application/json"},
+                      {"contentSchema", object({{"collection", text}, {"rows", list_of(any_object)}})}};
+  document["paths"]["/export.ndjson"]["get"] =
+      operation{"export", "The rows of all collections and views, from one state",
+                ok("One line for each page of each collection.", with(as_text(), "application/x-ndjson", {{"schema", lines}}))};
 }
 
 void add_documents(json& document, const system_declaration& system) {
@@ -795,7 +816,9 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
   for (const auto& c : system.contexts)
     if (c.resource) describe_expansion(document, system, c);
   for (const auto& v : system.views) add_collection(document, system, v.resource, "A view: read only.");
+  for (const auto& v : system.views) add_headers_of_reads(document["paths"], v);
   add_events(document, system, settings);
+  add_export(document);
   for (const auto& c : system.contexts)
     if (c.resource) add_anonymous_access(document, *c.resource, settings);
   for (const auto& v : system.views) add_anonymous_access(document, v.resource, settings);

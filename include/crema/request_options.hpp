@@ -19,6 +19,9 @@ struct request_options {
   std::optional<std::uint64_t> expected_version{};
   std::string traceparent{};  ///< the W3C trace context that a command continues; if empty, it begins a new trace
   std::string collection{};   ///< for reads: the collection's name, needed only if several have the same row type
+  /// For reads of a view: whether the view is read as it is if it cannot be brought up to date, for example because the microservice of a
+  /// source is down. By default, such a read is rejected.
+  bool accepts_stale_view = false;
 };
 
 }  // namespace crema

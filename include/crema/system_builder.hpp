@@ -216,7 +216,8 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     if (status.empty()) this->report("has on_status without a status; name one, or use on_patch");
     return on(verb::patch, status, type_of<Command>());
   }
-  /// Makes `PATCH /orders/7` send this command, with the fields in the body. See also on_status().
+  /// Makes `PATCH /orders/7` send this command, with the fields in the body. A field that the body leaves out gets the value of the
+  /// state's field of the same name and type (docs/http.md, "Partial updates"). See also on_status().
   template <record Command>
   context_builder& on_patch() {
     return on(verb::patch, {}, type_of<Command>());

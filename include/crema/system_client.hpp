@@ -128,8 +128,7 @@ class system_client {
     call({&type_of<State>(), std::move(to), std::move(options), value::of(std::move(command))}, std::move(done));
   }
 
-  /// Reads an aggregate or a row of a view. The state of an aggregate includes every change that any node acknowledged before the call. A
-  /// view may lag behind.
+  /// Reads an aggregate or a row of a view. The row includes every change that any node acknowledged before the call.
   template <record Row>
   std::future<result<versioned_row<Row>>> read(row_address at, request_options options = {}) const {
     return promise<versioned_row<Row>>({&type_of<Row>(), std::move(at), std::move(options)});

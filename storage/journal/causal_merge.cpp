@@ -93,6 +93,13 @@ std::vector<record_ptr> causal_merge::take(std::size_t limit) {
   return released;
 }
 
+std::vector<record_ptr> causal_merge::deferred_records() const {
+  std::vector<record_ptr> all;
+  all.reserve(deferred_.size());
+  for (const auto& [place, r] : deferred_) all.push_back(r);
+  return all;
+}
+
 void causal_merge::encode(wire::writer& out, const type_catalog& types) const {
   for (shard_id shard = 0; shard < sources_.size(); ++shard) out.varint(position(shard));
   out.varint(deferred_.size());

@@ -50,6 +50,7 @@ class causal_merge {
   /// The merge's position in this source's journal: every record with a lower sequence was either released to the reader or deferred.
   std::uint64_t position(shard_id from) const;
   std::size_t deferred() const noexcept { return deferred_.size(); }
+  std::vector<record_ptr> deferred_records() const;
 
   /// Encodes the position of each source and the deferred records, for a checkpoint.
   void encode(wire::writer& out, const type_catalog& types) const;

@@ -113,25 +113,29 @@ idempotency_key read_key(wire::reader& in) {
 }
 
 // Flags of a dead-lettered request. FROZEN.
-constexpr unsigned request_creates = 1, request_has_version = 2, request_has_key = 4, request_has_owners = 8;
+constexpr unsigned request_creates = 1, request_has_version = 2, request_has_key = 4, request_has_owners = 8, request_keeps_fields = 16;
 
 void put_request(wire::writer& out, const dead_letter& d) {
   const unsigned flags = (d.creates ? request_creates : 0U) | (d.expected_version ? request_has_version : 0U) |
-                         (d.idempotency ? request_has_key : 0U) | (d.owners.empty() ? 0U : request_has_owners);
+                         (d.idempotency ? request_has_key : 0U) | (d.owners.empty() ? 0U : request_has_owners) |
+                         (d.kept.empty() ? 0U : request_keeps_fields);
   out.byte(static_cast<char>(flags));
   if (d.expected_version) out.varint(*d.expected_version);
   if (d.idempotency) put_key(out, *d.idempotency);
   if (!d.owners.empty()) out.raw(encode_owner_claims(d.owners));
+  if (!d.kept.empty()) out.varint(d.kept.size());
+  for (const auto& path : d.kept) out.bytes(path);
 }
 
 void read_request(wire::reader& in, dead_letter& d) {
   const unsigned flags = in.byte();
-  if (flags > (request_creates | request_has_version | request_has_key | request_has_owners))
+  if (flags > (request_creates | request_has_version | request_has_key | request_has_owners | request_keeps_fields))
     throw decode_error("a dead-lettered request has an unknown flag");
   d.creates = (flags & request_creates) != 0;
   if ((flags & request_has_version) != 0) d.expected_version = in.varint();
   if ((flags & request_has_key) != 0) d.idempotency = read_key(in);
   if ((flags & request_has_owners) != 0) d.owners = read_owner_claims(in);
+  for (auto left = (flags & request_keeps_fields) != 0 ? in.varint() : 0; left > 0; --left) d.kept.emplace_back(in.bytes());
 }
 
 // The fields that a message usually has in common with the record that contains it. An encoded message stores such a field only if its own

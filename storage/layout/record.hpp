@@ -21,6 +21,7 @@
 #include "core/messages/owner_claim.hpp"
 #include "core/ports/feed_source.hpp"
 #include "core/queries/stored.hpp"
+#include "core/values/merge_patch.hpp"
 #include "storage/layout/step_seed.hpp"
 
 namespace crema::storage {
@@ -191,6 +192,7 @@ struct dead_letter {
   std::optional<std::uint64_t> expected_version = std::nullopt;
   std::optional<idempotency_key> idempotency = std::nullopt;
   owner_claims owners = {};
+  kept_fields kept = {};
 };
 
 /// Like std::optional, for large values that are usually absent.

@@ -28,11 +28,19 @@ std::uint64_t newest_record(const snapshot& s, stored_id context, std::uint64_t 
   return row ? decode_row_header(*row).sequence : 0;
 }
 
+record_source records_in(const snapshot& s, const type_catalog& types) {
+  return [finder = std::make_shared<record_finder>(s), &types](std::uint64_t sequence) -> std::optional<journal_record> {
+    const auto* const raw = finder->find(sequence);
+    if (raw == nullptr) return std::nullopt;
+    return decode_body(sequence, raw->partition, raw->body, types);
+  };
+}
+
 // Visits the record with sequence `at` and then the earlier records of the same aggregate, until `visit` returns false.
 template <class Visit>
-void walk_back(const snapshot& s, const type_catalog& types, std::uint64_t at, const Visit& visit) {
+void walk_back(const record_source& records, std::uint64_t at, const Visit& visit) {
   while (at != 0) {
-    const auto record = read_record(s, at, types);
+    auto record = records(at);
     if (!record) return;
     at = record->previous;
     if (!visit(std::move(*record))) return;
@@ -76,10 +84,10 @@ bool append_events(event_page& page, const event_query& q, const journal_record&
 
 // Follows one aggregate's records back to offset `from`, and remembers every `aggregate_walk_stride`th record as a starting point for a
 // page. Returns false if the budget `left` runs out first.
-bool mark_history(const snapshot& s, const type_catalog& types, std::uint64_t from, aggregate_cursor& trail, std::uint32_t& left) {
+bool mark_history(const record_source& records, std::uint64_t from, aggregate_cursor& trail, std::uint32_t& left) {
   for (; trail.at != 0; --left) {
     if (left == 0) return false;
-    const auto record = read_record(s, trail.at, types);
+    const auto record = records(trail.at);
     if (!record || is_before(*record, from)) break;
     if (trail.since_mark == 0) trail.marks.push_back(trail.at);
     trail.since_mark = (trail.since_mark + 1) % aggregate_walk_stride;
@@ -90,18 +98,18 @@ bool mark_history(const snapshot& s, const type_catalog& types, std::uint64_t fr
 }
 
 // Fills the page from one aggregate's own records. Returns false if the page is full or the scan limit is reached before the last record.
-bool read_history(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
+bool read_history(const snapshot& s, const type_catalog& types, const record_source& records, const event_query& query, event_page& page) {
   page.trail = query.trail ? query.trail : std::make_shared<aggregate_cursor>(newest_record(s, types.contexts[*query.context], *query.id));
   auto& trail = dynamic_cast<aggregate_cursor&>(*page.trail);
   std::uint32_t left = query.scan_limit;
-  if (!mark_history(s, types, query.from, trail, left)) return false;
+  if (!mark_history(records, query.from, trail, left)) return false;
   std::uint64_t seen = 0;
   for (auto& marks = trail.marks; !marks.empty(); marks.pop_back()) {
     if (left == 0) return false;
     // The records between two remembered starting points, newest first. They are all read at once, so that every page makes progress under
     // any limit.
     std::vector<journal_record> stride;
-    walk_back(s, types, marks.back(), [&](journal_record&& r) {
+    walk_back(records, marks.back(), [&](journal_record&& r) {
       if (is_before(r, std::max(query.from, page.next))) return false;
       stride.push_back(std::move(r));
       return true;
@@ -128,14 +136,15 @@ bool read_stream(const snapshot& s, const type_catalog& types, const event_query
 bool walk_aggregate_events(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
                            const std::function<bool(journal_record)>& visit) {
   const auto newest = newest_record(s, types.contexts[context], id);
-  walk_back(s, types, newest, visit);
+  walk_back(records_in(s, types), newest, visit);
   return newest != 0;
 }
 
-event_page read_events(const snapshot& s, const type_catalog& types, const event_query& query) {
+event_page read_events(const snapshot& s, const type_catalog& types, const event_query& query, const record_source& history) {
   event_page page;
   page.next = query.from;
-  page.at_end = query.context && query.id ? read_history(s, types, query, page) : read_stream(s, types, query, page);
+  page.at_end = query.context && query.id ? read_history(s, types, history ? history : records_in(s, types), query, page)
+                                          : read_stream(s, types, query, page);
   return page;
 }
 

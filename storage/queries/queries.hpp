@@ -40,14 +40,17 @@ result<page> find_rows(const snapshot& s, const resource_declaration& resource, 
 bool walk_aggregate_events(const snapshot& s, const type_catalog& types, std::uint16_t context, std::uint64_t id,
                            const std::function<bool(journal_record)>& visit);
 
+/// Returns the record that begins at a sequence, or nullopt if there is none.
+using record_source = std::function<std::optional<journal_record>(std::uint64_t sequence)>;
+
 /// Returns the events that match `query`, oldest first.
 ///
 /// A query for one aggregate returns the events that existed when its first page was read. An aggregate's records are linked only from
 /// newest to oldest, so the query works in two phases. First it follows the links back to the requested offset, and remembers every
 /// `aggregate_walk_stride`th record on the way. Each call follows at most `scan_limit` links, so the first pages may be empty. Then it
 /// returns the events. Each of these pages starts from a remembered record, so it reads fewer than `aggregate_walk_stride` records that it
-/// does not return.
-event_page read_events(const snapshot& s, const type_catalog& types, const event_query& query);
+/// does not return. If `history` is set, such a query takes the records from there instead of from the snapshot.
+event_page read_events(const snapshot& s, const type_catalog& types, const event_query& query, const record_source& history = {});
 inline constexpr std::uint32_t aggregate_walk_stride = 64;
 
 }  // namespace crema::storage

@@ -96,6 +96,16 @@ std::uint64_t applied_order::visit(std::span<const snapshot* const> shards, cons
   return from;
 }
 
+std::optional<applied_order> read_sources(const snapshot& first_shard, const view_declaration& view, const type_catalog& types,
+                                          causal_merge& into) {
+  const auto bytes = first_shard.get(table::meta, positions_key(view));
+  if (!bytes) return std::nullopt;
+  wire::reader in(*bytes);
+  const applied_order order{in.varint(), in.varint()};
+  into.decode(in, types);
+  return order;
+}
+
 global_view::global_view(const view_declaration& view, const store& first_shard, const type_catalog& types, std::uint64_t new_build)
     : view_(view),
       types_(types),
@@ -103,12 +113,7 @@ global_view::global_view(const view_declaration& view, const store& first_shard,
       sources_(read_shard_position(*first_shard.read()).shards),
       order_{new_build} {
   rows_.on_applied([this](const journal_record& r) { applied_.push_back({r.shard, r.sequence}); });
-  const auto now = first_shard.read();
-  if (const auto bytes = now->get(table::meta, positions_key(view))) {
-    wire::reader in(*bytes);
-    order_ = {in.varint(), in.varint()};
-    sources_.decode(in, types);
-  }
+  order_ = read_sources(*first_shard.read(), view, types, sources_).value_or(order_);
 }
 
 bool global_view::apply(const record_ptr& released) {

@@ -51,6 +51,11 @@ struct applied_order {
                              std::uint64_t from, const std::function<bool(const record_ptr&)>& visit);
 };
 
+/// Restores the stored positions and deferred records of the view into a new merge, and returns its applied order. Returns nullopt if the
+/// view has stored nothing yet. Throws decode_error.
+std::optional<applied_order> read_sources(const snapshot& first_shard, const view_declaration& view, const type_catalog& types,
+                                          causal_merge& into);
+
 /// Builds the rows of one global view. Only one thread at a time may use an object. After an exception, discard the object; a new one
 /// resumes from the last commit.
 class global_view {

@@ -168,6 +168,7 @@ void check_shown_rows(const final_state& end, const std::vector<exchange_ptr>& a
     const auto body = context == nullptr ? json() : json::parse(x->answer->body);
     if (!body.contains("_links")) continue;  // the response is a query's total or a plain array, so it has no rows to check
     for (auto row : body.contains("_embedded") ? body["_embedded"].front() : json::array({body})) {
+      if (!row.contains("_links")) continue;  // a group of totals
       const aggregate_name who{context->index, id_at_end(row["_links"]["self"].value("href", ""))};
       row.erase("_links");
       row.erase("id");

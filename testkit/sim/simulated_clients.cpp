@@ -224,6 +224,12 @@ bool simulated_clients::stays(const std::string& path) const {
 
 // A read must return the acknowledged version or a later one.
 void simulated_clients::check_reading(const simulated_client& p, request_record& a, const http::response& r) {
+  if (workload_.check_read && (r.status == 200 || r.status == 404) && p.x->request.stale_shards.none()) {
+    finished_read read{a.path, r.status, r.body, {}};
+    for (const auto& earlier : asked_)
+      if (earlier.granted && earlier.granted->position < a.grants_before) read.acknowledged.push_back(earlier.path);
+    workload_.check_read(read, found_);
+  }
   if (faults_ && p.x->store_failed) return;
   if (faults_ && p.x->lacked_majority) return;  // tests/sim/liveness.cpp checks when a read must succeed
   // A read in a cluster waits only briefly for the outcome of an intent. That can be too short even without faults, because the simulated

@@ -5,6 +5,7 @@
 #include <boost/beast/http/error.hpp>
 
 #include "core/base/process/sender_quarantine.hpp"
+#include "core/queries/current_reads.hpp"
 #include "core/queries/unknown_outcome.hpp"
 #include "http/connection/parser.hpp"
 #include "http/connection/request_telemetry.hpp"
@@ -27,6 +28,12 @@ void answer(exchange& x, const std::function<response()>& make, bool granted) {
     x.granted_after_cut = x.granted_after_cut || granted;
   else
     validate(x.answer.emplace(std::move(*made)), x.request, x.kept);
+}
+
+void reject_read(exchange& x, const rejection& why) {
+  x.lacked_majority = true;
+  answer(
+      x, [&] { return render(why, x.request); }, false);
 }
 
 bool parse(std::string_view bytes, request& into, const server_settings& limits) {
@@ -94,37 +101,45 @@ exchange_ptr transport::send(std::string_view bytes) {
     route(x);
     return x;
   }
-  const auto reads = systems_.find(r.target)->reads_of(r);
-  const auto go = [this, weak = std::weak_ptr(x)](shard_mask silent) {
+  const auto* const at = systems_.find(r.target);
+  const auto go = [this, weak = std::weak_ptr(x)](const result<read_gaps>& gaps) {
     const auto waiting = weak.lock();
     if (!waiting || waiting->cut) return;
-    if (silent.none()) return route(waiting);
-    waiting->lacked_majority = true;
-    answer(
-        *waiting, [&] { return render(unknown_transaction_outcome(facade_, silent), waiting->request); }, false);
+    if (!gaps || gaps->pending.any()) return reject_read(*waiting, gaps ? unknown_transaction_outcome(facade_, gaps->pending) : gaps.why());
+    waiting->request.stale_shards = gaps->stale;
+    route(waiting);
   };
-  facade_.await_linearizable_of(reads, [this, weak = std::weak_ptr(x), reads, go](const std::optional<rejection>& why) {
-    const auto waiting = weak.lock();
-    if (!waiting || waiting->cut) return;
-    waiting->lacked_majority = why.has_value();
-    if (why)
-      answer(
-          *waiting, [&] { return render(*why, waiting->request); }, false);
-    else if (systems_.find(waiting->request.target)->awaits_steps(waiting->request))
-      facade_.await_committed_steps(reads, {}, go);
-    else
-      route(waiting);
-  });
+  await_acknowledged(facade_, at->reads_of(r), {.awaits_steps = at->awaits_steps(r)}, go);
   return x;
 }
 
 void transport::route(const exchange_ptr& x) {
-  if (!facade_.queries_wait({})) return route_now(x);
-  run_blocking([this, x] { is_closed_ ? void() : route_now(x); });
+  continue_with(x, facade_.queries_wait({}), [this, x] { return http::route(*systems_.find(x->request.target), x->request); });
 }
 
-void transport::route_now(const exchange_ptr& x) try {
-  execute_action(x, http::route(*systems_.find(x->request.target), x->request));
+void transport::continue_with(const exchange_ptr& x, bool may_block, std::function<action()> make) {
+  if (!may_block) return continue_now(x, make);
+  run_blocking([this, x, make = std::move(make)] { is_closed_ ? void() : continue_now(x, make); });
+}
+
+void transport::open_state(const exchange_ptr& x, state_plan todo, route_id route) {
+  todo.wanted.is_stale = x->request.stale_shards.any();
+  todo.wanted.is_local = !confirms_reads;
+  auto with_state = [this, weak = std::weak_ptr(x), route, then = std::move(todo.then)](const result<state_ptr>& state) {
+    const auto waiting = weak.lock();
+    if (!waiting || waiting->cut) return;
+    if (!state) return reject_read(*waiting, state.why());
+    continue_with(waiting, (*state)->queries_wait({}), [route, then, state = *state] {
+      auto next = then(state);
+      next.route = route;
+      return next;
+    });
+  };
+  open_current_state(facade_, std::move(todo.wanted), todo.awaited, std::move(with_state));
+}
+
+void transport::continue_now(const exchange_ptr& x, const std::function<action()>& make) try {
+  execute_action(x, make());
 } catch (const query_rejected& e) {
   answer(
       *x, [&] { return render(e.why(), x->request); }, false);
@@ -140,6 +155,7 @@ void transport::route_now(const exchange_ptr& x) try {
 
 void transport::execute_action(const exchange_ptr& x, action todo) {
   if (auto* plan = std::get_if<reader_plan>(&todo.what)) return execute_action(x, plan->then(x->request, plan->read()));
+  if (auto* with_state = std::get_if<state_plan>(&todo.what)) return open_state(x, std::move(*with_state), todo.route);
   x->kept = systems_.cache_policy_of(todo.route) != cache_policy::no_store && !std::holds_alternative<stream_plan>(todo.what);
   if (auto* plan = std::get_if<ask_plan>(&todo.what)) return ask(x, std::move(*plan));
   if (auto* plan = std::get_if<operation_plan>(&todo.what)) return operate(x, *plan);

@@ -58,7 +58,9 @@ class transport {
 
  private:
   void route(const exchange_ptr& x);
-  void route_now(const exchange_ptr& x);
+  void continue_with(const exchange_ptr& x, bool may_block, std::function<http::action()> make);
+  void continue_now(const exchange_ptr& x, const std::function<http::action()>& make);
+  void open_state(const exchange_ptr& x, http::state_plan todo, http::route_id route);
   void execute_action(const exchange_ptr& x, http::action todo);
   void ask(const exchange_ptr& x, http::ask_plan plan);
   static void operate(const exchange_ptr& x, const http::operation_plan& plan);

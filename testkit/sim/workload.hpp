@@ -53,6 +53,14 @@ struct client_knowledge {
   }
 };
 
+/// A read that has returned 200 or 404, and that claims to be current.
+struct finished_read {
+  const std::string& path;
+  unsigned status = 0;
+  const std::string& body;
+  std::vector<std::string> acknowledged;  ///< the paths of the commands that had succeeded before the read was sent
+};
+
 /// Deliberate bugs in a system's own rules, by name. Each function replaces a rule with a faulty one.
 using rule_canaries = std::map<std::string, void (*)(system_declaration&)>;
 
@@ -79,6 +87,7 @@ struct workload {
   const record_type* costly_event = nullptr;
   rule_canaries canaries = {};
   std::string imported = {};  ///< JSON lines, which are imported before all requests
+  std::function<void(const finished_read& read, violations& found)> check_read = {};
 };
 
 }  // namespace crema::sim

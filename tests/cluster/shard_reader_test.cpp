@@ -4,19 +4,25 @@
 #include <atomic>
 #include <catch2/catch.hpp>
 #include <chrono>
+#include <deque>
 #include <future>
 
+#include "cluster/facade/long_reads.hpp"
+#include "cluster/facade/pin_table.hpp"
+#include "cluster/facade/shard_pin.hpp"
 #include "cluster/node/system_environment.hpp"
 #include "core/base/process/wake_batch.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/queries/queries.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/write_set.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "testkit/rng.hpp"
 #include "tests/http/fake_facade.hpp"
+#include "tests/storage/small_system.hpp"
 #include "tests/support/hand_clock.hpp"
 
 namespace crema::cluster::shard_reader_test {
@@ -46,7 +52,7 @@ struct three_readers {
     std::unique_ptr<shard_reader> reader;
   };
 
-  three_readers() {
+  explicit three_readers(system_declaration declared = fake::make_system()) : system(std::move(declared)) {
     nodes["asker"].has_replica = false;
     for (const std::string name : {"asker", "leader", "other"}) start(name);
   }
@@ -106,7 +112,7 @@ struct three_readers {
     route("asker").tick();
   }
 
-  system_declaration system = fake::make_system();
+  system_declaration system;
   const tests::temporary_directory directory;
   hand_clock time;
   std::uint64_t term = 0, starts = 0;
@@ -289,6 +295,88 @@ TEST_CASE("shard reader: a query that is resent while it runs is not run again")
   CHECK(t.asker().read_page({}).ok());
   second.get_future().wait();
   CHECK(reads == 2);
+}
+
+TEST_CASE("shard reader: an aggregate's history takes one round trip for many records") {
+  three_readers t(small::the_system());
+  constexpr std::size_t records = 640;
+  small::hand h(*t.nodes["leader"].state);
+  for (std::size_t n = 0; n < records; ++n) h.add(small::cups, 1, {n == 0 ? small::made("010", 1) : small::filled(1)});
+  h.flush();
+  std::atomic<std::size_t> round_trips{0};
+  t.nodes["leader"].before_reading = [&] { ++round_trips; };
+  event_query all;
+  all.context = small::cups;
+  all.id = 1;
+  all.limit = records;
+  CHECK(storage::read_events(*t.asker().read(), t.system.catalog(), all, t.asker().history()).events.size() == records);
+  CHECK(round_trips < records / 20);
+}
+
+TEST_CASE("shard reader: a pinned snapshot does not change, and lasts as long as its lease is renewed") {
+  three_readers t;
+  t.put_cup("leader", 1, 5);
+  const shard_pin pin(t.asker());
+  pin.open({}, [](const result<storage::cut_start>& start) { CHECK(start.ok()); });
+  t.put_cup("leader", 2, 5);
+  const auto pass_lease = [&](bool renews) {
+    for (int part = 0; part < 4; ++part) {
+      t.pass(pin_table::lease_ms / 4);
+      if (renews) t.asker().tick();
+      t.nodes["leader"].reader->tick();
+    }
+  };
+  pass_lease(true);
+  CHECK(pin.get({}, 1));
+  CHECK_FALSE(pin.get({}, 2));
+  CHECK(t.asker().get({}, 2));
+  pass_lease(false);
+  CHECK_THROWS_WITH(pin.get({}, 1), Catch::Contains("has lost its snapshot"));
+}
+
+TEST_CASE("shard reader: the number of pinned snapshots is limited, and a released one does not count") {
+  three_readers t;
+  std::deque<shard_pin> pins;
+  const auto add = [&] {
+    bool is_open = false;
+    pins.emplace_back(t.asker()).open({}, [&](const result<storage::cut_start>& start) { is_open = start.ok(); });
+    return is_open;
+  };
+  for (std::size_t n = 0; n < pin_table::pins_max; ++n) REQUIRE(add());
+  CHECK_FALSE(add());
+  pins.pop_front();
+  CHECK(add());
+}
+
+TEST_CASE("shard reader: a scan goes on while its reader asks for it, and is abandoned afterwards") {
+  hand_clock time;
+  long_reads scans(time, 1);
+  std::optional<shard_answer> last;
+  const auto keep = [&](shard_answer a) { last = std::move(a); };
+  const auto pass = [&](std::int64_t ms) {
+    last.reset();
+    time.ms += ms;
+    scans.tick();
+  };
+  const auto number = scans.begin(keep);
+  for (int asked = 0; asked < 10; ++asked) {
+    pass(long_reads::answer_within_ms);
+    REQUIRE(last.value().running == number);
+    if (asked < 9) scans.resume(number, keep);
+  }
+  pass(long_reads::abandoned_after_ms - 1);
+  CHECK_FALSE(scans.is_abandoned(number));
+  SECTION("a result waits for the next request") {
+    scans.finish(number, std::string("rows"));
+    scans.resume(number, keep);
+    CHECK(*last.value().is == "rows");
+  }
+  SECTION("nobody asks") {
+    pass(1);
+    CHECK(scans.is_abandoned(number));
+    scans.resume(number, keep);
+    CHECK_FALSE(last.value().is.ok());
+  }
 }
 
 TEST_CASE("shard reader: a view is rejected if the remote node is building it or declares it differently") {

@@ -15,10 +15,6 @@ TOTAL = sum(OPENED_WITH.values())
 
 
 class Bank(Story):
-    def __init__(self, has_one_shard):
-        super().__init__()
-        self.has_one_shard = has_one_shard  # then a list of accounts is a snapshot
-
     def open(self, node):
         for owner, balance in OPENED_WITH.items():
             opened = answered(lambda: node.session.post(node.base + "/accounts", json={"owner": owner, "balance": balance},
@@ -37,7 +33,7 @@ class Bank(Story):
             if reply.ok:
                 balances = [account["balance"] for account in reply.json()["_embedded"]["accounts"]]
                 assert min(balances, default=0) >= 0, balances
-                assert not self.has_one_shard or sum(balances) == TOTAL, balances
+                assert sum(balances) == TOTAL, balances
         return [transfer] * 6 + [read]
 
     def check(self, node):
@@ -81,11 +77,11 @@ class AsOneProcess(AsOneNode):
 
 def test_one_process(make_node, rng, rounds):
     node = make_node(system="bank")
-    kill_9_at_random_moments(node, Bank(has_one_shard=True), rng, 3 * rounds)
+    kill_9_at_random_moments(node, Bank(), rng, 3 * rounds)
 
 
 @pytest.mark.parametrize("layout, adapter, shards, stop", [(Cluster, AsOneNode, 3, backed_up_data), (Microservices, AsOneProcess, 1, AsOneProcess.stop)],
                          ids=["cluster", "microservices"])
 def test_several_processes(tmp_path, rng, rounds, layout, adapter, shards, stop):
     with layout(tmp_path, "bank", {"http.managementToken": TOKEN, "cluster.shards": shards}) as system:
-        kill_9_at_random_moments(adapter(system.start(), rng), Bank(shards == 1), rng, 3 * rounds, stop, rejections={503, 504})
+        kill_9_at_random_moments(adapter(system.start(), rng), Bank(), rng, 3 * rounds, stop, rejections={503, 504})

@@ -11,6 +11,7 @@
 #include <set>
 
 #include "core/declaration/permissions.hpp"
+#include "core/ports/abandonable_read.hpp"
 #include "http/identity/development_tokens.hpp"
 #include "http/server.hpp"
 #include "testkit/disk/temporary_directory.hpp"
@@ -545,6 +546,22 @@ TEST_CASE("server: a slow query is dropped if its client has gone while it waite
   CHECK(first.until("200 OK"));
   CHECK(leaving.until("closed its connection"));
   CHECK(queries == 1);
+}
+
+TEST_CASE("server: a running scan ends when its client has gone") {
+  std::promise<void> began;
+  running s;
+  s.settings.deep_offset = 0;
+  s.facade.on_list = [&] {
+    began.set_value();
+    for (const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(20); std::chrono::steady_clock::now() < end;)
+      abandonable_read::check();
+  };
+  client leaving(s.start());
+  leaving.send(get("/cups?page=2"));
+  began.get_future().wait();
+  leaving.half_close();
+  CHECK(leaving.until("The read was ended, because the client has closed its connection"));
 }
 
 TEST_CASE("server: the in-flight limit rejects at once") {

@@ -11,6 +11,7 @@
 #include "tests/sim/backup.hpp"
 #include "tests/sim/cafe/workload.hpp"
 #include "tests/sim/campaign.hpp"
+#include "tests/sim/ledger.hpp"
 #include "tests/sim/liveness.hpp"
 #include "tests/sim/market.hpp"
 #include "tests/sim/probes.hpp"
@@ -43,6 +44,7 @@ Examples:
   crema-sim --payments                            orders that are paid at providers that lie; also with --nodes and --shards
   crema-sim --system market --shards 3 --unplaced wrong declarations of overlap, and lookups of a catalogue that changes
   crema-sim --system wholesale --shards 3         searches, unique values and references
+  crema-sim --system ledger --nodes 3 --shards 3  lists, totals, views and exports, each of which must show one state
   crema-sim --probes                              fails unless its seeds reach each rare branch of transactions
   crema-sim --system hotel --replay 17            one seed, with the faults that it draws, twice
   crema-sim --system hotel --replay 17 --faults crash@300:1,kill-entity@512:7
@@ -191,7 +193,7 @@ int main(int argc, char** argv) {
   std::uint64_t replay = 0;
   bool log = false, payments = false, liveness = false, backup = false, recovery = false, probes = false;
   const auto paying = cafe::paying_workload();
-  std::vector<std::string> systems{"cafe", "market", "wholesale"};
+  std::vector<std::string> systems{"cafe", "ledger", "market", "wholesale"};
   for (const auto& s : all_workloads()) systems.emplace_back(s.system);
   auto canaries = canary_names();
   for (const auto& [name, rule] : paying.canaries) canaries.push_back(name);
@@ -232,10 +234,13 @@ int main(int argc, char** argv) {
     c.broken = find_canary(broken);
     if (paying.canaries.contains(broken)) c.broken_rule = broken;
     if (!c.broken_rule.empty() || (c.broken && needs_services(*c.broken))) payments = true;
+    if (c.system == "ledger" && c.nodes < 3) throw std::invalid_argument("--system ledger needs --nodes 3 or 5");
+    if (c.system == "ledger") c.workloads = {ledger::simulated_workload()};
     if (c.system == "market") c.workloads = {market::simulated_workload()};
     if (c.system == "wholesale") c.workloads = {wholesale_workload()};
     if (payments) c.workloads = {paying};
-    const bool is_system_of_shards = c.shards > 0 && !payments && !c.unplaced && !c.microservices && c.system != "wholesale";
+    const bool is_system_of_shards =
+        c.shards > 0 && !payments && !c.unplaced && !c.microservices && c.system != "wholesale" && c.system != "ledger";
     check_combination(c, broken, is_system_of_shards);
     if (replay > 0) {
       c.first = c.last = replay;

@@ -22,7 +22,7 @@ def test_an_export_that_fails_midway_leaves_no_files(make_node, tmp_path):
     people, tables = People(tmp_path), tmp_path / "tables"
     node = make_node(people.settings)
     done = run("export", tables, "--url", node.base, "--token", people.token("barista"))
-    assert done.returncode == 1 and "/payments (403). Give a manager's token" in done.stderr
+    assert done.returncode == 1 and "list all collections (403). Give a manager's token" in done.stderr
     assert list(tables.iterdir()) == []
     assert exported(node, tables, "--token", people.token("manager")).sql("FROM payments").fetchall() == []
 
@@ -34,7 +34,7 @@ def test_only_a_transient_rejection_is_retried(node, tmp_path, status, problem, 
 
     class RejectsThenRedirects(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
-            self.send_response(rejections.pop() if rejections and self.path.startswith("/drinks") else 307)
+            self.send_response(rejections.pop() if rejections and self.path == "/export.ndjson" else 307)
             self.send_header("Location", node.base + self.path)
             self.send_header("Retry-After", "0")
             self.end_headers()

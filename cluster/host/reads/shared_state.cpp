@@ -8,20 +8,14 @@ namespace crema::cluster {
 
 namespace {
 
-class held_snapshot final : public storage::snapshot {
- public:
-  held_snapshot(std::shared_lock<std::shared_mutex> lock, std::unique_ptr<storage::snapshot> of)
-      : lock_(std::move(lock)), of_(std::move(of)) {}
-  std::optional<std::string_view> get(storage::table t, std::string_view key) const override { return of_->get(t, key); }
-  std::unique_ptr<storage::cursor> open(storage::table t) const override { return of_->open(t); }
-  std::uint64_t count(storage::table t) const override { return of_->count(t); }
-  std::uint64_t count_range(storage::table t, std::string_view first, std::string_view end, std::uint64_t most) const override {
-    return of_->count_range(t, first, end, most);
-  }
+// A base class, so that the lock is released after the snapshot.
+struct held_lock {
+  std::shared_lock<std::shared_mutex> lock;
+};
 
- private:
-  const std::shared_lock<std::shared_mutex> lock_;  // declared first, so that it is released after the snapshot
-  const std::unique_ptr<storage::snapshot> of_;
+struct held_snapshot final : held_lock, storage::wrapping_snapshot {
+  held_snapshot(std::shared_lock<std::shared_mutex> held, std::shared_ptr<const storage::snapshot> of)
+      : held_lock{std::move(held)}, wrapping_snapshot(std::move(of)) {}
 };
 
 }  // namespace
@@ -32,11 +26,30 @@ std::unique_ptr<storage::snapshot> shared_state::read() const {
   return std::make_unique<held_snapshot>(std::move(lock), std::move(now));
 }
 
+storage::pinned_snapshot shared_state::pin() const {
+  const std::shared_lock reading(mutex_);
+  const lock_guard lock(pins_mutex_);
+  const auto place = pins_.emplace(pins_.end(), now_().read());
+  std::shared_ptr<void> remover(nullptr, [this, place](void*) {
+    const lock_guard removing(pins_mutex_);
+    pins_.erase(place);
+  });
+  return [this, place, remover = std::move(remover)]() -> std::unique_ptr<storage::snapshot> {
+    std::shared_lock held(mutex_);
+    if (!*place)
+      throw storage::storage_error(storage::storage_errc::expired,
+                                   "This read has lost its snapshot, because the node has replaced its copy of the data; try again.");
+    return std::make_unique<held_snapshot>(std::move(held), *place);
+  };
+}
+
 std::unique_lock<std::shared_mutex> shared_state::replacing() {
   replaced_.request_stop();
   process::loop_pool::before_blocking();
   std::unique_lock alone(mutex_);
   replaced_ = {};
+  const lock_guard lock(pins_mutex_);
+  for (auto& pinned : pins_) pinned.reset();
   return alone;
 }
 

@@ -2,18 +2,21 @@
 #pragma once
 
 #include <functional>
+#include <list>
 #include <memory>
 #include <mutex>
 #include <shared_mutex>
 #include <stop_token>
 
+#include "core/base/process/mutex.hpp"
 #include "core/ports/system_facade.hpp"
+#include "storage/queries/overlay_store.hpp"
 #include "storage/store.hpp"
 
 namespace crema::cluster {
 
-/// Each reader holds a shared lock for the lifetime of its snapshot, and replacing() waits until all readers have finished. A backup would
-/// take too long to wait for, so replacing() cancels it instead.
+/// Each reader holds a shared lock for the lifetime of its snapshot, and replacing() waits until all readers have finished. A backup or a
+/// pinned snapshot would take too long to wait for, so replacing() ends it instead.
 class shared_state final : public storage::store {
  public:
   /// Call before the first read. `now` returns the current store.
@@ -22,6 +25,8 @@ class shared_state final : public storage::store {
   std::unique_lock<std::shared_mutex> replacing();
 
   std::unique_ptr<storage::snapshot> read() const override;
+  /// Pins the present state. The result holds no lock between its uses, and must not outlive this object.
+  storage::pinned_snapshot pin() const;
   std::unique_ptr<storage::write_transaction> write() override { return now_().write(); }
   void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override {
     until_replaced(stop, [&](const std::stop_token& any) { now_().copy_to(directory, any); });
@@ -53,6 +58,8 @@ class shared_state final : public storage::store {
   std::function<storage::store&()> now_;
   std::stop_source replaced_;  // cancels a running copy when the state is about to be replaced
   mutable std::shared_mutex mutex_;
+  mutable crema::mutex pins_mutex_;
+  mutable std::list<std::shared_ptr<const storage::snapshot>> pins_ GUARDED_BY(pins_mutex_);  // replacing() makes each of them null
 };
 
 }  // namespace crema::cluster

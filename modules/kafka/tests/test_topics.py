@@ -277,11 +277,11 @@ def test_a_wrong_setting_is_told_with_its_fix(make_node, settings, said):
 
 def test_roles_decide_on_topics_and_groups_as_on_events(make_node, tmp_path):
     machines = tmp_path / "machines.json"
-    keys = {role: run("key", machines, role, "--role", role).stdout.strip() for role in ("manager", "barista", "nobody")}
+    keys = {role: run("key", machines, role, "--role", role).stdout.strip() for role in ("manager", "barista", "operator")}
     node = make_node({**listening(), "security.machinesFile": machines, "kafka.joinDelayMs": 0})
     assert Wire(node).ask(3, 1, array()) is None
     wires = {role: Wire(node).sign_in(key) for role, key in keys.items()}
-    for role, readable in {"manager": [None, "drink", "payment"], "barista": ["drink"], "nobody": []}.items():
+    for role, readable in {"manager": [None, "drink", "payment"], "barista": ["drink"], "operator": []}.items():
         for context in (None, "drink", "payment"):
             topic, may = f"cafeteria.{context}" if context else "cafeteria", context in readable
             assert wires[role].fetch(topic)[0] == wires[role].commit(role, topic) == (0 if may else KafkaError.TOPIC_AUTHORIZATION_FAILED)

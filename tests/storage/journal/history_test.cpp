@@ -1,10 +1,10 @@
 // Paging through one aggregate's events: the results, and the number of journal reads.
 #include <catch2/catch.hpp>
 
+#include "storage/journal/stored_journal.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/queries/queries.hpp"
 #include "tests/storage/small_system.hpp"
-#include "tests/support/observed_store.hpp"
 
 namespace crema::storage::history_test {
 
@@ -28,8 +28,11 @@ whole_history read_all(const store& disk, std::uint64_t id, std::uint64_t from =
   for (bool at_end = false; !at_end;) {
     std::size_t looks = 0;  // one per record read
     // A new snapshot for each page, as in a real reader.
-    const testing::observed_snapshot now(disk.read(), testing::count_cursors(table::journal, looks));
-    const auto page = read_events(now, types, q);
+    const auto now = disk.read();
+    const auto page = read_events(*now, types, q, [&](std::uint64_t sequence) {
+      ++looks;
+      return std::optional(*read_record(*now, sequence, types));
+    });
     for (const auto& e : page.events) all.offsets.push_back(e.offset);
     REQUIRE(page.events.size() <= q.limit);
     all.looks += looks;

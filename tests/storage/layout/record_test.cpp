@@ -219,10 +219,12 @@ TEST_CASE("record: a dead letter stores how its message arrived, and the conditi
       if (all) letter.expected_version = 300;
       if (all) letter.owners = {{stored_id_of("guest"), "ann"}, {stored_id_of("host"), "7"}};
       if (all) letter.idempotency = idempotency_key{{1, 2, 3}, 7};
+      if (all) letter.kept = {"address.city", "fax"};
       const auto b = decode_dead_letter(encode_dead_letter(letter, the_types()), the_system().catalog());
       CHECK(b.was == dead_letter_kind::request);
       CHECK(b.creates == creates);
       CHECK(b.owners == letter.owners);
+      CHECK(b.kept == letter.kept);
       CHECK(b.expected_version == letter.expected_version);
       REQUIRE(b.idempotency.has_value() == all);
       if (all) CHECK(b.idempotency->key == letter.idempotency->key);
