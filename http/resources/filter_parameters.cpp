@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <crema/calendar.hpp>
+#include <crema/money.hpp>
 #include "core/base/text/case_folding.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
@@ -88,6 +89,10 @@ result<std::vector<std::string>> split_choices(const std::string& name, std::str
     if (!text.starts_with('"')) {
       one = text.substr(0, text.find(','));
       text.remove_prefix(one.size());
+      // These are the habits of SQL and of prose. Taken literally, such a value would match nothing, without a sign of the mistake.
+      if (one.starts_with('(') || one.starts_with('\'') || trimmed(one) != one)
+        return malformed_parameter(name, name + ": separate the values by commas alone, as in a,b. Put a value in double quotes if it " +
+                                             "has a space at either end, or begins with a parenthesis or an apostrophe.");
     }
     while (text.starts_with('"')) {
       const auto end = text.find('"', 1);
@@ -116,7 +121,12 @@ result<row_filter> filter_from_text(const std::string& name, field_spec read_as,
   }
   for (const auto& one : texts) {
     const auto parsed = from_text(read_as, one);
-    if (!parsed) return malformed_parameter(name, parsed.why().detail);
+    const auto* const hint = read_as.kind == field_kind::time ? " It needs Z or a UTC offset, whose + is written as %2B." : "";
+    if (!parsed) return malformed_parameter(name, parsed.why().detail + hint);
+    const bool is_whole_code =
+        read_as.format == &text_format::currency && (operand == operand_kind::value || operand == operand_kind::values);
+    if (is_whole_code && read_as.sanitize != nullptr && one != no_currency && !read_as.sanitize(one))
+      return malformed_parameter(name, "Field '" + std::string(read_as.name) + "' must " + std::string(read_as.sanitize_rule) + ".");
     switch (operand) {
       case operand_kind::value:
       case operand_kind::boolean: filter.operand = owned_scalar(*parsed); break;

@@ -18,8 +18,9 @@ constexpr std::size_t cursor_bytes_max = 1000;                     // enough for
 rejection unknown_sort_field(std::string_view name, const record_type& row) {
   auto hint = hint_for_field(name, row);
   if (hint.empty()) hint = did_you_mean(name, {"created"});
-  return malformed_parameter(
-      "sort", "sort: there is no field '" + std::string(name) + "', and a direction is 'asc' or 'desc', as in sort=id,desc." + hint);
+  return malformed_parameter("sort", "sort: there is no field '" + std::string(name) +
+                                         "', and a direction is 'asc' or 'desc', as in sort=id,desc. Repeat sort for each direction." +
+                                         hint);
 }
 
 // Appends the keys that sort by this value, unless the list is already sorted by them.
@@ -186,6 +187,9 @@ result<paging> parse_paging(const uri& target, const resource_declaration& resou
     if (std::ranges::count(list_parameters, name) == 0) p.list_hash += cursor_hash(text, cursor_hash(name));
   }
   if (auto why = filters.check(p.filters)) return std::move(*why);
+  for (const auto& key : is_sum ? p.sort : std::vector<sort_key>())
+    if (key.field && !is_in_sum(*resource.row, *finder, *key.field))
+      return malformed_parameter("sort", "sort: the sums have no value for '" + std::string(resource.row->fields[*key.field].name) + "'.");
   if (p.sort.empty() && !is_sum) {
     p.newest_page_first = finder != nullptr && finder->plain_array;
     if (p.newest_page_first)

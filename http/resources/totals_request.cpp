@@ -59,6 +59,7 @@ result<total_spec> parse_total(const std::string& parameter, std::string_view na
                                      "as in sum(FIELD).");
   total_spec total{static_cast<total_function>(*function)};
   if (named.field.empty()) return total;
+  if (named.field == "*") return bad_column(parameter, "write count() to count the rows.");
   const auto at = field_in_column(parameter, named.field, row);
   if (!at) return at.why();
   // A total of the bare amounts would mix currencies.

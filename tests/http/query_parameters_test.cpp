@@ -52,6 +52,9 @@ TEST_CASE("filters: an amount of money is compared only within one currency, unl
     CHECK_THAT(list_error(query), Contains("freight.currency=EUR"));
   CHECK_THAT(list_error("freight[gt]=5"), Contains("freight.amount and freight.currency"));
   CHECK(list("freight.amount[gt]=0").ok());
+  for (const auto* const query : {"freight.currency=eur", "freight.currency[ne]=EUX", "freight.currency[in]=EUR,usd"})
+    CHECK_THAT(list_error(query), Contains("ISO 4217 in capitals"));
+  CHECK(list("freight.currency[in]=XXX,USD").ok());
   CHECK(list("freight.amount[gt]=5&freight.currency=EUR")->sort == list("sort=freight")->sort);
 }
 
@@ -62,6 +65,9 @@ TEST_CASE("filters: a list of values has the quotes of CSV, and a limit") {
   CHECK(values == R"(a||b,"c"|d"|)");
   for (const std::string broken : {"%22a", "%22a%22b", "%22a%22%22"})
     CHECK_THAT(list_error("shipTo.city[in]=" + broken), Contains("quote"));
+  for (const std::string habit : {"a,%20b", "'a','b'", "(a,b)"})
+    CHECK_THAT(list_error("shipTo.city[in]=" + habit), Contains("commas alone"));
+  CHECK(list("shipTo.city[in]=%22's-Hertogenbosch%22,New%20York").ok());
   std::string ids = "id[in]=1";
   for (std::size_t n = 1; n < filter_choices_max; ++n) ids += ",1";
   CHECK(list(ids).ok());
