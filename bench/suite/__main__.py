@@ -29,7 +29,7 @@ def options_of(arguments):
                         help="the data directory, on the disk to be measured")
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a Crema setting for every row")
     parser.add_argument("--before", type=pathlib.Path, metavar="PROGRAM",
-                        help="another build to compare with: a crema for count, isolation, processor, recover, restore and scale, or a cafe for reconcile")
+                        help="another build to compare with: a crema for count, export, isolation, processor, recover, restore and scale, or a cafe for reconcile")
     parser.add_argument("--layout", choices=("process", "cluster", "microservices"), default="process",
                         help="for tpcc: Crema as one process, on three nodes, or as microservices")
     parser.add_argument("--serializable", action="store_true", help="for tpcc: PostgreSQL at SERIALIZABLE, in place of READ COMMITTED")

@@ -1,7 +1,7 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import (backup, cluster, count, embedded, feed, growth, isolation, kafka, lone, microservices, post, ready, reconcile,
-                        recover, restore, rival, scale, searches, tpcc, transactions)
+from suite.rows import (backup, cluster, count, embedded, export, feed, growth, isolation, kafka, lone, microservices, post, ready,
+                        reconcile, recover, restore, rival, scale, searches, tpcc, transactions)
 
 ROWS = {
     "tpcc": tpcc.measure,
@@ -20,6 +20,7 @@ ROWS = {
     "feed": feed.measure,
     "transactions": transactions.measure,
     "searches": searches.measure,
+    "export": export.measure,
     "backup": backup.measure,
     "restore": restore.measure,
     "recover": recover.measure,
