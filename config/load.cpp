@@ -1,10 +1,10 @@
 // Loads settings from the file, the environment and flags. Declared in registry.hpp.
 #include <unistd.h>
+#include <stdexcept>
 
 #include <algorithm>
 #include <cstddef>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <limits>
 #include <nlohmann/json.hpp>
@@ -18,12 +18,12 @@
 #include "config/registry.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/base/text/text.hpp"
+#include "core/encoding/edited_file.hpp"
 
 namespace crema::config {
 
 namespace {
 
-constexpr std::size_t file_bytes_max = 1U << 20U;
 constexpr std::size_t depth_max = 16;
 
 struct file_line {
@@ -57,15 +57,12 @@ struct counting_iterator {
 class flattener : public nlohmann::json_sax<nlohmann::json> {
  public:
   // Throws config_error if the file is unreadable, too large or invalid JSON, or contains null or a list of non-strings.
-  std::vector<file_line> read(const std::filesystem::path& file) && {
-    std::ifstream in(file, std::ios::binary);
-    const std::string text{std::istreambuf_iterator<char>(in), {}};
-    if (!in.is_open() || in.bad()) throw config_error(file.string() + ": cannot be read; check the path and the file's permissions");
-    if (text.size() > file_bytes_max) throw config_error(file.string() + ": is longer than " + std::to_string(file_bytes_max) + " bytes");
+  std::vector<file_line> read(const std::filesystem::path& file) && try {
+    const auto text = read_edited_file(file);
     const counting_iterator begin{text.data(), &line_}, end{text.data() + text.size(), &line_};
     if (nlohmann::json::sax_parse(begin, end, this, nlohmann::json::input_format_t::json, true, true)) return std::move(lines_);
     throw config_error(file.string() + ":" + std::to_string(key_line_) + ": " + (name().empty() ? "" : name() + " ") + error_);
-  }
+  } catch (const std::invalid_argument& e) { throw config_error(file.string() + ": " + e.what()); }
 
   bool null() override { return stop("is null; leave it out to use the default"); }
   bool boolean(bool v) override { return put(v); }
@@ -144,7 +141,6 @@ class flattener : public nlohmann::json_sax<nlohmann::json> {
 constexpr std::string_view environment_prefix = "CREMA_";
 constexpr std::string_view timeout_factor_variable = "CREMA_TIMEOUT_FACTOR";
 constexpr std::string_view file_suffix = "File";
-constexpr std::size_t secret_bytes_max = 4096;
 constexpr std::size_t shown_bytes_max = 80;
 
 // Truncates operator input and replaces control characters, for a one-line error message.
@@ -283,15 +279,12 @@ class loader {
   }
 
   void apply_secret_file(const declaration& d, const std::string& path, const std::string& origin) {
-    std::ifstream in(path, std::ios::binary);
-    std::string secret(secret_bytes_max + 1, '\0');
-    in.read(secret.data(), static_cast<std::streamsize>(secret.size()));
-    secret.resize(static_cast<std::size_t>(std::max<std::streamsize>(in.gcount(), 0)));
-    if (in.bad() || !in.eof()) {  // also true if the file could not be opened, or is too long
-      throw config_error(origin + ": " + d.name + std::string(file_suffix) + " names " + shown(path) +
-                         ", which cannot be read or is longer than " + std::to_string(secret_bytes_max) + " bytes");
+    std::string secret;
+    try {
+      secret = read_secret_file(path);
+    } catch (const std::invalid_argument& e) {
+      throw config_error(origin + ": " + d.name + std::string(file_suffix) + " names " + shown(path) + ", which " + e.what());
     }
-    while (secret.ends_with('\n') || secret.ends_with('\r')) secret.pop_back();
     put(d, setting(std::move(secret)), {}, origin + " → " + shown(path));
   }
 

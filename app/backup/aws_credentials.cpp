@@ -5,9 +5,11 @@
 #include <cstdlib>
 #include <fstream>
 #include <nlohmann/json.hpp>
+#include <sstream>
 
 #include "app/backup/parse_xml.hpp"
 #include "core/base/process/c_deleter.hpp"
+#include "core/encoding/edited_file.hpp"
 #include "storage/backup/object_store.hpp"
 
 namespace crema::offsite {
@@ -75,7 +77,9 @@ aws_credentials aws_credential_chain::get() {
 // The file is read again for each request, so that an operator can rotate the key without a restart.
 aws_credentials aws_credential_chain::from_file() const {
   std::string line;
-  std::ifstream(file_) >> line;
+  try {
+    std::istringstream(read_secret_file(file_)) >> line;
+  } catch (const std::invalid_argument& e) { throw std::invalid_argument(std::string("backup.s3.credentialsFile ") + e.what()); }
   const auto colon = line.find(':');
   if (colon == std::string::npos)
     throw std::invalid_argument("backup.s3.credentialsFile must name a readable file with one line, ACCESS_KEY_ID:SECRET_ACCESS_KEY");

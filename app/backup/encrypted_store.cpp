@@ -3,10 +3,10 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
-
-#include <fstream>
+#include <sstream>
 
 #include "core/base/process/c_deleter.hpp"
+#include "core/encoding/edited_file.hpp"
 
 namespace crema::offsite {
 
@@ -38,7 +38,10 @@ bool apply_cipher(const secret& key, std::string& object, bool encrypts) {
 
 encrypted_store::encrypted_store(std::unique_ptr<storage::object_store> below, const std::string& key_file) : below_(std::move(below)) {
   if (key_file.empty()) return;
-  std::ifstream file(key_file);
+  std::istringstream file;
+  try {
+    file.str(read_edited_file(key_file));
+  } catch (const std::invalid_argument& e) { throw std::invalid_argument(std::string("backup.keyFile ") + e.what()); }
   bool is_valid = true;
   for (std::string line; is_valid && file >> line;) {
     std::size_t size = 0;

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <chrono>
-#include <fstream>
 #include <iostream>
 #include <iterator>
 #include <stdexcept>
@@ -23,6 +22,7 @@
 #include "core/base/text/program_name.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/declaration/permissions.hpp"
+#include "core/encoding/edited_file.hpp"
 #include "recovery/commands/recover.hpp"
 #include "recovery/restore/restore_destination.hpp"
 #include "storage/backup/download.hpp"
@@ -240,10 +240,8 @@ system_declaration with_permissions(const config::values& v, system_declaration 
   if (!system_prefix.empty())
     throw config::config_error(
         "security.permissionsFile is set, but applies to only one system: give the name of that system instead of --all");
-  std::ifstream in(file, std::ios::binary);
-  if (!in) throw config::config_error("security.permissionsFile: " + file + " cannot be read; check the path and the file's permissions");
   try {
-    set_permissions(system, {std::istreambuf_iterator<char>(in), {}});
+    set_permissions(system, read_edited_file(file));
   } catch (const std::invalid_argument& e) { throw config::config_error("security.permissionsFile: " + file + ": " + e.what()); }
   return system;
 }

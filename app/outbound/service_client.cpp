@@ -1,19 +1,16 @@
 #include "app/outbound/service_client.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 #include <stdexcept>
 #include <utility>
 
 #include "core/base/text/text.hpp"
+#include "core/encoding/edited_file.hpp"
 
 namespace crema::outbound {
 
 namespace {
 
-constexpr std::size_t secret_bytes_max = 4096;
 constexpr std::size_t redacted_bytes_min = 8;  // a shorter secret is not redacted, because it may occur in a response by chance
 constexpr milliseconds connect_limit_max{10000};
 
@@ -41,14 +38,10 @@ bool is_target(std::string_view target) noexcept {
 result<std::string> read_secret(const std::string& path) {
   const auto unusable = [](std::string why) { return rejection::invalid({}, std::move(why)); };
   if (path.empty()) return unusable("is not set");
-  std::ifstream in(path, std::ios::binary);
-  if (!in) return unusable(std::string("names a file that cannot be read: ") + std::strerror(errno));
-  std::string secret(secret_bytes_max + 1, '\0');
-  in.read(secret.data(), static_cast<std::streamsize>(secret.size()));
-  secret.resize(static_cast<std::size_t>(in.gcount()));
-  if (in.bad() || secret.size() > secret_bytes_max)
-    return unusable("must name a readable file of at most " + std::to_string(secret_bytes_max) + " bytes");
-  while (secret.ends_with('\n') || secret.ends_with('\r')) secret.pop_back();
+  std::string secret;
+  try {
+    secret = read_secret_file(path);
+  } catch (const std::invalid_argument& e) { return unusable(std::string("names a file that ") + e.what()); }
   if (secret.empty() || std::ranges::any_of(secret, is_control)) return unusable("names a file that must contain one line of text");
   return secret;
 }

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "core/encoding/edited_file.hpp"
 #include "core/encoding/json.hpp"
 
 namespace crema {
@@ -91,7 +92,7 @@ nlohmann::json permissions_of(const system_declaration& system) {
 }
 
 void set_permissions(system_declaration& system, const std::string& text) {
-  auto wanted = json_or_discarded(text);
+  auto wanted = parse_edited_json(text);
   if (!wanted.is_object()) throw std::invalid_argument("the permissions are not a JSON object with one member for each collection");
   for_each_resource(system, [&](resource_declaration& r) {
     const auto found = wanted.find(r.collection);

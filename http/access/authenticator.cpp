@@ -243,12 +243,12 @@ std::optional<problem> management_guard::reject(const request& r) const {
                      std::string(foreign->reason) + ".");
 }
 
-authenticator::authenticator(const server_settings& s, issuer_transport to_issuer)
+authenticator::authenticator(const server_settings& s, issuer_transport to_issuer, const std::set<std::string>& roles)
     : management(s.management_token),
       refresh_keys(s.tokens.refresh_keys),
       sessions_(s.sessions),
       verifier_(s.tokens.keys_file.empty() ? nullptr : std::make_shared<identity::token_verifier>(s.tokens)),
-      machines_(s.machines_file.empty() ? nullptr : std::make_unique<identity::machine_list>(s.machines_file)),
+      machines_(s.machines_file.empty() ? nullptr : std::make_unique<identity::machine_list>(s.machines_file, roles)),
       issuer_(verifier_ && to_issuer ? std::make_shared<const issuer_client>(s.tokens.issuer, s.sign_in, std::move(to_issuer)) : nullptr) {}
 
 std::variant<principal_ptr, problem> authenticator::admit(const request& r) const {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -115,7 +116,8 @@ using principal_ptr = std::shared_ptr<const identity::principal>;
 class authenticator {
  public:
   /// Throws std::invalid_argument if a setting is invalid. The exception's message names the setting.
-  explicit authenticator(const server_settings& settings, issuer_transport to_issuer = {});
+  /// `roles` are those that a machine may have.
+  explicit authenticator(const server_settings& settings, issuer_transport to_issuer = {}, const std::set<std::string>& roles = {});
 
   /// Whether authentication is on, that is, whether tokens, machines or stored sessions are configured.
   bool requires_credentials() const noexcept { return verifier_ != nullptr || machines_ != nullptr || sessions_ != nullptr; }

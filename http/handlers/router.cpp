@@ -75,6 +75,21 @@ std::vector<std::string> staff_roles_of(const system_declaration& system, const 
   return all;
 }
 
+std::set<std::string> roles_of(const std::vector<mounted>& all, const server_settings& settings) {
+  std::set<std::string> roles{std::string(identity::manager), std::string(identity::operator_role)};
+  const auto add_grants = [&](const resource_declaration& r) {
+    for (const auto& grant : r.grants) roles.insert(grant.role);
+  };
+  for (const auto& m : all) {
+    const auto& system = m.facade->system();
+    for (auto& role : staff_roles_of(system, settings)) roles.insert(std::move(role));
+    for (const auto& context : system.contexts)
+      if (context.resource) add_grants(*context.resource);
+    for (const auto& view : system.views) add_grants(view.resource);
+  }
+  return roles;
+}
+
 // Rejects unknown parameters and fields of a management action. Otherwise an operator who misspells an option, or asks for a dry run where
 // none is supported, would execute the action without that option.
 std::optional<problem> reject_unknown_input(const site& s, const call& c, const fixed_path& path) {
@@ -272,7 +287,7 @@ std::optional<site::item> site::item_in(const request& r) const {
 }
 
 router::router(const server_settings& settings, const std::vector<mounted>& all, issuer_transport to_issuer)
-    : auth(settings, std::move(to_issuer)) {
+    : auth(settings, std::move(to_issuer), roles_of(all, settings)) {
   if (all.empty()) throw std::invalid_argument("a server needs a system to serve");
   const bool several = all.size() > 1 || !all.front().prefix.empty();
   const auto add = [this](const route_table& table, const std::string& prefix, std::size_t count) {

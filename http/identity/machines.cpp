@@ -1,12 +1,11 @@
 #include "http/identity/machines.hpp"
 
-#include <fstream>
-#include <iterator>
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
 #include "core/base/text/program_name.hpp"
+#include "core/encoding/edited_file.hpp"
 #include "core/encoding/json.hpp"
 #include "http/identity/digest.hpp"
 #include "storage/kv/directory/durable_file.hpp"
@@ -19,14 +18,22 @@ using nlohmann::json;
 
 constexpr std::string_view key_begin = "crema_", digest_begin = "sha256:";
 
-json read_entries(const std::filesystem::path& file) {
-  std::ifstream in(file, std::ios::binary);
-  if (!in) throw std::invalid_argument(file.string() + " cannot be read; check the path and the file's permissions");
-  auto all = json_or_discarded(std::string(std::istreambuf_iterator<char>(in), {}));
+json read_entries(const std::filesystem::path& file) try {
+  constexpr std::size_t bytes_max = std::size_t{16} << 20U;  // about 70,000 machines
+  auto all = parse_edited_json(read_edited_file(file, bytes_max));
   if (!all.is_object() || !all.contains("machines") || !all["machines"].is_array())
-    throw std::invalid_argument(file.string() +
-                                with_program_name(" is not a list of machines: {\"machines\": […]} is expected; crema key makes one"));
+    throw std::invalid_argument(with_program_name("is not a list of machines: {\"machines\": […]} is expected; crema key makes one"));
   return std::move(all["machines"]);
+} catch (const std::invalid_argument& e) { throw std::invalid_argument(file.string() + " " + e.what()); }
+
+// A misspelled role would grant nothing, and its machine would get 403 without a hint.
+void check_roles(const principal& machine, const std::set<std::string>& known) {
+  for (const auto& role : machine.roles) {
+    if (known.empty() || known.contains(role)) continue;
+    std::string names;
+    for (const auto& one : known) names.append(names.empty() ? "" : ", ").append(one);
+    throw std::invalid_argument("has the unknown role '" + role + "'; the roles are " + names);
+  }
 }
 
 bool is_digest(std::string_view text) {
@@ -48,7 +55,8 @@ std::string credential_of(const json& entry) {
 }
 
 // Indexes machines by credential. Throws if an entry is invalid.
-std::unordered_map<std::string, std::shared_ptr<const principal>> machines_in(json entries, const std::filesystem::path& file) {
+std::unordered_map<std::string, std::shared_ptr<const principal>> machines_in(json entries, const std::filesystem::path& file,
+                                                                              const std::set<std::string>& roles) {
   std::unordered_map<std::string, std::shared_ptr<const principal>> found;
   std::size_t number = 0;
   try {
@@ -56,7 +64,9 @@ std::unordered_map<std::string, std::shared_ptr<const principal>> machines_in(js
       ++number;
       auto mark = credential_of(entry);
       const auto until_s = time_at(entry, "exp").value_or(std::numeric_limits<std::int64_t>::max());
-      if (!found.emplace(std::move(mark), make_principal(principal_kind::key, std::move(entry), "roles", until_s)).second)
+      auto machine = make_principal(principal_kind::key, std::move(entry), "roles", until_s);
+      check_roles(*machine, roles);
+      if (!found.emplace(std::move(mark), std::move(machine)).second)
         throw std::invalid_argument("has the same key or certificate as an earlier machine");
     }
   } catch (const std::invalid_argument& e) {
@@ -83,12 +93,13 @@ std::string add_machine(const std::filesystem::path& file, const machine& m) {
     for (auto& other : read_entries(file))
       if (!other.is_object() || text_at(other, "sub") != m.name) all.push_back(std::move(other));
   all.push_back(std::move(entry));
-  (void)machines_in(all, file);  // validate first, so that a node can always load the file
+  (void)machines_in(all, file, {});  // validate first, so that a node can always load the file
   storage::replace_file(file, dump_json(json{{"machines", std::move(all)}}, 2) + "\n");
   return key;
 }
 
-machine_list::machine_list(std::filesystem::path file) : file_(std::move(file)), known_(read()) {}
+machine_list::machine_list(std::filesystem::path file, std::set<std::string> roles)
+    : file_(std::move(file)), roles_(std::move(roles)), known_(read()) {}
 
 void machine_list::reload() {
   auto fresh = read();
@@ -98,7 +109,7 @@ void machine_list::reload() {
 
 machine_list::machines machine_list::read() const {
   try {
-    return machines_in(read_entries(file_), file_);
+    return machines_in(read_entries(file_), file_, roles_);
   } catch (const std::invalid_argument& e) { throw std::invalid_argument(std::string("security.machinesFile: ") + e.what()); }
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -37,7 +38,8 @@ bool is_api_key(std::string_view text) noexcept;
 class machine_list {
  public:
   /// Reads the file. If it is invalid, throws std::invalid_argument with a message that names the setting and the entry.
-  explicit machine_list(std::filesystem::path file);
+  /// A machine may have only the given `roles`. If there are none, its roles are not checked.
+  explicit machine_list(std::filesystem::path file, std::set<std::string> roles = {});
 
   /// Reads the file again. If it is invalid, throws std::invalid_argument and keeps the previous list. Thread-safe.
   void reload();
@@ -51,6 +53,7 @@ class machine_list {
   verification_result verify_credential(const std::string& credential, std::int64_t now_s, const char* unknown) const;
 
   const std::filesystem::path file_;
+  const std::set<std::string> roles_;
   mutable mutex mutex_;
   machines known_ GUARDED_BY(mutex_);
 };

@@ -6,13 +6,13 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <stdexcept>
 
 #include "core/base/process/c_deleter.hpp"
+#include "core/encoding/edited_file.hpp"
 #include "core/encoding/json.hpp"
 #include "http/identity/digest.hpp"
 
@@ -169,11 +169,14 @@ std::vector<token_verifier::key> token_verifier::keys_in(const std::string& text
 bool has_keys(const std::string& text) { return !token_verifier::keys_in(text).empty(); }
 
 std::shared_ptr<const token_verifier::keys> token_verifier::read_keys() const {
-  std::ifstream in(settings_.keys_file, std::ios::binary);
-  if (!in)
-    throw std::invalid_argument("security.keysFile: " + settings_.keys_file.string() +
-                                " cannot be read; check the path and the file's permissions");
-  auto found = std::make_shared<keys>(keys_in({std::istreambuf_iterator<char>(in), {}}));
+  std::string text;
+  try {
+    text = read_edited_file(settings_.keys_file);
+    (void)parse_edited_json(text);
+  } catch (const std::invalid_argument& e) {
+    throw std::invalid_argument("security.keysFile: " + settings_.keys_file.string() + " " + e.what());
+  }
+  auto found = std::make_shared<keys>(keys_in(text));
   if (found->empty())
     throw std::invalid_argument("security.keysFile names " + settings_.keys_file.string() +
                                 ", which has no public key for signatures: a JSON Web Key Set with RSA, EC or Ed25519 keys is expected.");

@@ -77,9 +77,12 @@ TEST_CASE("machines: an entry that a node would reject is not written") {
 TEST_CASE("machines: given an invalid list, then the error names the entry and the expected form, and the old list stays") {
   const list_file file;
   const auto key = add_machine(file.path, {"till", {"barista"}, {}, {}, 0});
-  machine_list all(file.path);
+  machine_list all(file.path, {"barista", "manager"});
   const std::pair<const char*, const char*> wrong[] = {
-      {"", "is not a list of machines"},
+      {"[]", "is not a list of machines"},
+      {"{\n\"machines\": [],\n}", "is not JSON: parse error at line 3"},
+      {R"({"machines": [{"sub": "a", "certificate": "a", "roles": ["Barista"]}]})",
+       "unknown role 'Barista'; the roles are barista, manager"},
       {R"({"machines": [{"roles": ["barista"]}]})", "machine 1 of "},
       {R"({"machines": [{"sub": "a"}]})", "needs either a key or a certificate"},
       {R"({"machines": [{"sub": "a", "key": "secret"}]})", "a key that is not a digest"},

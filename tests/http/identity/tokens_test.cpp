@@ -59,7 +59,7 @@ TEST_CASE("tokens: reloading other keys invalidates the old tokens, and an inval
   CHECK_THAT(jwt_verifier.verify_credential(fresh, now_s).rejected, Contains("not signed by a known key"));
 
   std::ofstream(ours.settings().keys_file) << "{";
-  CHECK_THROWS_WITH(jwt_verifier.reload(), Contains("security.keysFile names ") && Contains("no public key for signatures"));
+  CHECK_THROWS_WITH(jwt_verifier.reload(), Contains("security.keysFile: ") && Contains("is not JSON: parse error at line 1"));
   CHECK(jwt_verifier.verify_credential(old, now_s).requester);
 
   std::filesystem::copy_file(next.settings().keys_file, ours.settings().keys_file, std::filesystem::copy_options::overwrite_existing);
