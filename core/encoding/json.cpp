@@ -160,7 +160,7 @@ bool has_iso_layout(std::string_view text) {
     return std::ranges::equal(part, layout, [](char c, char max) { return c == max || (c >= '0' && c < max && max <= '9'); });
   };
   const auto ends_like = [&](std::string_view layout) { return matches(text.substr(text.size() - layout.size()), layout); };
-  constexpr std::string_view start = "9999-19-39T29:59:59";  // each digit is the highest one allowed at its position
+  constexpr std::string_view start = "9999-19-39T29:59:69";  // each digit is the highest one allowed at its position
   return matches(text.substr(0, start.size()), start) && text.find('\0') == std::string_view::npos &&
          std::ranges::any_of(std::array{"Z", "+2959", "-2959", "+29:59", "-29:59"}, ends_like);
 }
@@ -209,9 +209,15 @@ calendar_date day_of(timestamp t) {
 
 bool parse_iso_text(std::string_view text, timestamp& out) {
   static const std::string format = "%E4Y-%m-%dT%H:%M:%E*S%Ez";
+  constexpr std::int64_t day_ms = 86'400'000;
+  std::string capitals(text);
+  std::ranges::replace(capitals, 't', 'T');
+  std::ranges::replace(capitals, 'z', 'Z');
   cctz::time_point<ch::milliseconds> at;
-  if (!has_iso_layout(text) || !cctz::parse(format, std::string(text), cctz::utc_time_zone(), &at)) return false;
+  if (!has_iso_layout(capitals) || !cctz::parse(format, capitals, cctz::utc_time_zone(), &at)) return false;
   const auto since_epoch = static_cast<std::int64_t>(at.time_since_epoch().count());
+  // A leap second becomes the second after it, which begins a day in UTC.
+  if (text.substr(std::string_view("0000-00-00T00:00:").size()).starts_with('6') && since_epoch % day_ms != 0) return false;
   if (since_epoch < first_timestamp_ms || since_epoch > last_timestamp_ms) return false;
   out.ms = since_epoch;
   return true;

@@ -16,6 +16,7 @@
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
 #include "core/values/currency_codes.hpp"
+#include "core/values/minor_units.hpp"
 #include "core/values/nested.hpp"
 
 namespace crema {
@@ -105,7 +106,7 @@ rejection unknown_field(const field_list& fields, const std::string& outer, std:
   return rejection::invalid(name.size() > nearest_length_max ? std::string{} : outer + std::string(name), std::move(detail));
 }
 
-bool is_control(char c) { return static_cast<unsigned char>(c) < 0x20 && c != '\t' && c != '\n'; }
+bool is_control(char c) { return static_cast<unsigned char>(c) < 0x20 && c != '\t' && c != '\n' && c != '\r'; }
 
 result<scalar> read_integer(const field_spec& f, std::string_view text) {
   if (const auto plain = number_from<std::int64_t>(text)) return scalar(*plain);  // the fast path
@@ -126,12 +127,16 @@ result<scalar> read_decimal(const field_spec& f, std::string_view text) {
   return wrong_type(f);
 }
 
+// A number with other than 13 digits is more likely a compact date or a count of seconds than milliseconds, unless it is 0.
 result<scalar> read_time(const field_spec& f, std::string_view text) {
+  constexpr std::int64_t least_ms = 1'000'000'000'000;
   timestamp at;
   if (parse_iso_text(text, at)) return scalar(at.ms);
   const auto ms = number_from<std::int64_t>(text);
-  if (!ms || *ms < first_timestamp_ms || *ms > last_timestamp_ms) return wrong_type(f);
-  return scalar(*ms);
+  if (!ms) return wrong_type(f);
+  if (*ms == 0 || (*ms >= least_ms && *ms < 10 * least_ms)) return scalar(*ms);
+  return malformed(must(f, "be " + expected_text(f) + ". A number means milliseconds since 1970, and must have 13 digits."),
+                   std::string(f.name));
 }
 
 // Accepts 20210505 or 2021-05-05. The date must exist.
@@ -157,7 +162,7 @@ result<scalar> read_text(const field_spec& f, std::string_view text) {
   if (text.size() <= f.max_length && std::ranges::all_of(text, is_plain_ascii)) return scalar(text);
   if (!is_utf8(text)) return malformed(must(f, "be UTF-8."), std::string(f.name));
   if (const auto length = character_count(text); length > f.max_length) return wrong_length(f, length);
-  if (std::ranges::any_of(text, is_control)) return invalid_field(f, "not contain control characters other than tab and newline");
+  if (std::ranges::any_of(text, is_control)) return invalid_field(f, "not contain control characters other than tabs and line ends");
   return scalar(text);
 }
 
@@ -306,6 +311,8 @@ std::optional<rejection> set_value(const field_place& at, void* object, const js
   const auto& f = at.field;
   if (f.kind == field_kind::list && sent.is(json_kind::array)) return set_items(at, f.reset(object), sent, from);
   if (f.kind == field_kind::record && sent.is(json_kind::object)) return set_members(f.parts, &at, f.reset(object), sent, from);
+  if (at.outer != nullptr && at.outer->field.is_money && f.kind == field_kind::integer && reject_major_units({}, sent.text))
+    return reject_major_units(at.path(), sent.text);
   if (!set_scalar(f, object, sent, from)) return std::nullopt;
   // The value was rejected. Repeat the call with the field's full path, so that the rejection shows the path. Building the path for every
   // value would be too costly.

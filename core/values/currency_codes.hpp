@@ -14,8 +14,14 @@ inline constexpr std::string_view currency_codes =
     "NOK NPR NZD OMR PAB PEN PGK PHP PKR PLN PYG QAR RON RSD RUB RWF SAR SBD SCR SDG SEK SGD SHP SLE SOS SRD SSP STN SVC SYP SZL THB "
     "TJS TMT TND TOP TRY TTD TWD TZS UAH UGX USD UYU UZS VED VES VND VUV WST XAF XCD XCG XOF XPF YER ZAR ZMW ZWG";
 
+/// The currencies that ISO 4217 has withdrawn since about 2000. Old data may have amounts in them, but no page or setting offers them.
+inline constexpr std::string_view withdrawn_currency_codes =
+    "ADP AFA ANG ATS AYM AZM BEF BGL BGN BYB BYR CSD CUC CYP DEM EEK ESP FIM FRF GHC GRD GWP HRK IEP ITL LTL LUF LVL MGF MRO MTL MZM "
+    "NLG PTE ROL RUR SDD SIT SKK SLL SRG STD TMM TPE TRL VEB VEF YUM ZMK ZWD ZWL ZWN ZWR";
+
 /// The currencies that have zero or three decimal places. All other currencies have two.
-inline constexpr std::string_view currencies_with_0_digits = "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF XXX";
+inline constexpr std::string_view currencies_with_0_digits =
+    "ADP BEF BIF BYB BYR CLP DJF ESP GNF GRD ISK ITL JPY KMF KRW LUF MGF PTE PYG ROL RWF TPE TRL UGX VND VUV XAF XOF XPF XXX";
 inline constexpr std::string_view currencies_with_3_digits = "BHD IQD JOD KWD LYD OMR TND";
 
 }  // namespace crema

@@ -34,18 +34,20 @@ T or_domain_error(result<T> r) {
 
 field_list money::fields() {
   static const auto pattern = [] {
-    auto codes = "^(" + std::string(currency_codes) + ")$";
+    auto codes = "^(" + std::string(currency_codes) + " " + std::string(withdrawn_currency_codes) + ")$";
     std::ranges::replace(codes, ' ', '|');
     return codes;
   }();
-  const auto known = [](std::string_view code) { return is_currency_code(code) ? std::optional(std::string(code)) : std::nullopt; };
+  const auto known = [](std::string_view code) {
+    return is_currency_code(code) || has_code(code, withdrawn_currency_codes) ? std::optional(std::string(code)) : std::nullopt;
+  };
   return {
       field<&money::amount>("amount").mandatory().described_as("In minor units of the currency: 1250 is 12.50 EUR.").with_example("1250"),
       field<&money::currency>("currency")
           .mandatory()
           .length(3, 3)
           .with_format(text_format::currency)
-          .sanitized_by(known, "be a current code of ISO 4217 in capitals, such as \"EUR\"", pattern)
+          .sanitized_by(known, "be a code of ISO 4217 in capitals, such as \"EUR\"", pattern)
           .with_example("\"EUR\"")};
 }
 

@@ -11,8 +11,8 @@ namespace crema::http::openapi {
 
 namespace {
 
-// A text must not contain control characters, except tab and newline.
-constexpr std::string_view no_controls = "^[^\\u0000-\\u0008\\u000B-\\u001F]*$";
+// A text must not contain control characters, except tabs and line ends.
+constexpr std::string_view no_controls = "^[^\\u0000-\\u0008\\u000B\\u000C\\u000E-\\u001F]*$";
 
 void add_null(json& schema) {
   if (schema.contains("enum")) {

@@ -10,6 +10,7 @@
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/declared_sums.hpp"
+#include "core/values/minor_units.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {
@@ -214,6 +215,7 @@ std::optional<rejection> filter_parser::add(const std::string& name, std::string
   const auto kind = kind_of_value(resource, *at);
   const auto is = find_operator(name, kind);
   if (!is) return is.why();
+  if (auto why = is_money_member(*resource.row, *at, money_amount) ? reject_major_units(name, text) : std::nullopt) return why;
   auto read_as = kind.field;
   const bool is_day = read_as.kind == field_kind::time && begins_with_day(text);
   if (is_day) read_as.kind = field_kind::date;

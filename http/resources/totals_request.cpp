@@ -8,6 +8,7 @@
 
 #include "core/base/text/text.hpp"
 #include "core/queries/group_table.hpp"
+#include "core/values/minor_units.hpp"
 
 namespace crema::http {
 
@@ -140,6 +141,7 @@ std::optional<rejection> add_condition_on_total(const std::string& name, std::st
   const auto at = std::ranges::find(query.by.totals, *total);
   if (at == query.by.totals.end()) return bad_column(name, "the result has no such total.");
   const auto column = query.by.keys.size() + static_cast<std::size_t>(at - query.by.totals.begin());
+  if (auto why = columns_of(row, query.by)[column].is_money ? reject_major_units(name, text) : std::nullopt) return why;
   auto condition = parse_condition(name, columns_of(row, query.by)[column].field, text);
   if (!condition) return condition.why();
   condition->field = column;

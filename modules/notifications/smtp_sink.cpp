@@ -18,7 +18,7 @@ using result_kind = call_result::kind;
 // The subject is the first line of the text, as encoded words (RFC 2047). Each word has only whole characters, and fits a line of 76
 // characters.
 std::string subject_of(const notification& n) {
-  const auto line = (n.about_id > 0 ? "#" + std::to_string(n.about_id) + " " : "") + n.text.substr(0, n.text.find('\n'));
+  const auto line = (n.about_id > 0 ? "#" + std::to_string(n.about_id) + " " : "") + n.text.substr(0, n.text.find_first_of("\r\n"));
   constexpr std::size_t word_bytes = 36;
   std::string words;
   for (std::size_t begin = 0, end = 0; begin < line.size(); begin = end) {
@@ -50,7 +50,7 @@ std::string mail_of(const outgoing_notification& n, const std::string& from) {
   line("Content-Transfer-Encoding: base64");
   line("");
   std::string text;
-  for (const char c : n.text + "\n") c == '\n' ? text += "\r\n" : text += c;
+  for (const char c : n.text + "\n") c == '\n' && !text.ends_with('\r') ? text += "\r\n" : text += c;
   constexpr std::size_t line_bytes = 57;
   for (std::size_t at = 0; at < text.size(); at += line_bytes) line(base64(text.substr(at, line_bytes)));
   return mail;

@@ -54,7 +54,7 @@ TEST_CASE("filters: an amount of money is compared only within one currency, unl
   CHECK(list("freight.amount[gt]=0").ok());
   for (const auto* const query : {"freight.currency=eur", "freight.currency[ne]=EUX", "freight.currency[in]=EUR,usd"})
     CHECK_THAT(list_error(query), Contains("ISO 4217 in capitals"));
-  CHECK(list("freight.currency[in]=XXX,USD").ok());
+  CHECK(list("freight.currency[in]=XXX,HRK").ok());
   CHECK(list("freight.amount[gt]=5&freight.currency=EUR")->sort == list("sort=freight")->sort);
 }
 

@@ -45,6 +45,17 @@ def found(node, search, collection="baskets"):
     return basket_ids
 
 
+def test_an_amount_in_major_units_is_rejected_and_a_withdrawn_currency_is_kept(start):
+    node = start()
+    for amount in (18.0, "18.00"):
+        answer = node.post("/baskets", json={"lines": [line(amount=amount)]})
+        assert answer.status_code == 400 and "'lines[0].price.amount' must be a whole number of minor units" in answer.text
+    assert create(node, lines=[line(currency="HRK")])["total"] == {"amount": 1250, "currency": "HRK"}
+    for query in ("?total.currency=HRK&total.amount[gte]=12.00", "/totals?totals=sum(total)&sum(total)[gte]=12.00"):
+        assert "minor units" in node.get("/baskets" + query).json()["detail"]
+        assert node.get("/baskets" + query.replace("12.00", "1200")).json()["page"]["totalElements"] == 1
+
+
 def command(*words):
     run_ok(*words, binary=PROGRAM)
 

@@ -122,12 +122,16 @@ TEST_CASE("json: a time is read with its zone") {
   CHECK(at("1969-12-31T23:59:59.9999Z") == -1);
   CHECK(at(std::string("2021-02-25T04:28:24Z") + '\0' + "Z") == -7);
   CHECK(at("2021-02-25T04:28:24Z") == 1614227304000);
+  CHECK(at("2021-02-25t04:28:24z") == 1614227304000);
+  CHECK(at("2016-12-31T23:59:60Z") == at("2017-01-01T00:00:00Z"));
+  CHECK(at("2017-01-01T08:59:60.5+09:00") == at("2017-01-01T00:00:00Z"));
   CHECK(at("2021-02-25T04:28:24.7Z") == 1614227304700);
   CHECK(at("2021-02-25T04:28:24.716999Z") == 1614227304716);
-  for (const auto* wrong : {"", "2021-02-25", "2021-02-25T04:28:24", "2021-02-30T04:28:24Z", "2021-02-25T24:00:00Z", "2021-02-25T04:60:00Z",
-                            "2021-02-25T04:28:24.Z", "2021-02-25T04:28:24Zx", "2021-02-25 04:28:24Z", "2021-02-25T04:28:24+9:00",
-                            "0000-01-01T00:00:00+01:00", "-021-02-25T04:28:24Z", " 2021-02-25T04:28:24Z", "2021-02-25T04:28:24Z ",
-                            "2021-2-25T04:28:24Z", "2021-02-25T04:28:60Z", "2021-02-25T04:28:24+09", "2021-02-25T04:28:24+24:00"}) {
+  for (const auto* wrong :
+       {"", "2021-02-25", "2021-02-25T04:28:24", "2021-02-30T04:28:24Z", "2021-02-25T24:00:00Z", "2021-02-25T04:60:00Z",
+        "2021-02-25T04:28:24.Z", "2021-02-25T04:28:24Zx", "2021-02-25 04:28:24Z", "2021-02-25T04:28:24+9:00", "0000-01-01T00:00:00+01:00",
+        "-021-02-25T04:28:24Z", " 2021-02-25T04:28:24Z", "2021-02-25T04:28:24Z ", "2021-2-25T04:28:24Z", "2021-02-25T04:28:60Z",
+        "2016-12-31T23:59:61Z", "2021-02-25T04:28:24+09", "2021-02-25T04:28:24+24:00"}) {
     INFO(wrong);
     CHECK(at(wrong) == -7);
   }
@@ -280,8 +284,8 @@ TEST_CASE("json: a text is bounded in characters, and free of control characters
   CHECK_FALSE(from_text(spec("phoneNumber"), coffees + "x").ok());
   CHECK(bad(with("note", std::string(256, 'n'))).detail == "Field 'note' must have at most 255 characters; it has 256.");
   CHECK(bad(with("note", std::string("a\0b", 3))).kind == rejection_kind::invalid);
-  CHECK(bad(with("note", "a\rb")).kind == rejection_kind::invalid);
-  CHECK(good(with("note", "a\tb\n")).note == "a\tb\n");
+  CHECK(bad(with("note", "a\fb")).kind == rejection_kind::invalid);
+  CHECK(good(with("note", "a\tb\nc\r\n")).note == "a\tb\nc\r\n");
 }
 
 TEST_CASE("json: an unknown field is named with the nearest known one") {
@@ -331,9 +335,13 @@ TEST_CASE("json: a date is read in three forms and must be in the calendar") {
   }
 }
 
-TEST_CASE("json: a time may be given in milliseconds, within what can be written") {
+TEST_CASE("json: a time may be given in milliseconds, unless the number could be a compact date or seconds") {
   CHECK(good(with("madeAt", 1614227304716)).made_at.ms == 1614227304716);
-  CHECK(bad(with("madeAt", 253402300800000)).kind == rejection_kind::malformed);
+  CHECK(good(with("madeAt", 0)).made_at.ms == 0);
+  for (const std::int64_t other : {20190301L, 1551432600L, 201903010930L, 20190301093000L, 253402300800000L}) {
+    CHECK_THAT(bad(with("madeAt", other)).detail, Catch::Contains("must have 13 digits"));
+    CHECK_FALSE(from_text(spec("madeAt"), std::to_string(other)).ok());
+  }
 }
 
 TEST_CASE("json: a query parameter takes the field's form") {
