@@ -303,7 +303,7 @@ TEST_CASE("failing disk: given an error at any operation, then nothing is acknow
 
 TEST_CASE("failing disk: given limited space, then every acknowledged commit survives a restart") {
   std::uint64_t ended = 0, not_ended = 0;
-  for (std::uint64_t room = 0; room < 300'000; room += 5'000) {  // not page-aligned, to cause short writes
+  for (std::uint64_t room = 0; room < 450'000; room += 7'500) {  // not page-aligned, to cause short writes
     CAPTURE(room);
     each_restart([&](const auto& restart) {
       scratch_disk d;

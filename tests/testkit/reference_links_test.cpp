@@ -193,7 +193,8 @@ TEST_CASE_METHOD(shop, "reference links: the OpenAPI document lists each link, a
     CHECK(link.value().at("type") == (link.key() == "guests" || link.key() == "lines.sku" ? "array" : "object"));
   CHECK(fields.at("customerId").at("x-crema-reference") == json{{"collection", "customers"}, {"by", "id"}, {"link", "customer"}});
   CHECK(fields.at("guestIds").at("description") == "Refers to /customers by id; see the link `guests`.");
-  CHECK(fields.at("lines").at("items").at("properties").at("sku").at("x-crema-reference").at("by") == "key");
+  const auto& line = document.at(json::json_pointer(fields.at("lines").at("items").at("$ref").get<std::string>().substr(1)));
+  CHECK(line.at("properties").at("sku").at("x-crema-reference").at("by") == "key");
   CHECK(names_in(read("/profile/orders").at("properties").at("_links").at("properties")) == names_in(links));
 }
 

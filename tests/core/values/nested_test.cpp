@@ -132,7 +132,7 @@ TEST_CASE("nested: given a mistake in a request, then the rejection names its pa
       {R"("lines":[{"price":12}])", "lines[0].price", "minor units"},
       {R"("lines":[{"price":{"amount":1}}])", "lines[0].price.currency", "is required"},
       {R"("lines":[{"price":{"amount":-1}}])", "lines[0].price.amount", "at least 0"},
-      {R"("lines":[{"price":{"amount":1.5}}])", "lines[0].price.amount", "an integer"},
+      {R"("lines":[{"price":{"amount":1.5}}])", "lines[0].price.amount", "whole number of minor units"},
       {R"("lines":[{"price":{"currency":"XXX"}}])", "lines[0].price.currency", "ISO 4217"},
       {one + R"("seats":[1,2,3,4])", "seats", "at most 3 items; it has 4"},
       {one + R"("seats":[1,null])", "seats[1]", "an integer"},
