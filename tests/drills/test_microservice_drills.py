@@ -171,20 +171,24 @@ def test_each_payment_is_recorded_or_dropped_when_order_dies_in_its_transactions
 
 def test_the_loss_of_a_process_with_a_coordinator_locks_its_participants_until_it_is_back(make_system):
     system = make_system(system="breakfast", settings=PATIENT).start()
-    door, catalog = system.gateway, system.nodes["foodCatalog"]
+    door, pay = system.gateway, system.nodes["pay"]
     shard_of = {m["name"]: m["shards"][0] for m in system.status(door)["microservices"]}
+
+    def await_intent():
+        wanted = [("pay/1", "order/1", "waiting for another shard")]
+        wait_until(lambda: [(h["aggregate"], h["coordinator"], h["state"]) for h in locks(door)] == wanted, "the payment's intent")
+
     with pending_order(door, shard_of["pay"], order_at=system.nodes["order"]):
         kill(system, "order")
-    catalog.kill9()
-    catalog.start()
-
-    def locked_stock():
-        return [(h["coordinator"], h["state"]) for h in locks(door) if h["aggregate"] == "foodCatalog/1"]
-
-    wait_until(lambda: locked_stock() == [("order/1", "waiting for another shard")], "the recovered step")
-    rejected = door.get("/foodCatalogs/1")
+    await_intent()
+    wait_until(lambda: door.get("/pays/1").status_code == 503, "the stored intent")
+    pay.kill9()
+    pay.start()
+    await_intent()
+    rejected = door.get("/pays/1")
     assert rejected.status_code == 503 and "microservice 'order'" in rejected.json()["detail"]
-    assert door.get("/foodCatalogs/1", headers={"Prefer": "partial"}).json()["stock"] == STOCK
+    assert door.get("/pays/1", headers={"Prefer": "partial"}).status_code == 404
+    assert stock(door) == STOCK  # an overlapping step is only tentative, so it has left no intent
     revive(system, "order")
     barrier(door)
     assert locks(door) == []
