@@ -17,5 +17,5 @@ fi
 export PYTHONPATH="$source_dir/bench:$source_dir/tests/support" PYTHONDONTWRITEBYTECODE=1
 [[ ${1:-} == draw ]] && exec /usr/bin/python3 -m suite.charts "${@:2}"
 
-[[ -n ${CREMA_BIN:-} ]] || "$source_dir/tools/build.sh" release crema bank cafe tpcc wholesale crema-sandbox bench >&2
+[[ -n ${CREMA_BIN:-} ]] || "$source_dir/tools/build.sh" release crema bank cafe tpcc searching crema-sandbox bench >&2
 exec /usr/bin/python3 -m suite "$@"

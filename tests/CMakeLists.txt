@@ -300,7 +300,7 @@ crema_pytest(queries 120)
 crema_pytest(kafka 1800 NIGHTLY -m long --events 100000 ONLY modules/kafka/tests)
 crema_pytest(kafka:everyday 600 -m "not long" ONLY modules/kafka/tests)
 crema_pytest(kubernetes 1200)  # the first run on a machine compiles Helm and the Kubernetes API
-foreach(program lists warehouse wholesale)
+foreach(program lists searching warehouse)
   crema_add_program(${program} SOURCES ${CMAKE_SOURCE_DIR}/tests/crash/${program}.cpp)
   target_link_libraries(${program} PRIVATE crema_flags)
   target_compile_options(${program} PRIVATE -O0)

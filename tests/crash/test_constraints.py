@@ -12,7 +12,7 @@ from cluster import Cluster
 from crema import Node, wait_until
 from microservices import Microservices
 
-SYSTEM = "wholesale"
+SYSTEM = "searching"
 CLIENTS = 100
 
 

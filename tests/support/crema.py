@@ -22,8 +22,8 @@ os.environ["CREMA_VARY_CONSTANTS"] = "yes"  # see config/README.md
 BINARY = pathlib.Path(os.environ.get("CREMA_BIN", REPOSITORY / "build" / "release" / "crema"))
 CAFE = BINARY.with_name("cafe")
 # By system, if it is not in `crema`
-PROGRAMS = {"bank": BINARY.with_name("bank"), "cafe": CAFE, "tpcc": BINARY.with_name("tpcc"),
-            **{name: BINARY.parent / "tests" / name for name in ("lists", "warehouse", "wholesale")}}
+PROGRAMS = {"bank": BINARY.with_name("bank"), "cafe": CAFE, "tpcc": BINARY.with_name("tpcc"), "wholesale": BINARY.with_name("wholesale"),
+            **{name: BINARY.parent / "tests" / name for name in ("lists", "searching", "warehouse")}}
 
 # The timeouts of all tests that are not about time. They are generous, so only a defect reaches them. A test with the marker `timed` runs
 # alone, and its nodes have the timeouts of production (conftest.py).

@@ -30,7 +30,7 @@ def load_on(port: int, generator: str, among: int) -> Callable[[int, int], Load]
 
 def measure(bench: Bench) -> RowResult:
     sizes = [max(100, bench.scaled(rows)) for rows in (SMALL, LARGE)]
-    wholesaler = functools.partial(crema.Node, system="wholesale")
+    wholesaler = functools.partial(crema.Node, system="searching")
     metrics = []
     with contextlib.ExitStack() as stack:
         ports = [stack.enter_context(node(bench.directory / f"rows-{i}", bench.settings, make=wholesaler)).port for i in range(2)]
