@@ -22,6 +22,7 @@
 #include "actors/calls/pause.hpp"
 #include "actors/execution/actor_scheduler.hpp"
 #include "actors/execution/guarded_clock.hpp"
+#include "actors/line_runner.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/outbox_inquiry.hpp"
 #include "actors/reference/reference_message.hpp"
@@ -38,6 +39,7 @@
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/encoding/reply_codec.hpp"
+#include "core/import/import_line.hpp"
 #include "core/import/line_id.hpp"
 #include "core/queries/health_report.hpp"
 #include "core/values/nested.hpp"
@@ -57,7 +59,8 @@ using nlohmann::json;
 
 namespace {
 
-rejection key_reused() {
+rejection key_reused(const idempotency_key& key) {
+  if (key.is_of_import) return rejection::conflict("Another line is being imported under this name and line number.");
   return rejection::invalid("Idempotency-Key", "This Idempotency-Key was used with another request; use a new key for a new request.");
 }
 
@@ -142,8 +145,8 @@ class shard::keys_in_flight {
     if (at->second.fingerprint == key.fingerprint)
       at->second.also.push_back(std::move(on_answer));
     else
-      at->second.also.push_back([respond_with = std::move(on_answer)](const command_response&) {
-        respond_with({key_reused(), {}, false});
+      at->second.also.push_back([key, respond_with = std::move(on_answer)](const command_response&) {
+        respond_with({key_reused(key), {}, false});
       });
     return false;
   }
@@ -414,7 +417,30 @@ bool has_personal_text(const value& command, const std::set<std::string, std::le
 
 }  // namespace
 
-void shard::ask(command_request r, response_handler on_answer) {
+void shard::import_lines(line_run run, run_handler done) {
+  // Most lines are begun by the actor of the line before them, so the shard may be stopping.
+  const auto send = [this](command_request r, response_handler on_answer, std::function<void()> on_appended) {
+    const auto running = answers_.enter();
+    if (!running) return on_answer({rejection::stopped("The node is stopping."), {}, false});
+    execute(std::move(r), std::move(on_answer), std::move(on_appended));
+  };
+  run_lines(system(), *given_.time, std::move(run), send, std::move(done));
+}
+
+// The response waits for the journal, which confirms that this node was still the leader when it read the lines.
+void shard::find_imported(line_range lines, checksums_handler done) {
+  const auto running = answers_.enter();
+  if (!running || !is_confirmed()) return done(rejection::stopped("The shard is starting or stopping."));
+  std::vector<line_checksum> found;
+  try {
+    found = storage::imported_lines::within(*given_.store->read(), lines);
+  } catch (const storage::storage_error& e) { return done(rejection::failed(e.what())); }
+  const auto pending = std::make_shared<pending_operation>(
+      [found = std::move(found), done = std::move(done)](std::optional<rejection> why) { why ? done(std::move(*why)) : done(found); });
+  journal_->append({.on_durable = {[pending] { pending->answer({}); }}});
+}
+
+void shard::execute(command_request r, response_handler on_answer, std::function<void()> on_appended) {
   if (r.is_external_fact) return store_fact(std::move(r), std::move(on_answer));
   if (settings_.place.shards > 1 && system().contexts[r.context].is_reference_data)  // a single shard has no copier
     on_answer = after_copying(std::move(on_answer), r.time_limit);
@@ -439,6 +465,7 @@ void shard::ask(command_request r, response_handler on_answer) {
   const bool creates = !r.id;
   auto d = std::make_shared<delivery>(shared_->dispatcher, delivery::request{creates, r.expected_version, std::move(r.read_only),
                                                                              r.idempotency, std::move(r.owners), std::move(r.kept)});
+  d->as<delivery::request>().on_appended = std::move(on_appended);
   d->to = {r.context, r.id.value_or(0), {}};
   const auto& context = given_.system->contexts[r.context];
   d->payload = std::move(r.command);
@@ -560,8 +587,10 @@ void shard::store_fact(command_request request, response_handler on_answer) {
 // treated as absent, because the request may already have been executed.
 std::optional<command_response> shard::stored_response(const idempotency_key& key) const try {
   const auto now = given_.store->read();
-  if (key.is_of_import)
-    return storage::imported_lines::contains(*now, key) ? std::optional(command_response{std::nullopt, {}, true}) : std::nullopt;
+  if (key.is_of_import) {
+    const auto imported = storage::imported_lines::checksum_of(*now, key);
+    return imported ? std::optional(command_response{difference_from_imported(*imported, key.fingerprint), {}, true}) : std::nullopt;
+  }
   const auto bytes = now->get(storage::table::idempotency, stored_key(key));
   if (!bytes) return std::nullopt;
   const auto entry = storage::decode_idempotency(*bytes);
@@ -569,7 +598,7 @@ std::optional<command_response> shard::stored_response(const idempotency_key& ke
   if (shared_->ages.has_expired(entry.at, sequence)) return std::nullopt;
   // `state` is null if the context has been removed from the system.
   const auto* const state = system().contexts[index_of_context(shared_->types, to_number(entry.context))].state;
-  if (entry.fingerprint != key.fingerprint || state == nullptr) return command_response{key_reused(), {}, false};
+  if (entry.fingerprint != key.fingerprint || state == nullptr) return command_response{key_reused(key), {}, false};
   command_response response{std::nullopt, storage::decode_row(*state, entry.id, entry.row_bytes), true};
   const auto r = storage::read_record(*now, sequence, shared_->types);
   if (!r) throw decode_error("record " + std::to_string(sequence) + " is missing");

@@ -112,7 +112,9 @@ class shard final : public shard_facade {
   void advance_to(std::uint64_t sequence, std::function<void(journal_gap)> done = {});
 
   const system_declaration& system() const noexcept override { return *given_.system; }
-  void ask(command_request request, response_handler on_answer) override;
+  void ask(command_request request, response_handler on_answer) override { execute(std::move(request), std::move(on_answer), {}); }
+  void import_lines(line_run run, run_handler done) override;
+  void find_imported(line_range lines, checksums_handler done) override;
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override { return queries_.get(from, id); }
   result<page> list(collection_ref from, const page_request& request) const override { return queries_.list(from, request); }
   result<page> find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
@@ -163,6 +165,7 @@ class shard final : public shard_facade {
  private:
   class keys_in_flight;
 
+  void execute(command_request request, response_handler on_answer, std::function<void()> on_appended);
   std::optional<command_response> stored_response(const idempotency_key& key) const;
   std::optional<rejection> rejection_of_request() const;
   bool has_aggregate(const storage::address& a) const;

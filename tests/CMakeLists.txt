@@ -111,6 +111,7 @@ crema_test_binary(cluster_transport_tests cluster cluster_transport ${sources})
 crema_tests(actors LINKS testkit behaviors_breakfast behaviors_cafeteria behaviors_rewards WITH at_rest_checks.cpp scenarios.cpp stepped_node.cpp stepped_shards.cpp test_system.cpp APART threads actors behaviors_cafeteria)
 crema_tests(cluster LINKS cluster_node faulty_disk APART threads cluster_node behaviors_cafeteria)
 crema_tests(http LINKS http ZLIB::ZLIB zstd::zstd APART server http)
+crema_tests(app/import LINKS app_import)
 crema_tests(app/outbound LINKS modules_notifications modules_otlp Boost::headers OpenSSL::SSL)
 target_sources(outbound_tests PRIVATE ${client_tests})
 

@@ -100,7 +100,8 @@ RULES = {
     "core/feed": Rule([*CORE, "core/base/process", "core/base/telemetry", "core/feed"], ["nlohmann/json"]),
     # Each component's settings struct is filled where the settings are declared.
     "config": Rule([*CORE, "core/base/calendar", "config"], ["nlohmann/json"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
-    "app/cli": Rule([*CORE, "config", "app/outbound", "app/cli", "app/module/module_command.hpp"], ["nlohmann/json", "CLI11"]),
+    "app/cli": Rule([*CORE, "config", "app/import", "app/outbound", "app/cli", "app/module/module_command.hpp"], ["nlohmann/json", "CLI11"]),
+    "app/import": Rule([*CORE, "app/import"]),
     # Pure state machines: no CAF, no clock, no mutex and no store.
     "kernel": Rule(["kernel", "core/base/process/assertion.hpp", "core/encoding/codec.hpp", "core/queries/search_range.hpp", "storage/layout/record.hpp"], ["hash tables"], posix=False),
     # Ports only: the composition root chooses the store.

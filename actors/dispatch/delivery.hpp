@@ -51,7 +51,8 @@ struct delivery {
     /// Whether the request has taken effect. It becomes `unknown` when the request's step is appended to the journal, because the append
     /// may or may not become durable.
     completion progress = completion::not_done;
-    bool is_failure = false;  ///< true if this stands for a rejected request whose failure is being recorded
+    std::function<void()> on_appended = {};  ///< if set, it is called when the journal has accepted the request's step
+    bool is_failure = false;                 ///< true if this stands for a rejected request whose failure is being recorded
   };
   /// A command from another aggregate, as part of a transaction.
   struct ask {

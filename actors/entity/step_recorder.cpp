@@ -15,7 +15,8 @@ namespace crema::actors {
 namespace {
 
 bool is_stored(const idempotency_key& key, const storage::snapshot& now) {
-  return key.is_of_import ? storage::imported_lines::contains(now, key) : now.get(storage::table::idempotency, stored_key(key)).has_value();
+  return key.is_of_import ? storage::imported_lines::checksum_of(now, key).has_value()
+                          : now.get(storage::table::idempotency, stored_key(key)).has_value();
 }
 
 }  // namespace
@@ -91,6 +92,8 @@ step_recorder::status step_recorder::commit(const delivery_ptr& d, accepted step
   note_appended(*d, committed.coordinator, committed.last_sequence);
   if (committed.coordinator) e_.state = std::move(built.after);
   e_.record_handled(*d, false);
+  if (committed.coordinator && d->is<delivery::request>())
+    if (const auto begin_next = std::exchange(d->as<delivery::request>().on_appended, nullptr)) begin_next();
   return status::done;
 }
 

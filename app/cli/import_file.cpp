@@ -10,7 +10,9 @@
 #include <ostream>
 #include <utility>
 
+#include <crema/calendar.hpp>
 #include <crema/text.hpp>
+#include "app/import/csv_conversion.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
 #include "core/import/import_line.hpp"
@@ -20,11 +22,16 @@ namespace crema::cli {
 
 namespace {
 
+constexpr const char* nothing_changed = "Nothing was changed. Correct the file or the options, and repeat the command.";
+
 // Reads a file line by line, in bounded memory.
 class line_reader {
  public:
-  explicit line_reader(const std::filesystem::path& file) : file_(file), in_(file, std::ios::binary), buffer_(import_batch_bytes_max) {
-    if (!in_) throw command_failed(file.string() + " cannot be opened; check its permissions.");
+  /// Reads `in` from its beginning. `file` is its name for errors.
+  line_reader(std::istream& in, const std::filesystem::path& file) : file_(file), in_(in), buffer_(import_batch_bytes_max) {
+    in_.clear();
+    size = static_cast<std::uint64_t>(in_.seekg(0, std::ios::end).tellg());
+    in_.seekg(0);
   }
 
   /// Reads the next line. Returns false at the end of the file.
@@ -34,6 +41,7 @@ class line_reader {
       throw command_failed(file_.string() + " cannot be read after line " + std::to_string(number) + "; check the file and its disk.");
     if (in_.gcount() == 0) return false;
     ++number;
+    bytes_read += static_cast<std::uint64_t>(in_.gcount());
     is_too_long = in_.fail();
     std::string_view all(buffer_.data(), static_cast<std::size_t>(in_.gcount()) - (in_.good() ? 1 : 0));
     text = take_import_line(all);
@@ -43,13 +51,13 @@ class line_reader {
     return true;
   }
 
-  std::uint64_t number = 0;
+  std::uint64_t number = 0, bytes_read = 0, size = 0;
   std::string_view text;
   bool is_too_long = false;  ///< if true, `text` holds only the beginning of the line
 
  private:
   const std::filesystem::path& file_;
-  std::ifstream in_;
+  std::istream& in_;
   std::vector<char> buffer_;
 };
 
@@ -63,21 +71,24 @@ class finished_lines {
     }
   }
 
-  /// Returns whether the line is already imported. If so, adds the line to the checksums that changed_lines() compares.
-  bool visit(std::uint64_t number, std::string_view text) {
+  enum class status : std::uint8_t {
+    unknown,   ///< the line is not imported
+    imported,  ///< it may be left out, if changed_lines() finds nothing
+    /// The line is imported, but an erasure has removed the checksum of its block. Only the node can compare it.
+    unchecked
+  };
+  /// If the line is imported, adds it to the checksums that changed_lines() compares.
+  status visit(std::uint64_t number, std::string_view text) {
     auto after = blocks_.upper_bound(number);
-    if (after == blocks_.begin()) return false;
+    if (after == blocks_.begin()) return status::unknown;
     auto& [first, of_shards] = *--after;
-    bool is_done = false;
-    for (auto& block : of_shards) {
-      if (!block.has(number - first)) continue;
-      is_done = true;
-      block.sum_in_file += checksum_of_line(number, text);
-    }
-    return is_done;
+    const auto block = std::ranges::find_if(of_shards, [at = number - first](const block_of_shard& b) { return b.has(at); });
+    if (block == of_shards.end()) return status::unknown;
+    block->sum_in_file += checksum_of_line(number, text);
+    return block->checksum ? status::imported : status::unchecked;
   }
 
-  /// Detects lines that were edited after they had been imported. The node stores one checksum for each block of consecutive lines. This
+  /// Detects lines that were edited after they had been imported. The node reports one checksum for each block of consecutive lines. This
   /// function finds the first block whose checksum does not match the file, and returns the numbers of that block's first and last lines.
   /// Call it after visit() has been called once for each line.
   std::optional<std::pair<std::uint64_t, std::uint64_t>> changed_lines() const {
@@ -103,30 +114,32 @@ class finished_lines {
 
 class file_import {
  public:
-  file_import(const remote& node, const std::filesystem::path& file, std::string name, std::ostream& progress, const import_clock& clock)
+  file_import(const remote& node, const import_options& options, std::istream& lines, import_progress& progress, const import_clock& clock)
       : node_(node),
         clock_(clock),
-        file_(file),
-        name_(std::move(name)),
+        file_(options.file),
+        name_(options.name),
         target_("/actuator/imports/" + encoded(name_)),
+        lines_(lines),
         progress_(progress),
         finished_(node.fetch(target_)) {
     node.require_all_shards();
   }
 
-  // Reads the whole file before anything is sent, so that a mistake in its last line leaves the system as it was.
-  void check(const system_declaration& system) {
-    constexpr std::uint64_t shown_max = 20;
+  // Reads the whole file before anything is sent, so that a mistake in its last line leaves the system as it was. `system` is null if the
+  // lines are known to be valid.
+  void check(const system_declaration* system) {
+    constexpr std::uint64_t shown_max = 20, previewed_max = 3, lines_per_report = 1024;
     std::string errors;
     std::uint64_t count = 0;
-    for (line_reader line(file_); line.next();) {
+    for (line_reader line(lines_, file_); line.next();) {
+      if (line.number % lines_per_report == 1) progress_.advance("Checking", line.bytes_read, line.size);
       if (line.text.empty() && !line.is_too_long) continue;
-      ++total_;
-      if (finished_.visit(line.number, line.text))
+      if (++total_ <= previewed_max) first_lines_.emplace_back(line.number, line.text);
+      if (finished_.visit(line.number, line.text) != finished_lines::status::unknown)
         ++done_before_;
-      else if (const auto why = error_in(line, system); why && ++count <= shown_max)
+      else if (const auto why = system != nullptr ? error_in(line, *system) : std::nullopt; why && ++count <= shown_max)
         errors += describe(line.number, *why) + "\n";
-      if (is_time_to_report()) progress_ << "Checked " << line.number << " lines." << std::endl;
     }
     if (const auto changed = finished_.changed_lines())
       throw command_failed("Lines " + std::to_string(changed->first) + " to " + std::to_string(changed->second) + " of " + file_.string() +
@@ -134,31 +147,46 @@ class file_import {
                            ". Nothing was changed.\nTo resume that import, keep its imported lines as they were, with the same line "
                            "numbers. To import other data, give them another name with --name.");
     if (count > shown_max) errors += "There are " + std::to_string(count - shown_max) + " more invalid lines.\n";
-    if (count > 0) throw command_failed(errors + "Nothing was changed. Correct the file, and repeat the command.");
+    if (count > 0) throw command_failed(errors + nothing_changed);
+  }
+
+  int preview() {
+    progress_.clear();
+    auto first = nlohmann::json::array();
+    for (const auto& [number, text] : first_lines_) first.push_back(json_or_discarded(text));
+    const nlohmann::json report{{"name", name_}, {"toImport", total_ - done_before_}, {"skipped", done_before_}, {"first", first}};
+    return node_.print(report, [&](const nlohmann::json&) {
+      for (const auto& [number, text] : first_lines_) node_.out << file_.string() << ':' << number << ": " << text << '\n';
+      node_.out << "No error was found, and nothing was changed. Lines to import: " << total_ - done_before_ << ".";
+      end_summary();
+    });
   }
 
   int send() {
     std::string batch;
-    std::uint64_t first = 0, commands = 0;
+    std::uint64_t first = 0, commands = 0, done = 0;
     const auto flush = [&] {
       if (commands > 0) send_batch(first, batch);
       batch.clear();
-      sent_ += std::exchange(commands, 0);
-      if (is_time_to_report()) progress_ << "Imported " << done_before_ + sent_ << " of " << total_ << " lines." << std::endl;
+      commands = 0;
+      progress_.advance("Importing", done_before_ + done, total_, "lines");
     };
-    for (line_reader line(file_); line.next();) {
-      const auto text = finished_.visit(line.number, line.text) ? std::string_view() : line.text;
+    flush();
+    for (line_reader line(lines_, file_); line.next();) {
+      const auto status = line.text.empty() ? finished_lines::status::imported : finished_.visit(line.number, line.text);
+      const auto text = status == finished_lines::status::imported ? std::string_view() : line.text;
       if (commands == batch_commands_max || batch.size() + text.size() + 1 > import_batch_bytes_max) flush();
       if (batch.empty() && text.empty()) continue;
       if (batch.empty()) first = line.number;
       batch.append(text).push_back('\n');  // a skipped line is sent empty, so that the following lines keep their numbers
       if (!text.empty()) ++commands;
+      if (status == finished_lines::status::unknown) ++done;
     }
     flush();
-    return node_.print({{"name", name_}, {"imported", sent_}, {"skipped", done_before_}}, [&](const nlohmann::json&) {
-      node_.out << "The import " << in_quotes(name_) << " is complete. Lines imported: " << sent_ << ".";
-      if (done_before_ > 0) node_.out << " Lines that were imported before: " << done_before_ << ".";
-      node_.out << '\n';
+    progress_.clear();
+    return node_.print({{"name", name_}, {"imported", done}, {"skipped", done_before_}}, [&](const nlohmann::json&) {
+      node_.out << "The import " << in_quotes(name_) << " is complete. Lines imported: " << done << ".";
+      end_summary();
     });
   }
 
@@ -169,7 +197,6 @@ class file_import {
   // How long to retry while the node is busy or has no leader. The period starts again whenever a line is imported.
   static constexpr std::chrono::seconds retry_time_limit{60};
   static constexpr std::chrono::milliseconds pause_min{20}, pause_max{2000};
-  static constexpr std::chrono::seconds report_every{1};
   static constexpr const char* how_to_resume = "Repeat the command to resume; no line is imported twice.";
 
   static std::optional<std::string> error_in(const line_reader& line, const system_declaration& system) {
@@ -183,11 +210,9 @@ class file_import {
     return file_.string() + ":" + std::to_string(number) + ": " + one_line(why, long_text);
   }
 
-  bool is_time_to_report() {
-    const auto now = clock_.now();
-    if (now < next_report_) return false;
-    next_report_ = now + report_every;
-    return true;
+  void end_summary() const {
+    if (done_before_ > 0) node_.out << " Lines that were imported before: " << done_before_ << ".";
+    node_.out << '\n';
   }
 
   // The node skips lines that it has already imported, so it is safe to send a batch again when its outcome is uncertain.
@@ -206,7 +231,7 @@ class file_import {
         pause = pause_min;
       }
       if (clock_.now() >= give_up_at) throw command_failed(why + "\n" + how_to_resume);
-      if (is_time_to_report()) progress_ << "Trying again: " << why << std::endl;
+      progress_.mention("Trying again: " + why);
       clock_.sleep(pause);
     }
   }
@@ -223,29 +248,55 @@ class file_import {
   const import_clock& clock_;
   const std::filesystem::path& file_;
   const std::string name_, target_;
-  std::ostream& progress_;
+  std::istream& lines_;
+  import_progress& progress_;
   finished_lines finished_;
-  std::uint64_t total_ = 0, done_before_ = 0, sent_ = 0;  // counts of the lines that are not empty
-  std::chrono::steady_clock::time_point next_report_ = clock_.now() + report_every;
+  std::uint64_t total_ = 0, done_before_ = 0;                       // counts of the lines that are not empty
+  std::vector<std::pair<std::uint64_t, std::string>> first_lines_;  // with their numbers
 };
+
+std::fstream open_json_lines(const system_declaration& system, const std::filesystem::path& file) {
+  if (const auto ending = csv::comparable(file.extension().string()); ending == "csv" || ending == "tsv") {
+    const auto commands = importable_commands(system);
+    throw usage_error("A CSV file needs --command with the command for its rows: " + csv::quoted_list({commands.begin(), commands.end()}) +
+                      ".");
+  }
+  std::fstream lines(file, std::ios::in | std::ios::binary);
+  if (!lines) throw command_failed(file.string() + " cannot be opened; check its permissions.");
+  return lines;
+}
+
+std::fstream convert_csv(const system_declaration& system, const import_options& options, import_progress& progress) try {
+  auto converted = csv::convert(system, options.file, options.csv, [&](const std::string& stage, std::uint64_t done, std::uint64_t total) {
+    progress.advance(stage, done, total);
+  });
+  for (const auto& note : converted.notes) progress.print(note);
+  return std::move(converted.lines);
+} catch (const csv::file_error& e) { throw command_failed(e.what() + std::string("\n") + nothing_changed); }
 
 }  // namespace
 
-int import_file(const remote& node, const std::vector<system_declaration>& systems, const std::filesystem::path& file, std::string name,
-                std::ostream& progress, const import_clock& clock) {
-  if (!std::filesystem::is_regular_file(file))
-    throw usage_error(file.string() + " is not a regular file. An import reads its lines twice, so write them to a file first.");
-  if (name.empty()) name = file.filename().string();
+int import_file(const remote& node, const std::vector<system_declaration>& systems, import_options options, std::ostream& progress,
+                const import_clock& clock) {
+  auto& name = options.name;
+  if (!std::filesystem::is_regular_file(options.file))
+    throw usage_error(options.file.string() + " is not a regular file. An import reads its lines twice, so write them to a file first.");
+  if (name.empty()) name = options.file.filename().string();
   if (name == "." || name == ".." || name.find('/') != std::string::npos)
     throw usage_error("--name " + name + ": must be a valid file name, without a slash");
-  const auto served = text_at(node.fetch("/actuator/info"), "system");
+  const auto info = node.fetch("/actuator/info");
+  const auto served = text_at(info, "system");
   const auto system = std::ranges::find(systems, served, &system_declaration::name);
   if (system == systems.end())
     throw command_failed("The node serves " + in_quotes(served) +
                          ", which this program does not declare. Run the import with the program that the node runs.");
-  file_import all(node, file, std::move(name), progress, clock);
-  all.check(*system);
-  return all.send();
+  if (const auto zone = text_at(info, "timeZone"); options.csv.time_zone.empty() && is_time_zone(zone)) options.csv.time_zone = zone;
+  import_progress report(progress, options.shows_progress_bar, clock);
+  const bool is_csv = !options.csv.command.empty();
+  auto lines = is_csv ? convert_csv(*system, options, report) : open_json_lines(*system, options.file);
+  file_import all(node, options, lines, report, clock);
+  all.check(is_csv ? nullptr : &*system);
+  return options.is_dry_run ? all.preview() : all.send();
 }
 
 }  // namespace crema::cli

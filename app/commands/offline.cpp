@@ -67,6 +67,8 @@ storage::node_store_options to_restore(const config::values& v, shard_id shards)
   // In a restore, each shard has its own log and its own preallocated space, so the configured sizes are divided among the shards.
   for (auto* const bytes : {&o.log.log.segment_bytes, &o.state.preallocate_bytes}) *bytes /= shards;
   o.state.to_restore = true;
+  // require_restored() finds that a flush has failed, but not why.
+  o.log.on_failure = [](const std::string& why) { std::cerr << why << '\n'; };
   o.log.log.ahead = false;  // do not create the next log segment in advance, because a restore writes only one entry to each log
   return o;
 }
@@ -371,8 +373,8 @@ int verify_across_shards(const system_catalog& systems, const cli::verify_option
     for (const auto& note : report.notes) std::cout << "note: " << note << '\n';
     for (const auto& fault : report.faults) std::cout << "FAULT: " << fault << '\n';
     if (has_all_shards)
-      std::cout << "across shards: keys, invariants and views " << (report.faults_total == report.violated_constraints ? "agree" : "disagree")
-                << " with the journals\n";
+      std::cout << "across shards: keys, invariants and views "
+                << (report.faults_total == report.violated_constraints ? "agree" : "disagree") << " with the journals\n";
     if (!report.advice.empty()) std::cout << report.advice << '\n';
   }
   std::cout << std::flush;

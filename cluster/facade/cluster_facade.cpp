@@ -35,9 +35,13 @@ cluster_facade::cluster_facade(facade_dependencies parts)
                                                                      [forwarder = forwarder_] { return forwarder->leader().node; },
                                                                      [&host = parts_.host] { return host.reachable(); }})),
       faults_(std::make_shared<node_faults>(fault_dependencies_of(parts_), parts_.requests, parts_.shard)),
-      views_({*this, parts_.queries, parts_.requests, {parts_.shard, parts_.shards}, parts_.query_time_limit, [this] {
-                return forwarder_->leader().here;
-              }}) {}
+      views_({*this,
+              parts_.queries,
+              parts_.requests,
+              {parts_.shard, parts_.shards},
+              parts_.query_time_limit,
+              [this] { return forwarder_->leader().here; }}),
+      imports_(parts_.requests, parts_.shard, parts_.query_time_limit, [this] { return forwarder_->leader().here; }) {}
 
 void cluster_facade::await_view(const query_scope& reads, shard_mask /*missing*/, bool accepts_older_data,
                                 std::function<void(result<shard_mask>)> go) {

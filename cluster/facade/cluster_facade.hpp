@@ -25,6 +25,7 @@
 #include "actors/execution/clock.hpp"
 #include "actors/stored_queries.hpp"
 #include "cluster/facade/command_forwarder.hpp"
+#include "cluster/facade/import_requests.hpp"
 #include "cluster/facade/node_faults.hpp"
 #include "cluster/facade/node_requests.hpp"
 #include "cluster/facade/shard_reader.hpp"
@@ -153,6 +154,8 @@ class cluster_facade final : public shard_facade {
   nlohmann::json cluster_status() const override { return parts_.is_standalone ? nlohmann::json() : parts_.host.status(); }
   /// Returns a report of the leader's actors. On any other node, this and the other leader-only methods fail with a rejection that names
   /// the leader. Methods without a callback throw the rejection as query_rejected.
+  void import_lines(line_run run, run_handler done) override { imports_.import_lines(std::move(run), std::move(done)); }
+  void find_imported(line_range lines, checksums_handler done) override { imports_.find_imported(lines, std::move(done)); }
   nlohmann::json inspect(std::string_view report) const override { return local_leader()->inspect(report); }
   void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override;
   void change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) override;
@@ -195,6 +198,7 @@ class cluster_facade final : public shard_facade {
   const std::shared_ptr<node_requests> requests_;
   const std::shared_ptr<node_faults> faults_;
   const view_requests views_;
+  const import_requests imports_;
   mutable mutex timeline_mutex_;
   // Every timeline id that this facade has seen. No id is ever removed, because callers keep string views of the ids.
   mutable std::set<std::string> timelines_ GUARDED_BY(timeline_mutex_);

@@ -76,7 +76,6 @@ command_request read_request(wire::reader& in, std::uint8_t flags, const type_ca
   for (auto left = in.varint(); left > 0; --left)
     if (const auto key = in.bytes(); is_required(r.command.type().fields, key))
       throw decode_error("field '" + std::string(key) + "' is required by the leader's version, but the sender's version has removed it");
-  if (const bool is_of_import = !in.done() && in.byte() != 0; r.idempotency) r.idempotency->is_of_import = is_of_import;
   if (!in.done()) decoder{in}(r.kept);
   return r;
 }
@@ -329,8 +328,6 @@ std::string forwarded_command::encode() const {
   add_removed_paths(removed, {}, r.command.type().fields, r.command.type().removed_keys);
   put(removed.size());
   for (const auto& path : removed) put(path);
-  const bool is_of_import = r.idempotency && r.idempotency->is_of_import;
-  if (is_of_import || !r.kept.empty()) put(is_of_import);
   if (!r.kept.empty()) put(r.kept);
   return out;
 }

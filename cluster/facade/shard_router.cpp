@@ -156,10 +156,10 @@ void shard_router::ask_in(shard_id shard, command_request request, response_hand
 
 // If a command creates an aggregate and no placement rule chooses its shard, any shard of the bounded context will do. If the request has
 // an idempotency key, the key selects the shard, so that a retry finds the stored response.
-void shard_router::ask(command_request request, response_handler on_answer) {
-  if (is_starting()) return on_answer({still_starting(progress_before(request)), {}, false});
+result<shard_id> shard_router::shard_for(const command_request& request) {
+  if (is_starting()) return still_starting(progress_before(request));
   const auto& context = system().contexts[request.context];
-  if (const auto id = request.id) return ask_in(shard_of_aggregate(context.index, *id), std::move(request), std::move(on_answer));
+  if (request.id) return shard_of_aggregate(context.index, *request.id);
   std::optional<shard_id> placed;
   try {
     placed = process::run_step(
@@ -170,14 +170,19 @@ void shard_router::ask(command_request request, response_handler on_answer) {
                    "computing the shard for a command threw an exception, so the request fails; check the context's placement",
                    {{"context", context.name}, {"error", e.what()}});
     const auto why = "The context '" + context.name + "' failed to handle the request.";
-    return on_answer({progress_before(request) == completion::unknown ? rejection::internal(why) : rejection::failed(why), {}, false});
+    return progress_before(request) == completion::unknown ? rejection::internal(why) : rejection::failed(why);
   }
   const auto own = context.microservice.shards(count());
   const auto by_key = [&](const idempotency_key& k) {
     return parts_.shard_map != nullptr ? parts_.shard_map->of_request(context.index, k) : storage::shard_of_key(k, own);
   };
-  if (!placed) placed = request.idempotency ? by_key(*request.idempotency) : own.of(random_.next());
-  ask_in(*placed, std::move(request), std::move(on_answer));
+  if (placed) return *placed;
+  return request.idempotency ? by_key(*request.idempotency) : own.of(random_.next());
+}
+
+void shard_router::ask(command_request request, response_handler on_answer) {
+  const auto shard = shard_for(request);
+  shard ? ask_in(*shard, std::move(request), std::move(on_answer)) : on_answer({shard.why(), {}, false});
 }
 
 bool shard_router::is_old(std::uint64_t id) const {

@@ -59,6 +59,7 @@ class shard_router final : public system_facade {
   shard_facade& owning_shard(std::uint16_t context, std::uint64_t id) override { return facade_of(context, id); }
 
   const system_declaration& system() const noexcept override { return shards_.front()->system(); }
+  result<shard_id> shard_for(const command_request& request) override;
   void ask(command_request request, response_handler on_answer) override;
   bool may_lag() const noexcept override { return true; }
   void await_linearizable(std::function<void(std::optional<rejection>)> resume) override { await_linearizable_of({}, std::move(resume)); }

@@ -15,8 +15,6 @@ line_id line_id::of(const idempotency_key& key) noexcept {
   return id;
 }
 
-// The key begins with the lowest byte of the line number. Unless a placement rule applies, that first byte chooses the shard of a new
-// aggregate, so consecutive lines go to different shards.
 idempotency_key line_id::to_key(std::string_view text) const noexcept {
   idempotency_key key{.fingerprint = checksum_of_line(number, text), .is_of_import = true};
   for (std::size_t b = 0; b < 8; ++b) {

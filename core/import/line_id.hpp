@@ -15,7 +15,8 @@ struct line_id {
 
   /// Extracts the line's id from a key. Requires `key.is_of_import`.
   static line_id of(const idempotency_key& key) noexcept;
-  /// The idempotency key for the line with this text. Its fingerprint is checksum_of_line(). Keys are stored, so the layout is FROZEN.
+  /// The idempotency key for the line with this text. Its fingerprint is checksum_of_line(). It begins with the line number, lowest
+  /// byte first. Keys are stored, so the layout is FROZEN.
   idempotency_key to_key(std::string_view text) const noexcept;
 };
 

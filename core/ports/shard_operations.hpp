@@ -14,6 +14,7 @@
 
 #include <crema/external/http_message.hpp>
 #include <crema/result.hpp>
+#include "core/import/line_run.hpp"
 #include "core/ports/causal_tree_draft.hpp"
 #include "core/ports/view_goal.hpp"
 #include "core/queries/backlog.hpp"
@@ -77,6 +78,10 @@ class shard_operations {
   virtual void hurry_view(view_goal /*goal*/, std::chrono::milliseconds /*time_limit*/, const freshness_handler& done) {
     done(view_freshness::current);
   }
+  // The two requests of an import may be made on any node. `done` is called once, on any thread, and must not block.
+  virtual void import_lines(line_run run, run_handler done) = 0;
+  /// Finds the lines of this range that the shard has imported.
+  virtual void find_imported(line_range lines, checksums_handler done) = 0;
   using erasure_handler = std::function<void(const result<nlohmann::json>&)>;
   /// Begins to erase a person's data in all shards. `done` receives the erasure's report once the request is durable.
   virtual void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) = 0;

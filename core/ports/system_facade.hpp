@@ -27,6 +27,8 @@ class system_facade : public command_port, public query_port, public event_port,
   virtual std::span<shard_facade* const> shards() const noexcept { return {}; }
   /// The facade of one shard. `number` must be less than the number of shards.
   virtual shard_facade& shard(std::size_t number) noexcept = 0;
+  /// The number of the shard to which ask() sends this request. It may call application code.
+  virtual result<shard_id> shard_for(const command_request& /*request*/) { return shard_id{0}; }
   /// The facade of the shard that stores an aggregate.
   virtual shard_facade& owning_shard(std::uint16_t /*context*/, std::uint64_t /*id*/) { return shard(0); }
 };

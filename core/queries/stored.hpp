@@ -36,8 +36,8 @@ struct idempotency_key {
   std::array<std::uint8_t, 16> key{};
   /// A hash of the request. A request with the same key but another fingerprint is rejected.
   std::uint64_t fingerprint = 0;
-  /// Whether the key identifies a line of an import (core/import/line_id.hpp). If so, the shard stores only one bit instead of the
-  /// response, and that bit never expires.
+  /// Whether the key identifies a line of an import (core/import/line_id.hpp). If so, the shard stores only the fingerprint instead of
+  /// the response, and that never expires.
   bool is_of_import = false;
 };
 

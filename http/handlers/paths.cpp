@@ -64,13 +64,13 @@ action handle_info(const site& s, const call_ptr&) {
     if (!context.is_used(s.webhooks.settings())) unused.push_back(context.name);
     if (context.resource) collections[context.name] = context.resource->collection;
   }
-  return json_document({{"name", "crema"},
-                        {"version", CREMA_VERSION},
-                        {"timeZoneRules", last_time_zone_rules().version},
-                        {"system", system.name},
-                        {"contexts", contexts},
-                        {"unused", unused},
-                        {"collections", collections}});
+  json info{{"name", "crema"},           {"version", CREMA_VERSION}, {"timeZoneRules", last_time_zone_rules().version},
+            {"system", system.name},     {"contexts", contexts},     {"unused", unused},
+            {"collections", collections}};
+  // This report reads no data, so it cannot name a zone that an aggregate sets.
+  if (std::ranges::none_of(system.contexts, [](const auto& c) { return c.time_zone_field.has_value(); }))
+    info["timeZone"] = s.settings.time_zone;
+  return json_document(info);
 }
 
 action handle_metrics(const site& s, const call_ptr& c) {

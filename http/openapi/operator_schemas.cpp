@@ -369,7 +369,8 @@ json operator_schemas() {
       {{"name", described(text, "The sender's name. It is known once a command of the sender has been rejected.")},
        {"reason", described(text, "The last failure that the sender caused. Omitted if the node on which it happened does not answer.")}});
   all["info"] = object(
-      {{{"name", "version", "system", "timeZoneRules"}, text}, {{"contexts", "unused"}, list_of(text)}, {"collections", map_of(text)}});
+      {{{"name", "version", "system", "timeZoneRules"}, text}, {{"contexts", "unused"}, list_of(text)}, {"collections", map_of(text)}},
+      {{"timeZone", described(text, "The time zone of the settings. Absent if the system's data set the zone.")}});
   all["permission"] = object({{"role", text}, {"may", list_of(text)}}, {{"own", text}});
   all["permissions"] = object({{"asked", boolean_schema}, {"collections", map_of(several("permission"))}});
   all["erasureRequest"] = object({{"subjects", list_of(text)}});

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include <crema/calendar.hpp>
+#include "core/encoding/spreadsheet_text.hpp"
 #include "core/queries/declared_sums.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/totals_body.hpp"
@@ -18,34 +19,8 @@ std::string local_time_cell(std::int64_t ms, const std::string& time_zone) {
   return text.substr(0, text.find('.'));
 }
 
-// Puts an apostrophe before each part of the text that a spreadsheet could evaluate as a formula. A spreadsheet that splits the file at
-// another separator ignores the cell's quotes, so a cell may also begin after any separator inside the text. It then drops the quotes with
-// which such a part begins.
-std::string without_formulas(std::string_view text) {
-  constexpr std::string_view separators = ",;\t\r\n", begin_formulas = "=+-@";
-  const auto is_among = [](std::string_view set, char c) { return set.find(c) != std::string_view::npos; };
-  std::string safe = text.starts_with('\t') || text.starts_with('\r') ? "'" : "";
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (at == 0 || is_among(separators, text[at - 1]))
-      if (const auto first = text.find_first_not_of('"', at); first != std::string_view::npos && is_among(begin_formulas, text[first]))
-        safe += '\'';
-    safe += text[at];
-  }
-  return safe;
-}
-
 // Replaces the separator after the last cell.
 void end_csv_line(std::string& out) { out.replace(out.size() - 1, 1, "\r\n"); }
-
-// A spreadsheet reads a string of digits as a number, even in quotes: it drops a leading 0 or +, and rounds a long number. So such a text
-// is written as ="010", which stays a text. That formula is harmless, because the text contains no quote.
-std::string text_cell(const field_spec& f, const std::string& text) {
-  constexpr std::size_t shown_digits_max = 11;
-  if (text.empty()) return text;
-  const bool is_at_risk = f.format != nullptr || text[0] == '0' || text[0] == '+' || text.size() > shown_digits_max;
-  if (is_at_risk && text.find_first_not_of("0123456789+-(). ") == std::string::npos) return "=\"" + text + "\"";
-  return without_formulas(text);
-}
 
 rejection unknown_list(const std::vector<flat_table>& tables) {
   std::string lists;
@@ -135,7 +110,7 @@ std::string csv_format::cell_of(const flat_table::line& line, const flat_table::
 
 // `text` is the value `s` as plain text.
 std::string csv_format::plain_cell(const field_spec& f, const scalar& s, std::string text) const {
-  if (f.kind == field_kind::text) return text_cell(f, text);
+  if (f.kind == field_kind::text) return to_spreadsheet_text(text, f.format != nullptr);
   if (f.kind == field_kind::time && has_local_times_) return local_time_cell(std::get<std::int64_t>(s), time_zone_);
   return f.kind == field_kind::decimal ? number_cell(std::move(text)) : std::move(text);
 }

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/layout/imported_lines.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/write_set.hpp"
 
@@ -31,9 +32,13 @@ class conditional_changes {
                             : replace(now, table::outbox, outbox_key(after.ref, types), std::move(entry));
   }
 
+  /// Plans to store an imported line again, with its new checksum. An import may be adding other lines to the same entry.
+  void replace_line(const idempotency_key& line) { lines_.push_back(line); }
+
   void move_into(commit_item& item) && {
-    if (all_.empty()) return;
-    item.before_commit = [all = std::move(all_)](write_transaction& tx) {
+    if (all_.empty() && lines_.empty()) return;
+    item.before_commit = [all = std::move(all_), lines = std::move(lines_)](write_transaction& tx) mutable {
+      imported_lines::add(tx, lines);
       for (const auto& c : all)
         if (tx.get(c.where, c.key) == c.before) apply_change(tx, {c.where, c.key, c.after});
     };
@@ -46,6 +51,7 @@ class conditional_changes {
     std::optional<std::string> after;
   };
   std::vector<conditional_change> all_;
+  std::vector<idempotency_key> lines_;
 };
 
 }  // namespace crema::storage

@@ -13,7 +13,6 @@
 #include "recovery/tables/timeline.hpp"
 #include "storage/erasure/conditional_changes.hpp"
 #include "storage/journal/journal_follower.hpp"
-#include "storage/layout/imported_lines.hpp"
 #include "storage/layout/open_records.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/constraint_progress.hpp"
@@ -98,7 +97,7 @@ class redaction_planner {
       entries_.replace(now_, table::deadletters, number_key(after.sequence), encode_dead_letter(*after.dead_lettered, types_));
     if (data_.reached().contains(aggregate_of(after.subject))) rebuild_state(before.subject.key, after);
     for (const auto& view : system_.views) probes_[view.index].apply(view, before, after);
-    if (after.idempotency) after.idempotency->is_of_import ? erase_line_checksum(*after.idempotency) : replace_response(after);
+    if (after.idempotency) after.idempotency->is_of_import ? entries_.replace_line(*after.idempotency) : replace_response(after);
     auto body = encode_body(after, types_);
     const bool has_changed = body != encode_body(before, types_);
     if (has_changed && after.intent && now_.get(table::outbox, open_key(after, types_))) plan_.pending.push_back({.ref = after.open_ref()});
@@ -140,13 +139,6 @@ class redaction_planner {
     }
     if (!state) state = context.state->make();
     process::run_step({"erasure", context.name, r.subject.id, r.sequence}, [&] { fold(context, state.get(), r.events); });
-  }
-
-  // For a record that came from an import, erases the stored checksum of its whole block of imported lines. Otherwise an attacker could
-  // compute the erased line's checksum by subtracting those of the other lines, and use it to guess the person's values.
-  void erase_line_checksum(const idempotency_key& line) {
-    if (const auto key = imported_lines::checksum_key(line); line.fingerprint == 0 && now_.get(table::meta, key))
-      append_change(changes(), {table::meta, key, std::nullopt});
   }
 
   void replace_response(const journal_record& r) {

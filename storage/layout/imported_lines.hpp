@@ -1,9 +1,6 @@
-// Tracks which lines of a file `crema import` has committed in a shard. There is one bit for each line, in the table `meta`
-// (docs/formats/tables.md). The bit is set in the commit that stores the line's journal record, so a line is either imported and marked, or
-// neither.
-//
-// The bits are stored in blocks. Each block also has the sum of its lines' checksums, with which `crema import` detects that a file has
-// changed. The sum is a separate entry, so that an erasure of personal data can remove the sum without touching the bits.
+// Tracks which lines of a file `crema import` has committed in a shard. Each line has one bit and a checksum, in the table `meta`
+// (docs/formats/tables.md). Both are written in the commit that stores the line's journal record, so a line is either imported and marked,
+// or neither. An erasure of personal data removes the checksum, and leaves the bit.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/import/line_run.hpp"
 #include "core/queries/stored.hpp"
 #include "storage/store.hpp"
 
@@ -23,16 +21,18 @@ struct imported_lines {
 
   std::uint64_t first = 0;                ///< the number of the line that the first bit stands for
   std::string bits;                       ///< the lowest bit of each byte comes first
-  std::optional<std::uint64_t> checksum;  ///< nullopt if one of the lines had personal data that were erased
+  std::optional<std::uint64_t> checksum;  ///< the sum of the lines' checksums; nullopt if one of them was erased
 
   // In the functions below, a line is identified by an idempotency key that has `is_of_import` set.
 
-  static bool contains(const snapshot& now, const idempotency_key& line);
-  /// Marks the lines as imported. To read and write each block only once, it may sort `lines`.
+  /// Returns nullopt if the line is not imported, and 0 if its checksum was erased.
+  static std::optional<std::uint64_t> checksum_of(const snapshot& now, const idempotency_key& line);
+  static std::vector<line_checksum> within(const snapshot& now, const line_range& lines);
+  /// Marks the lines as imported, and stores their fingerprints as their checksums. It may sort `lines`.
   static void add(write_transaction& tx, std::span<idempotency_key> lines);
-  /// The key in `meta` of the checksum of the line's block.
-  static std::string checksum_key(const idempotency_key& line);
   static std::vector<imported_lines> of_import(const snapshot& now, std::uint64_t import_id);
+  /// The number of imported lines of all imports.
+  static std::uint64_t count(const snapshot& now);
 };
 
 }  // namespace crema::storage

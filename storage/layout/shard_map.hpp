@@ -24,8 +24,9 @@
 namespace crema::storage {
 
 /// The shard for a request that creates an aggregate whose context has no placement rule. The idempotency key chooses the shard, so that a
-/// retry finds the stored response. FROZEN.
-constexpr shard_id shard_of_key(const idempotency_key& k, shard_range shards) noexcept { return shards.of(k.key[0]); }
+/// retry finds the stored response. FROZEN, except for the lines of an import, which are looked up in all shards.
+/// 256 consecutive lines of an import get the same shard, so that they can share commits without losing their order.
+constexpr shard_id shard_of_key(const idempotency_key& k, shard_range shards) noexcept { return shards.of(k.key[k.is_of_import ? 1 : 0]); }
 
 /// The shard assignments that a restore has made.
 struct restored_placement {

@@ -145,8 +145,10 @@ class aggregates_check final : public rows_check {
 
   void check_idempotency(const aggregate& a, const journal_record& r) {
     if (r.idempotency->is_of_import) {
-      if (!imported_lines::contains(in_.now, *r.idempotency))
-        in_.fault("The imported line of " + place_of(r) + " is not marked as imported.");
+      const auto checksum = imported_lines::checksum_of(in_.now, *r.idempotency);
+      if (!checksum) in_.fault("The imported line of " + place_of(r) + " is not marked as imported.");
+      if (checksum.value_or(0) != 0 && checksum != r.idempotency->fingerprint)  // data in format 11 have no checksums yet
+        in_.fault("The imported line of " + place_of(r) + " has another checksum than its record.");
       return;
     }
     const auto stored = in_.now.get(table::idempotency, as_bytes(r.idempotency->key));

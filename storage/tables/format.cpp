@@ -16,6 +16,7 @@
 #include "storage/layout/layout.hpp"
 #include "storage/tables/constraint_progress.hpp"
 #include "storage/tables/derived_catalog.hpp"
+#include "storage/tables/line_checksums.hpp"
 #include "storage/tables/stored_schema.hpp"
 
 namespace crema::storage {
@@ -248,6 +249,10 @@ void store_fixed_settings(store& s, const fixed_settings& wanted) {
 }
 
 void prepare(store& s, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_timeline, shard_position in) {
+  if (read_number(*s.read(), table::meta, "format") == 11U && !being_created(*s.read())) {
+    check_format(*s.read(), system);
+    derive_line_checksums(s, system.catalog());
+  }
   const auto tx = s.write();
   reject_unfinished_restore(*tx);
   if (being_created(*tx) == initialization::views)

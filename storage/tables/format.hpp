@@ -14,7 +14,7 @@
 namespace crema::storage {
 
 inline constexpr std::uint64_t format_version = 12;
-/// The oldest format that this release reads. Format 12 only adds to format 11, so prepare() converts such data by storing the new number.
+/// The oldest format that this release reads. prepare() converts such data.
 inline constexpr std::uint64_t format_version_min = 11;
 
 /// The operations that fill a store in several commits: a restore, and a rebuild of the views. The first commit stores a marker and the

@@ -1,7 +1,8 @@
-// The lines of an import run concurrently, but constraints must treat them as if they ran in the order of the file.
+// Constraints must treat the lines of an import as if they ran in the order of the file, also if their shards work at the same time.
 #include <crema/testing/test_node.hpp>
 #include "core/encoding/json.hpp"
-#include "core/import/line_footprint.hpp"
+#include "core/import/import_line.hpp"
+#include "core/import/line_order.hpp"
 #include "tests/constraints/shop.hpp"
 
 namespace crema::mail_order {
@@ -12,7 +13,10 @@ using nlohmann::json;
 namespace {
 
 struct import_customer : command<"import_customer", email, remark, sponsor> {};
-result<outcome> decide(const customer&, const import_customer& c, const given&) { return record_event<signed_up>(c); }
+result<outcome> decide(const customer&, const import_customer& c, const given& g) {
+  if (g.exists) return rejection::already("customer", "imported");
+  return record_event<signed_up>(c, email{c.remark.empty() ? c.email : c.remark});  // an address that the line does not show as one
+}
 
 system_declaration importable() {
   system_builder s("mail");
@@ -90,17 +94,27 @@ TEST_CASE("import: a line may refer to an earlier line of the same command, but 
   node.verify();
 }
 
-TEST_CASE("import: lines that share only unconstrained values, or the target of a reference, run in one round") {
+TEST_CASE("import: a line may not take an address that only a later line gives up") {
+  const auto [first, second] = GENERATE(std::pair(1, 2), std::pair(2, 1));
+  testing::test_node node(importable(), {.shards = GENERATE(shard_counts())});
+  const auto lines =
+      customer_line(1, address(1)) + customer_line(2, address(2)) + change_line(first, address(second)) + change_line(second, "z@x");
+  CHECK(import(node, lines).at("stopped").at("line") == 3);
+  CHECK(node.row<customer>(std::uint64_t(second)).email == address(second));
+}
+
+TEST_CASE("import: lines are independent if they only create aggregates with different unique values") {
   const auto system = importable();
-  const auto footprint = [&](int id, const std::string& text) {
-    return footprint_of(system.contexts[0], value::of(compose<import_customer>(email{text}, remark{"the same"}, sponsor{1})),
-                        std::to_string(id));
+  const auto may_follow = [&](const std::string& text) {
+    independent_lines earlier(system);
+    REQUIRE(earlier.add(*read_import_line(system, customer_line(1, "a@x"))));
+    return earlier.add(*read_import_line(system, text));
   };
-  const std::vector all{footprint(2, "a@x"), footprint(3, "b@x"), footprint(4, "A@x"), footprint(1, "c@x"), footprint(3, "d@x")};
-  earlier_lines earlier;
-  std::vector<bool> are_independent;
-  std::ranges::transform(all, std::back_inserter(are_independent), [&](const line_footprint& next) { return earlier.add(next); });
-  CHECK(are_independent == std::vector{true, true, false, false, false});
+  CHECK(may_follow(customer_line(2, "b@x")));
+  CHECK_FALSE(may_follow(customer_line(2, "A@x")));
+  CHECK_FALSE(may_follow(line("import_customer", 2, {{"email", "b@x"}, {"remark", "a@x"}})));
+  CHECK_FALSE(may_follow(customer_line(2, "b@x", 1)));
+  CHECK_FALSE(may_follow(change_line(2, "b@x")));
 }
 
 }  // namespace crema::mail_order

@@ -44,6 +44,10 @@ def test_callers_are_rejected_while_there_is_room_for_what_is_under_way(make_nod
     assert answer.status_code == 503 and "data.reserveBytes" in answer.json()["detail"]
     assert int(answer.headers["Retry-After"]) > 0
     assert bytes_free(small_disk) >= RESERVE - MIB // 2  # the logs are on this disk too
+    # At the very limit, a flush that frees a log segment ends the shortage for a moment.
+    with ballast.open("ab") as more:
+        more.write(bytes(RESERVE // 2))
+    placed, answer = fill(node, placed)
     assert node.get("/actuator/health/liveness").status_code == 200
     assert node.get("/actuator/health/readiness").status_code == 503
     assert node.get("/actuator/health").json()["components"]["storage"]["status"] == "DOWN"

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from crema import BINARY, DEADLINE_S, all_events, barrier, assert_invariants_hold, order_body, place, run, run_ok, total, wait_until
+from crema import BINARY, DEADLINE_S, all_events, barrier, assert_invariants_hold, inject, order_body, place, run, run_ok, total, wait_until
 from erasure import forget
 
 LINE_BYTES_MAX = 2**20 - 1
@@ -80,6 +80,7 @@ def test_a_rejected_line_is_corrected_in_place_and_moved_lines_are_rejected(make
     file = write(tmp_path / "orders.jsonl", lines)
     said = load(node, file)
     assert said.returncode == 1 and "orders.jsonl:2: " in said.stderr and "phoneNumber" in said.stderr
+    assert total(node, "orders") == 1
     assert counts(node, write(file, [lines[0], "", lines[2]])) == (1, 1)
 
     for changed in ([lines[0], lines[2]], [lines[0], "", order_line(3)], lines[:1]):
@@ -99,15 +100,34 @@ def test_an_import_is_remembered_after_an_erasure_and_a_replay(make_node, tmp_pa
     barrier(node)
     forget(node, "phoneNumber=01012340003")
     assert "checksum" not in blocks(node, file.name)[0]
-    assert counts(node, file) == (0, 10)
+    said = load(node, file)
+    assert said.returncode == 1 and "orders.jsonl:4: " in said.stderr and "has been erased" in said.stderr
+    lines = file.read_text().splitlines()
+    lines[3] = ""
+    assert counts(node, write(file, lines)) == (0, 9)
     node.stop()
+    run_ok("verify", "--data", node.data)
 
     restored = make_node({"cluster.shards": shards}, started=False)
     run_ok("restore", node.data, "--data", restored.data, "--replay", "--shards", str(shards))
     restored.start()
-    assert counts(restored, file) == (0, 10)
-    # The shards know the lines too, except the erased one: its pseudonym has placed it, and its text leads to the shard of the old id.
-    others = file.read_text().replace(order_line(3), "")
-    again = restored.post(f"/actuator/imports/{file.name}/lines", data=others, headers={"Content-Type": "application/octet-stream"})
-    assert again.json() == {"imported": 0, "skipped": 9}
-    assert sum("checksum" not in block for block in blocks(restored, file.name)) == 1
+    assert counts(restored, file) == (0, 9)
+    for number, reason in ((4, "has been erased"), (5, "Another line was imported")):
+        said = load(restored, write(file, [*lines[: number - 1], order_line(99), *lines[number:]]))
+        assert said.returncode == 1 and f"orders.jsonl:{number}: " in said.stderr and reason in said.stderr
+    assert total(restored, "orders") == 10
+
+
+@pytest.mark.every_layout
+def test_lines_take_effect_in_the_order_of_the_file(make_node, tmp_path):
+    node = make_node()
+    assert counts(node, write(tmp_path / "orders.jsonl", [order_line(0, productName=str(n)) for n in range(300)])) == (300, 0)
+    assert [event["productName"] for event in all_events(node, type="Ordered")] == [str(n) for n in range(300)]
+
+
+def test_lines_that_depend_on_each_other_share_commits(make_node, tmp_path):
+    node = make_node({"faults.enabled": True})
+    inject(node, target="journal", kind="slow", delayMinMs=20, delayMaxMs=20)
+    assert counts(node, write(tmp_path / "orders.jsonl", [order_line(n) for n in range(500)])) == (500, 0)
+    metrics = node.get("/actuator/prometheus").text.splitlines()
+    assert next(float(line.split()[-1]) for line in metrics if line.startswith("crema_journal_batch_records_count")) < 250

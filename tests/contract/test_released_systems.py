@@ -110,6 +110,11 @@ def test_microservices_finish_their_messages_intents_and_import(tmp_path, versio
         insist(node, "losses", "write-off", "--all", "--reason", "The payment is lost.")
         assert open_items(node) == {}
 
+        # The release kept only a sum of checksums, so the node can compare this line only after its migration.
+        assert "differ" in import_orders(node, ["01070000009"]).stderr
+        lines = (node.directory / "orders.jsonl").read_text().replace("01070000009", IMPORTED_PHONES[0])
+        again = node.post("/actuator/imports/orders.jsonl/lines", data=lines, headers={"Content-Type": "application/octet-stream"})
+        assert again.json() == {"imported": 0, "skipped": 1}
         corrected = [IMPORTED_PHONES[0], "01070000002", IMPORTED_PHONES[2]]
         assert import_orders(node, corrected).returncode == 0
         assert sorted(row["phoneNumber"] for _, row in all_rows(node, "orders") if row["productName"] == "tea") == corrected

@@ -91,6 +91,9 @@ class facade : public shard_facade {
 
   const system_declaration& system() const noexcept override { return declared; }
 
+  void import_lines(line_run, run_handler done) override { done({.rejected = rejection::stopped("This facade imports nothing.")}); }
+  void find_imported(line_range, checksums_handler done) override { done(std::vector<line_checksum>()); }
+
   void ask(command_request r, response_handler on_answer) override {
     if (on_ask) on_ask();
     std::unique_lock lock(mutex_);

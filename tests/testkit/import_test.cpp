@@ -132,6 +132,28 @@ TEST_CASE("import: given many lines for one aggregate, then they take effect in 
   for (const auto& e : node.events<sale_corrected>()) CHECK(std::exchange(last[e.id], e.event.units) < e.event.units);
 }
 
+TEST_CASE("import: given lines that ask one aggregate, then they reach it in the order of the file, and get their ids in that order") {
+  test_node node(declare(), {.shards = GENERATE(shard_id{1}, shard_id{3})});
+  auto lines = line("fill_shelf", 1, 1000);
+  for (int count = 1; count <= 40; ++count) lines += line("sell", 1, count);
+  CHECK(imported(node, lines, "a/lines?firstLine=240") == counts(41, 0));  // the sales go to two shards
+  std::int64_t left = 1000, count = 0;
+  for (const auto& e : node.events<shelf_changed>()) CHECK(e.event.units == (left -= count++));
+  if (node.rows<sale>().rbegin()->first == 40)
+    for (const auto& [id, s] : node.rows<sale>()) CHECK(std::cmp_equal(id, s.units));
+}
+
+TEST_CASE("import: given another line under an imported number, then it is neither skipped nor imported, whichever shard it belongs to") {
+  test_node node(declare(), {.shards = GENERATE(shard_id{1}, shard_id{3})});
+  imported(node, line("fill_shelf", 1, 1) + line("fill_shelf", 2, 1));
+  for (std::int64_t other = 2; other <= 9; ++other) {
+    const auto outcome = imported(node, line("fill_shelf", 1, 1) + line("fill_shelf", other, 5) + line("fill_shelf", 1, 5));
+    CHECK((outcome["skipped"] == 1 && outcome["stopped"]["line"] == 2 && outcome["stopped"]["retryable"] == false));
+    CHECK_THAT(outcome["stopped"]["detail"].get<std::string>(), Contains("Another line was imported under this name"));
+  }
+  CHECK(on_shelves(node) == 2);
+}
+
 TEST_CASE("import: given a line that a rule rejects, then all earlier lines are done, and the corrected batch completes the rest") {
   test_node node(declare(), {.shards = GENERATE(shard_id{1}, shard_id{3})});
   const auto with = [](std::int64_t count) {
@@ -139,8 +161,8 @@ TEST_CASE("import: given a line that a rule rejects, then all earlier lines are 
   };
   const auto first = imported(node, with(11));
   CHECK(first["stopped"] == json{{"line", 3}, {"detail", "units: The shelf has too few."}, {"retryable", false}});
-  CHECK(on_shelves(node) == 7);  // line 4 ran beside it, and line 5 did not begin
-  CHECK(imported(node, with(3)) == counts(2, 3));
+  CHECK(on_shelves(node) == 9);
+  CHECK(imported(node, with(3)) == counts(3, 2));
   CHECK(on_shelves(node) == 104);
   node.verify();
 }
@@ -251,12 +273,18 @@ TEST_CASE("import: given a simulation that starts from a file, then its commands
   for (int i = 0; i < 6; ++i) lines += line("import_sale", 1, 1, 50 + i);
   for (int i = 0; i < 6; ++i) lines += line("import_sale", 2, 1);
   for (int i = 0; i < 6; ++i) lines += line("sell", 1 + i % 4, 1);
+  // Each of these sales empties a shelf that the line before it has filled, so another order would be rejected.
+  for (int i = 0; i < 4; ++i) lines += line("fill_shelf", 1000, 10 + i) + line("sell", 1000, 3) + line("sell", 1000, 7 + i);
   const lines_file file(lines);
   simulation run(declare);
   run.starts_from(file.path).values("units", {"1", "2"}).final_check("no unit is lost or made", [](const system_data& end) {
     auto all = on_shelves(end);
     for (const auto& e : end.events<sold>()) all += e.event.units;
-    expect_equal(all, 1200);
+    expect_equal(all, 1246);
+    std::vector<std::int64_t> history;
+    for (const auto& e : end.events<shelf_changed>())
+      if (e.event.sku == 1000) history.push_back(e.event.units);
+    expect_equal(history == std::vector<std::int64_t>{10, 7, 0, 11, 8, 0, 12, 9, 0, 13, 10, 0}, true);
     expect_equal(end.events<sale_imported>().size(), 12U);
   });
   SECTION("one node") { run.seeds(8); }

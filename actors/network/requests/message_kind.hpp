@@ -45,6 +45,8 @@ enum class message_kind : std::uint8_t {
   read_lost_records,
   // Sent by a node
   hurry_view,
+  import_lines,
+  find_imported,
   count  ///< the number of kinds; not a kind itself
 };
 inline constexpr auto message_kind_count = static_cast<std::size_t>(message_kind::count);

@@ -11,6 +11,7 @@ void add_repair_commands(command_line& line);
 void add_inspection_commands(command_line& line);
 void add_security_commands(command_line& line);
 void add_data_commands(command_line& line);
+void add_import_command(command_line& line);  ///< one of the data commands
 void add_testing_commands(command_line& line);
 /// Must be called last, because a module may add a command to an existing group.
 void add_program_commands(command_line& line);

@@ -1,8 +1,7 @@
-// The commands for stored data: import, export, verify, backup, restore, recover, check-upgrade and forget.
+// The commands for stored data: export, verify, backup, restore, recover, check-upgrade and forget.
 #include <nlohmann/json.hpp>
 
 #include "app/cli/command_line/commands.hpp"
-#include "app/cli/import_file.hpp"
 #include "app/cli/sql_export.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/base/text/text.hpp"
@@ -13,7 +12,7 @@ namespace crema::cli {
 namespace {
 
 struct data_arguments {
-  std::string directory, file, import_name, restore_to, erasures, timeout = "30m";
+  std::string directory, restore_to, erasures, timeout = "30m";
   std::vector<std::string> microservices, recovered, subjects;
   std::uint32_t shards = 0;
   bool rebuild_views = false, dry_run = false, replay = false, yes = false, list = false, earlier_timeline = false;
@@ -47,23 +46,6 @@ restore_options restore_options_from(const command_line& line, const data_argume
   else
     throw usage_error("--to " + args.restore_to + ": must be an event's offset, or a time such as 2021-02-25T04:28:24.716Z");
   return o;
-}
-
-void add_import(command_line& line, data_arguments& args) {
-  auto& c = line.add_remote(line.root(), "import", "Load existing data into a running node, from a file of commands", [&] {
-    return import_file(line.node(), line.callbacks().declarations(), args.file, args.import_name, line.err());
-  });
-  c.add_option("FILE", args.file, R"(One command in each line: {"command": "NAME", "fields": {...}})")
-      ->required()
-      ->check(CLI::ExistingFile);
-  c.add_option("--name", args.import_name, "The name under which the node records which lines are imported; default: the file's name");
-  c.footer(
-      "The whole file is checked first. Then each line is one transaction. Consecutive lines of one command run together,\n"
-      "so group the lines by command. After an interruption, repeat the command: no line is imported twice. See docs/import.md.\n"
-      "Exit code 1: a line is invalid, or the import was interrupted; the message names the line and the reason.\n"
-      "Examples:\n"
-      "  crema import orders.jsonl\n"
-      "  crema import orders.jsonl --name orders-2020");
 }
 
 void add_export(command_line& line, data_arguments& args) {
@@ -207,7 +189,7 @@ void add_forget(command_line& line, data_arguments& args) {
 
 void add_data_commands(command_line& line) {
   auto& args = line.make_arguments<data_arguments>();
-  add_import(line, args);
+  add_import_command(line);
   add_export(line, args);
   add_verify(line, args);
   add_backup(line, args);

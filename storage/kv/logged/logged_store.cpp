@@ -290,17 +290,20 @@ class logged_store final : public replica_store {
         purger_({*this, *state_, *log_, stream.number, [this] { memory_.maybe_flush(true); }, options_.flush_threads.get()},
                 options.log.read_only ? purge_options{} : options.purge) {}
 
-  // Every acknowledged change is in the log. If this flush fails, the next open replays it.
+  // If this flush fails, the next open replays the log. A store without a log loses its last changes, so the failure is reported.
   ~logged_store() override {
     purger_.stop();
-    const bool has_changed = has_left_log_ || !memory_.now()->active->empty();
+    const auto memory = memory_.now();
+    const bool has_changed = has_left_log_ || !memory->active->empty() || memory->flushing;
     if (options_.log.read_only || !state_->integrity_warning().empty()) return;
     try {
       const auto place = read_state_position(*state_->read());
       const bool was_left_open = closes_without_log_ && place && !place->closed;  // left open by a crash
       if (!has_changed && !was_left_open) return;
       memory_.close(closes_without_log_ || has_left_log_);
-    } catch (const std::exception&) {}
+    } catch (const std::exception& e) {
+      if (options_.skips_log && options_.on_failure) options_.on_failure(e.what());
+    }
   }
 
   std::unique_ptr<snapshot> read() const override { return std::make_unique<merged_snapshot>(memory_, *state_); }

@@ -53,7 +53,7 @@ struct scripted_import {
       passed += pause;
     };
     const auto now = [this] { return std::chrono::steady_clock::time_point(passed += each_look); };
-    return import_file(remote(node.url(), "", out, false), systems, file, "", progress, {now, sleep});
+    return import_file(remote(node.url(), "", out, false), systems, {file}, progress, {now, sleep});
   }
 
   const crema::tests::temporary_directory directory;
@@ -101,7 +101,8 @@ TEST_CASE("import file: given more lines than a batch has, then progress is repo
   if (all.each_look == 0ms)
     CHECK(all.progress.str().empty());
   else
-    CHECK(all.progress.str().ends_with("Checked 4097 lines.\nImported 4096 of 4097 lines.\nImported 4097 of 4097 lines.\n"));
+    CHECK_THAT(all.progress.str(),
+               Contains("Checking: 25 %, about 3 s left.\n") && Contains("Importing: 4096 of 4097 lines, about 0 s left.\n"));
 }
 
 }  // namespace crema::cli::import_file_test

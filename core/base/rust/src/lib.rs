@@ -4,6 +4,7 @@ extern crate crema_raft;
 
 mod case_folding;
 mod cron;
+mod csv;
 
 /// The number of usable cores, for core/base/process. Rust's standard library considers the affinity mask and the quotas of cgroups v1 and v2.
 #[no_mangle]

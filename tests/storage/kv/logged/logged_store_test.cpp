@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <future>
+#include <latch>
 #include <map>
 #include <random>
 #include <string>
@@ -565,6 +566,27 @@ TEST_CASE("logged: given the stream of a replica that was killed, then it is rep
   fs::remove_all(b.log);
   CHECK(all_of(*b.open()->read()) == model{{"a", "1"}, {"b", "2"}});
   CHECK_FALSE(fs::exists(b.log));
+}
+
+TEST_CASE("logged: a store without a log that is closed before its last flush has begun still writes its changes") {
+  bed b;
+  b.options.skips_log = b.options.flush_in_background = true;
+  b.options.flush_threads =
+      std::make_shared<process::loop_pool>(process::loop_pool::options{.name = "busy", .step_time_max = std::chrono::hours(1)});
+  std::latch is_busy(1), may_end(1);
+  const auto other_work = b.options.flush_threads->make_loop([&] {
+    is_busy.count_down();
+    may_end.wait();
+    return process::event_loop::when_woken;
+  });
+  other_work->wake();
+  is_busy.wait();
+  auto s = b.open();
+  put(*s, "a", "1");
+  s->trim();
+  s.reset();
+  may_end.count_down();
+  CHECK(all_of(*b.platter->read()) == model{{"a", "1"}});
 }
 
 TEST_CASE("logged: collections that grow side by side fill their pages to three quarters at least, with small or large rows") {
