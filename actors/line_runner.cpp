@@ -22,7 +22,8 @@ class line_runner : public std::enable_shared_from_this<line_runner> {
   void proceed() {
     unique_lock lock(mutex_);
     if (std::exchange(is_sending_, true)) return;
-    while (passed_ == begun_ && begun_ < end_ && (begun_ == 0 || time_.steady_ms() < deadline_ms_)) {
+    while ((run_.is_concurrent ? begun_ - answered_ < concurrent_lines_max : passed_ == begun_) && begun_ < end_ &&
+           (begun_ == 0 || time_.steady_ms() < deadline_ms_)) {
       const auto index = begun_++;
       lock.unlock();
       send(index);
@@ -37,6 +38,9 @@ class line_runner : public std::enable_shared_from_this<line_runner> {
   }
 
  private:
+  // Half of the default of runtime.queueAbove, so that other clients need not queue behind an import.
+  static constexpr std::size_t concurrent_lines_max = 256;
+
   void send(std::size_t index) {
     const auto& line = run_.lines[index];
     auto request = request_of_line(system_, {run_.import_id, line.number}, line.text);

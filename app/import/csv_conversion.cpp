@@ -194,7 +194,7 @@ void write_lines(line_writer& writer, source& main, const import_job& job, std::
   std::string all;
   for (const auto& error : errors) all += (all.empty() ? "" : "\n") + error;
   if (!all.empty()) throw file_error(all);
-  out.flush();
+  if (!out.flush()) throw temporary_file_failure();
 }
 
 void reject_orphans(const source& parent) {
@@ -225,22 +225,19 @@ std::vector<std::string> notes_on(source& main, const options& given) {
 }  // namespace
 
 converted_file convert(const system_declaration& system, const std::filesystem::path& file, const options& given,
-                       const progress_handler& on_progress) try {
+                       const progress_handler& on_progress) {
   const auto named = importable_named(system, given.command);
   if (!named) throw file_error("--" + named.why().detail);
   const import_job job{*named->first, *named->second, given, on_progress};
   check_field_options(job.command, given);
   source main(job, file);
-  converted_file converted{open_temporary_file(true), notes_on(main, given)};
+  converted_file converted{open_temporary_stream(), notes_on(main, given)};
   line_writer writer(system, job);
   write_lines(writer, main, job, converted.lines);
   reject_orphans(main);
   if (writer.has_used_time_zone)
     converted.notes.push_back("Times without an offset are read in the time zone " + given.time_zone + "; --time-zone names another one.");
-  converted.lines.exceptions({});
   return converted;
-} catch (const std::ios_base::failure&) {
-  throw file_error("A temporary file cannot be written. Free disk space, or set TMPDIR to another directory.");
 }
 
 }  // namespace crema::csv

@@ -24,6 +24,15 @@ namespace {
 
 constexpr std::string_view line_ends = "\r\n", byte_order_mark = "\xEF\xBB\xBF";
 
+// Removes the blanks that are outside a cell's quotes. The parser takes a quote after a blank as a part of the text.
+void remove_padding(std::string_view written, std::string& cell) {
+  const auto text = trimmed(written);
+  if (text.size() == written.size()) return;
+  if (written.starts_with('"')) return cell.resize(cell.size() - (written.size() - text.size()));
+  const bool is_quoted = text.size() >= 2 && text.starts_with('"') && text.find('"', 1) == text.size() - 1;
+  cell = is_quoted ? text.substr(1, text.size() - 2) : text;
+}
+
 }  // namespace
 
 std::string place_in(const std::filesystem::path& file, std::uint64_t line) { return file.string() + ":" + std::to_string(line) + ": "; }
@@ -115,6 +124,7 @@ bool reader::next(row& into) {
     if (bytes > row_bytes_max || cells > cells_max)
       throw file_error(place_in(file_, into.line) + "The row has more than 16 MiB or 16,384 cells. Check that its quotes are closed.");
     check_quotes(written_, cell, into.line, cells);
+    remove_padding(written_, cell);
   }
   into.cells.resize(cells);
   return true;

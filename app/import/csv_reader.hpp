@@ -28,7 +28,7 @@ class reader {
 
   reader(std::filesystem::path file, std::string encoding, char separator);
 
-  /// Returns false at the end of the file. Skips empty lines.
+  /// Returns false at the end of the file. Skips empty lines, and the blanks around a cell that are not inside its quotes.
   bool next(row& into);
   std::uint64_t bytes_read() const noexcept { return bytes_read_; }
 

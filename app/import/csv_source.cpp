@@ -34,9 +34,16 @@ file_error missing_column(const table& t, const std::string& what) {
   return file_error(place_in(t.file, t.header.line) + what + " The columns are " + quoted_list(t.header.cells) + ".");
 }
 
+// A spreadsheet may show the key 17 as 17.00 in only one of the files. Three zeros might be thousands.
+std::string key_in(std::string_view cell) {
+  const auto mark = cell.find_first_not_of("0123456789"), last = cell.find_last_not_of('0');
+  const bool has_zero_fraction = mark == last && mark != cell.npos && (cell[mark] == '.' || cell[mark] == ',') && cell.size() - mark != 4;
+  return has_zero_fraction ? std::string(cell.substr(0, mark)) : from_spreadsheet_text(cell, false);
+}
+
 std::string joined_cells(const row& r, const std::vector<std::size_t>& columns, std::size_t count) {
   std::string key;
-  for (std::size_t i = 0; i < count; ++i) key += from_spreadsheet_text(trimmed(r.cells[columns[i]]), false) + '\0';
+  for (std::size_t i = 0; i < count; ++i) key += key_in(trimmed(r.cells[columns[i]])) + '\0';
   return key;
 }
 

@@ -15,13 +15,6 @@ constexpr std::size_t sampled_rows_max = 100, sampled_bytes_max = std::size_t{1}
 
 bool is_blank(const std::string& cell) { return trimmed(cell).empty(); }
 
-// The parser takes a quote after a blank as a part of the text.
-std::string unpadded(const std::string& cell) {
-  const auto text = trimmed(cell);
-  const bool is_quoted = text.size() >= 2 && text.size() < cell.size() && text.starts_with('"') && text.ends_with('"');
-  return std::string(is_quoted ? text.substr(1, text.size() - 2) : text);
-}
-
 // With a wrong separator, quotes may not match. So an error only ends the sample, and is kept in case no header is found.
 std::vector<row> first_rows(const table& t, std::optional<file_error>& error) {
   std::vector<row> all;
@@ -46,7 +39,7 @@ table table::of(const std::filesystem::path& file, const options& given, const s
     const auto rows = first_rows(candidate, error);
     for (auto r = rows.begin(); r != rows.end(); ++r) {
       // A title may consist of a known name, and a file of one column may have decimal commas. The widths decide these cases.
-      const std::tuple score(std::ranges::count_if(r->cells, is_known, unpadded), r->cells.size(),
+      const std::tuple score(std::ranges::count_if(r->cells, is_known), r->cells.size(),
                              std::count_if(r, rows.end(), [&](const row& below) { return below.cells.size() == r->cells.size(); }));
       if (std::get<0>(score) == 0 || score <= best_score) continue;
       best_score = score;
@@ -58,9 +51,6 @@ table table::of(const std::filesystem::path& file, const options& given, const s
   if (!best) return {file, given.encoding};
   auto& names = best->header.cells;
   while (is_blank(names.back())) names.pop_back();
-  const auto padded = std::ranges::count_if(names, [](const std::string& name) { return trimmed(name).size() < name.size(); });
-  best->is_padded = padded > 0 && padded + 1 >= std::ssize(names);
-  std::ranges::transform(names, names.begin(), unpadded);
   return std::move(*best);
 }
 
@@ -76,7 +66,6 @@ void table::for_each_row(const std::function<bool(row&, std::uint64_t)>& visit) 
                        std::to_string(header.line) + " has " + std::to_string(width) +
                        (r.cells.size() > width ? ". Put quotes around a cell that contains the separator."
                                                : ". Complete the row, or remove it if it has no data."));
-    if (is_padded) std::ranges::transform(r.cells, r.cells.begin(), unpadded);
     if (!visit(r, in.bytes_read())) return;
   }
 }

@@ -15,8 +15,7 @@ struct table {
   std::filesystem::path file;
   std::string encoding;
   char separator = ',';
-  row header{};            ///< the names have no surrounding blanks, and the last name is not empty
-  bool is_padded = false;  ///< whether the writer has put blanks beside the separators
+  row header{};  ///< its last name is not empty
 
   /// Finds the separator and the header: the row among the first hundred that has the most known names. If no row has one, the header
   /// has no cells.

@@ -1,20 +1,16 @@
-// Finds the rows of a file of items by their key. It is a hash table in temporary files, so the file may have any size and any order.
+// Finds the rows of a file of items by their key. It is a hash table in a temporary file, so the file may have any size and any order.
 #pragma once
 
 #include <cstdint>
-#include <fstream>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "app/import/csv_reader.hpp"
+#include "app/import/temporary_file.hpp"
 
 namespace crema::csv {
-
-/// Opens a new private file in $TMPDIR or /var/tmp. It has no name, so a crash leaves nothing behind. Throws file_error. The stream throws
-/// std::ios_base::failure if the disk fails.
-std::fstream open_temporary_file(bool is_buffered);
 
 class item_index {
  public:
@@ -39,12 +35,9 @@ class item_index {
   };
   void write_open_entry();
   std::uint64_t bucket_of(std::string_view key) const;
-  std::string read_at(std::uint64_t position, std::uint64_t bytes);
-  void write_at(std::uint64_t position, std::string_view bytes);
-  template <class T>
-  T read_at(std::uint64_t position);
+  std::pair<entry_header, std::string> entry_at(std::uint64_t position) const;
 
-  std::fstream file_;  // the position of each bucket's last entry, followed by the entries
+  const temporary_file file_;  // the position of each bucket's last entry, followed by the entries
   const std::uint64_t buckets_;
   std::uint64_t end_, untaken_ = 0;
   std::string open_key_, open_rows_;

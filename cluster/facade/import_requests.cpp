@@ -41,12 +41,12 @@ struct run_request {
 
   line_run run;
 
-  std::string encode() const { return cluster::encode(run.import_id, run.line_time_limit.count(), run.lines); }
+  std::string encode() const { return cluster::encode(run.import_id, run.line_time_limit.count(), run.is_concurrent, run.lines); }
   static run_request decode(std::string_view bytes) {
     wire::reader in(bytes);
     run_request r;
     std::int64_t time_limit_ms = 0;
-    decoder{in}(r.run.import_id, time_limit_ms, r.run.lines);
+    decoder{in}(r.run.import_id, time_limit_ms, r.run.is_concurrent, r.run.lines);
     r.run.line_time_limit = std::chrono::milliseconds(time_limit_ms);
     return r;
   }

@@ -30,8 +30,17 @@ bool independent_lines::add(const command_request& line) {
   const auto& context = system_.contexts[line.context];
   if (std::exchange(context_, line.context).value_or(line.context) != line.context) return false;
   if (is_self_contained(context)) return true;
+  create_aggregates_ = true;
   const auto state = created_by(line);
-  return state && claim_values_of(context, line.id.value_or(0), *state);
+  return state && claim_receiver_of(line) && claim_values_of(context, line.id.value_or(0), *state);
+}
+
+// Lines with and without ids are not mixed, because an id may be that of another line's key, or one that the node assigns to another line.
+bool independent_lines::claim_receiver_of(const command_request& line) {
+  const auto& key_of = system_.contexts[line.context].key_of;
+  if (key_of) return !line.id && receivers_.insert(key_of(line.command)).second;
+  if (std::exchange(has_ids_, line.id.has_value()).value_or(line.id.has_value()) != line.id.has_value()) return false;
+  return !line.id || receivers_.insert(std::to_string(*line.id)).second;
 }
 
 // Whether something may receive such events from several shards, and so depends on the order in which the shards record them.

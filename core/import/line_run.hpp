@@ -17,7 +17,7 @@ struct numbered_line {
   std::string text;
 };
 
-/// Lines that one shard executes one after the other. The first rejection ends the run.
+/// Lines that one shard executes, by default one after the other. After a rejection, no further line begins.
 struct line_run {
   /// A shard begins no further line of a run after this time, so that the sender can tell a long run from a lost one.
   static constexpr std::chrono::milliseconds time_max{1000};
@@ -25,6 +25,8 @@ struct line_run {
   std::uint64_t import_id = 0;
   std::vector<numbered_line> lines;              ///< not empty
   std::chrono::milliseconds line_time_limit{0};  ///< for each line
+  /// Whether the lines are independent, and go to different aggregates. Their checks in other shards can then share messages.
+  bool is_concurrent = false;
 };
 
 /// The first `imported + skipped` lines of a run are durable. If a line follows and is not rejected, the run has reached its time limit.

@@ -111,10 +111,14 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
     return std::nullopt;
   }
 
-  std::size_t lines_of_next_round() const {
+  struct round_plan {
+    std::size_t lines = 0;
+    bool is_concurrent = false;  // see line_run
+  };
+  round_plan plan_round() const {
     const auto first = pending_.begin(), end = first + static_cast<std::ptrdiff_t>(std::min(pending_.size(), round_lines_max));
     const auto in_one_shard = std::find_if(first, end, [&](const line& l) { return l.shard != first->shard; });
-    if (in_one_shard == end) return static_cast<std::size_t>(end - first);
+    if (site_.facade.shards().empty()) return {static_cast<std::size_t>(end - first)};
     independent_lines earlier(site_.facade.system());
     const auto independent = std::find_if_not(first, end, [&](const line& l) {
       const auto& context = site_.facade.system().contexts[l.request.context];
@@ -123,7 +127,8 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
         return process::run_step(step, [&] { return earlier.add(l.request); });
       } catch (const std::exception&) { return false; }  // the step is quarantined, which its shard reports
     });
-    return static_cast<std::size_t>(std::max(in_one_shard, independent) - first);
+    if (independent < in_one_shard) return {static_cast<std::size_t>(in_one_shard - first)};
+    return {static_cast<std::size_t>(independent - first), earlier.create_aggregates()};
   }
 
   void send_rounds() {
@@ -142,7 +147,8 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
   // Returns true if all responses have already arrived. Otherwise the last response continues the import.
   bool send_round() {
     std::map<shard_id, line_run> runs;
-    round_lines_ = lines_of_next_round();
+    const auto plan = plan_round();
+    round_lines_ = plan.lines;
     for (std::size_t i = 0; i < round_lines_; ++i) {
       const auto& l = pending_[i];
       runs[l.shard].lines.push_back({l.number, l.text});
@@ -151,6 +157,7 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
     unanswered_ = runs.size() + 1;  // the extra count keeps the round open until all its runs are sent
     for (auto& [shard, run] : runs) {
       run.import_id = import_id_;
+      run.is_concurrent = plan.is_concurrent;
       run.line_time_limit = std::chrono::milliseconds(site_.settings.request_time_limit_ms);
       site_.facade.shard(shard).import_lines(std::move(run), storing_in(sent_.at(shard).outcome, &import_batch::continue_after_round));
     }

@@ -121,8 +121,9 @@ std::string csv_format::number_cell(std::string text) const {
 }
 
 // Quotes a cell that contains a comma, a semicolon or a tab. A spreadsheet may split at any of these, whichever separator the file uses.
+// An import keeps spaces at the ends of a cell only inside quotes.
 void csv_format::append_cell(std::string& out, std::string_view text) const {
-  if (text.find_first_of(",;\t\"\r\n") == std::string_view::npos)
+  if (text.find_first_of(",;\t\"\r\n") == std::string_view::npos && !text.starts_with(' ') && !text.ends_with(' '))
     out += text;
   else
     out += enclosed(text, '"');

@@ -111,6 +111,7 @@ TEST_CASE("import: lines are independent if they only create aggregates with dif
     return earlier.add(*read_import_line(system, text));
   };
   CHECK(may_follow(customer_line(2, "b@x")));
+  CHECK_FALSE(may_follow(customer_line(1, "b@x")));
   CHECK_FALSE(may_follow(customer_line(2, "A@x")));
   CHECK_FALSE(may_follow(line("import_customer", 2, {{"email", "b@x"}, {"remark", "a@x"}})));
   CHECK_FALSE(may_follow(customer_line(2, "b@x", 1)));

@@ -50,7 +50,7 @@ def test_errors_name_the_line_of_the_csv_file(make_node, tmp_path):
 
 def test_an_export_can_be_imported_again(make_node, tmp_path):
     first, second = make_node(), make_node()
-    for name in ("=1+1", "tea;-2", "'@home", "007", "NULL", ' "a",\r\nb '):
+    for name in ("=1+1", "tea;-2", "'@home", "007", "NULL", " tea ", ' "a",\r\nb '):
         assert first.post("/orders", json={**order_body(), "productName": name, "amt": 1.234}).status_code == 201
     place(first)
 

@@ -8,7 +8,7 @@ import pytest
 from crema import PROGRAMS, REPOSITORY, all_events, embedded, id_of, run_ok, total
 
 SYSTEM = "wholesale"
-DATA = REPOSITORY / "examples" / "wholesale" / "data"
+DATA = REPOSITORY / "examples" / "wholesale" / "csv"
 IN_2025 = "orderDate[gte]=2025-01-01&orderDate[lte]=2025-12-31"
 REVENUE = "sum(lines.amount)"
 

@@ -126,7 +126,7 @@ TEST_CASE("csv import: a file gives the same commands however it was saved") {
       "\xEF\xBB\xBF\"Customer Name\";UNITS;Total;Day;Paid\r\nZoë;1.234;1.234,50 €;14.03.1997;WAHR\r\n" + second + ";0;NULL;;\r\n;;;;\r\n",
       "sep=;\nOrders of 1997\n\ncustomer_name;units;total;day;paid;\n\nZoë;1 234;1234,5;14. März 1997 00:00;ja;\n" + second + ";0;;;;",
       "Units\t\t\r\rpaid\tday\ttotal\tunits\tcustomername\rY\t1997. 3. 14. 오전 12:00:00\t1,234.50\t1,234\tZoë\r\\N\t\t\t0\t" + second,
-      "customerName , units, total, day, paid\nZoë , 1234, \"1234.5000\", 3/14/1997, 1\n" + second + ", 0, , , \n",
+      "customerName , units, total, day, paid\nZoë , 1234, \"1234.5000\", 3/14/1997, 1\n" + second + " , 0, , , \n",
   }));
   CHECK(files().fields_of(saved) == clean);
 }
@@ -252,7 +252,7 @@ TEST_CASE("csv import: a damaged row is an error, and never swallows or shifts d
 
 TEST_CASE("csv import: items are joined to their rows in any order, and none is lost or doubled") {
   const std::string orders = "id,customerName\n1,Ann\n2,Bob\n3,Cy\n";
-  const auto all = files().with_items("lines", "id;order_id;qty;price\n1;2;1;0,5\n2;1;2;1\n3;2;3;2\n").fields_of(orders);
+  const auto all = files().with_items("lines", "id;order_id;qty;price\n1;2;1;0,5\n2;1,00;2;1\n3;2;3;2\n").fields_of(orders);
   CHECK(all[0]["lines"] == json::array({{{"qty", 2}, {"price", euros(100)}}}));
   CHECK(all[1]["lines"] == json{{{"qty", 1}, {"price", euros(50)}}, {{"qty", 3}, {"price", euros(200)}}});
   CHECK(all[2]["lines"] == json::array());
