@@ -41,7 +41,7 @@ rust_dir=$("$here/find-rust.sh" 2>/dev/null) && [[ -x $rust_dir/rustfmt && -x $r
   lint_packages+=('rustfmt-web|rustfmt-1.85|rustfmt' 'rust-web-clippy|rust-1.85-clippy|rust-clippy')
 all_packages=(
   python3-jsonschema python3-yaml python3-aiosmtpd python3-networkx
-  siege httpie wrk haproxy nginx sslscan nmap procps openssl iproute2 iptables
+  siege httpie wrk haproxy nginx sslscan nmap procps time openssl iproute2 iptables
   clang 'libclang-rt-dev|libclang-rt-14-dev'
   chromium-headless-shell fonts-noto-cjk
   podman podman-compose runc mmdebstrap containernetworking-plugins golang-github-containernetworking-plugin-dnsname

@@ -113,8 +113,9 @@ def test_an_import_is_remembered_after_an_erasure_and_a_replay(make_node, tmp_pa
     restored.start()
     assert counts(restored, file) == (0, 9)
     for number, reason in ((4, "has been erased"), (5, "Another line was imported")):
-        said = load(restored, write(file, [*lines[: number - 1], order_line(99), *lines[number:]]))
-        assert said.returncode == 1 and f"orders.jsonl:{number}: " in said.stderr and reason in said.stderr
+        assert load(restored, write(file, [*lines[: number - 1], order_line(99), *lines[number:]])).returncode == 1
+        batch = restored.post(f"/actuator/imports/{file.name}/lines", data=file.read_text(), headers={"Content-Type": "application/octet-stream"})
+        assert batch.json()["stopped"]["line"] == number and reason in batch.json()["stopped"]["detail"]
     assert total(restored, "orders") == 10
 
 
@@ -126,7 +127,7 @@ def test_lines_take_effect_in_the_order_of_the_file(make_node, tmp_path):
 
 
 def test_lines_that_depend_on_each_other_share_commits(make_node, tmp_path):
-    node = make_node({"faults.enabled": True})
+    node = make_node({"faults.enabled": "true"})
     inject(node, target="journal", kind="slow", delayMinMs=20, delayMaxMs=20)
     assert counts(node, write(tmp_path / "orders.jsonl", [order_line(n) for n in range(500)])) == (500, 0)
     metrics = node.get("/actuator/prometheus").text.splitlines()

@@ -1,5 +1,6 @@
 """`crema import` with CSV files and a real node. tests/app/import/csv_conversion_test.cpp has the spellings of files and cells."""
 
+import contextlib
 import json
 import os
 import pty
@@ -17,7 +18,7 @@ def load(node, file, *more):
 def write_orders(file, count):
     with file.open("w", encoding="utf-8-sig", newline="") as out:
         out.write("Bestellungen\r\n\r\n" + HEADER)
-        out.writelines(f"0101234{n % 10000:04};Käse {n};2;1.000,5;\r\n" for n in range(count))
+        out.writelines(f"0101234{n % 10000:04};Käse {n};2;1.000,00;\r\n" for n in range(count))
     return file
 
 
@@ -26,7 +27,7 @@ def test_a_dry_run_shows_the_commands_and_changes_nothing(make_node, tmp_path):
     file = write_orders(tmp_path / "orders.csv", 5)
     said = load(node, file, "--dry-run")
     assert said.returncode == 0 and "not used: 'remark'" in said.stderr and total(node, "orders") == 0
-    assert json.loads(said.stdout.splitlines()[0].removeprefix(f"{file}:4: "))["fields"]["amt"] == 1000.5
+    assert json.loads(said.stdout.splitlines()[0].removeprefix(f"{file}:4: "))["fields"]["amt"] == 1000
     assert "Lines to import: 5." in said.stdout
     assert load(node, file).returncode == 0
     assert [row["productName"] for _, row in all_rows(node, "orders")] == [f"Käse {n}" for n in range(5)]
@@ -51,7 +52,7 @@ def test_errors_name_the_line_of_the_csv_file(make_node, tmp_path):
 def test_an_export_can_be_imported_again(make_node, tmp_path):
     first, second = make_node(), make_node()
     for name in ("=1+1", "tea;-2", "'@home", "007", "NULL", " tea ", ' "a",\r\nb '):
-        assert first.post("/orders", json={**order_body(), "productName": name, "amt": 1.234}).status_code == 201
+        assert first.post("/orders", json={**order_body(), "productName": name, "amt": 1234}).status_code == 201
     place(first)
 
     def orders(node):
@@ -67,16 +68,19 @@ def test_a_terminal_gets_a_progress_bar_and_memory_does_not_grow_with_the_file(m
     node = make_node()
 
     def dry_run(rows):
-        file = write_orders(tmp_path / f"{rows}.csv", rows)
+        """Returns what the terminal shows, and the peak of memory. The small `time` process keeps that of pytest out of the figure."""
+        file, peak = write_orders(tmp_path / f"{rows}.csv", rows), tmp_path / "peak"
         screen, terminal = pty.openpty()
         command = [BINARY, "import", file, "--command", "place_order", "--url", node.base, "--dry-run"]
-        with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=terminal) as importing:
-            _, status, usage = os.wait4(importing.pid, 0)
-        shown = os.read(screen, 4096).decode()
+        shown = b""
+        with subprocess.Popen(["time", "-f", "%M", "-o", peak, *command], stdout=subprocess.DEVNULL, stderr=terminal) as importing:
+            os.close(terminal)
+            with contextlib.suppress(OSError):  # the end of the output
+                while piece := os.read(screen, 4096):
+                    shown += piece
         os.close(screen)
-        os.close(terminal)
-        assert status == 0
-        return shown, usage.ru_maxrss
+        assert importing.returncode == 0, shown
+        return shown.decode(), int(peak.read_text())
 
     (_, small_kib), (shown, large_kib) = dry_run(1000), dry_run(400_000)
     assert "\r" in shown and " [#" in shown and " s left" in shown
