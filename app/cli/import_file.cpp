@@ -120,6 +120,7 @@ class file_import {
         file_(options.file),
         name_(options.name),
         target_("/actuator/imports/" + encoded(name_)),
+        has_items_(!options.csv.item_files.empty()),
         lines_(lines),
         progress_(progress),
         finished_(node.fetch(target_)) {
@@ -142,10 +143,11 @@ class file_import {
         errors += describe(line.number, *why) + "\n";
     }
     if (const auto changed = finished_.changed_lines())
-      throw command_failed("Lines " + std::to_string(changed->first) + " to " + std::to_string(changed->second) + " of " + file_.string() +
-                           " differ from the lines that were imported under the name " + in_quotes(name_) +
-                           ". Nothing was changed.\nTo resume that import, keep its imported lines as they were, with the same line "
-                           "numbers. To import other data, give them another name with --name.");
+      throw command_failed(
+          "Lines " + std::to_string(changed->first) + " to " + std::to_string(changed->second) + " of " + file_.string() +
+          " differ from the lines that were imported under the name " + in_quotes(name_) +
+          ". Nothing was changed.\nTo resume that import, keep its imported lines and its options as they were, with the same line "
+          "numbers. To import other data, give them another name with --name.");
     if (count > shown_max) errors += "There are " + std::to_string(count - shown_max) + " more invalid lines.\n";
     if (count > 0) throw command_failed(errors + nothing_changed);
   }
@@ -224,8 +226,8 @@ class file_import {
       if (stopped.is_null()) return;
       const auto why = describe(stopped.at("line").get<std::uint64_t>(), text_at(stopped, "detail", long_text));
       if (member_at(stopped, "retryable") != true)
-        throw command_failed(why + "\nAll earlier lines are imported, and perhaps some later ones. Correct this line, or make it empty. " +
-                             how_to_resume);
+        throw command_failed(why + "\nAll earlier lines are imported, and perhaps some later ones. Correct this line, or make it empty" +
+                             (has_items_ ? " and remove its items. " : ". ") + how_to_resume);
       if (outcome.value("imported", 0) > 0) {
         give_up_at = clock_.now() + retry_time_limit;
         pause = pause_min;
@@ -248,6 +250,7 @@ class file_import {
   const import_clock& clock_;
   const std::filesystem::path& file_;
   const std::string name_, target_;
+  const bool has_items_;
   std::istream& lines_;
   import_progress& progress_;
   finished_lines finished_;

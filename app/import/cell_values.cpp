@@ -57,7 +57,7 @@ result<decimal> exact(const number& n) {
   decimal d;
   switch (parse_decimal(n.plain, d)) {
     case parse_status::ok: return d;
-    case parse_status::too_precise: return unfit("has more than six decimal places.");
+    case parse_status::too_precise: return unfit("has more than six decimal places. Round it in the file.");
     case parse_status::out_of_range: return unfit("is too large.");
     case parse_status::malformed: break;
   }
@@ -91,6 +91,7 @@ std::string currencies_of_unit(std::string_view unit) {
                                                                        {"￦", "KRW"},
                                                                        {"원", "KRW"},
                                                                        {"DM", "DEM"},
+                                                                       {"\\", "KRW JPY"},
                                                                        {"US$", "USD"},
                                                                        {"£", "GBP EGP FKP GIP SHP"},
                                                                        {"¥", "JPY CNY"},
@@ -102,7 +103,7 @@ std::string currencies_of_unit(std::string_view unit) {
 }
 
 result<std::string> currency_of(const number& n, std::string currency) {
-  const auto possible = n.unit.empty() ? std::string() : currencies_of_unit(n.unit);
+  auto possible = n.unit.empty() ? std::string() : currencies_of_unit(n.unit);
   if (!n.unit.empty() && possible.empty()) return unfit("is not an amount of money.");
   if (currency.empty() && possible.size() == 3) return possible;
   if (currency.empty()) return rejection::conflict("has no currency. Add --currency, such as --currency USD, or a column 'currency'.");
@@ -114,7 +115,11 @@ result<std::string> currency_of(const number& n, std::string currency) {
 result<json_value> money_of(std::string_view cell, std::string_view given_currency, const conventions& file) {
   if (given_currency == no_currency && cell == "0") return json_value{};  // as an export writes an amount that was never set
   const auto code = upper_case(trimmed(given_currency));
-  const auto n = read_number(cell, file.marks, file.is_comma_separated && minor_digits(code) == 3);
+  // The comma of 12,000 won in a file with commas as separators is no decimal mark, because the won has no decimals.
+  const bool groups_with_commas = file.is_comma_separated && !file.marks.known() && !file.marks.has_seen_comma() && !code.empty() &&
+                                  minor_digits(code) == 0 && cell.find(',') != std::string_view::npos;
+  const auto n =
+      read_number(cell, groups_with_commas ? decimal_marks('.') : file.marks, file.is_comma_separated && minor_digits(code) == 3);
   if (!n) return n.why();
   const auto currency = currency_of(*n, code);
   if (!currency) return currency.why();

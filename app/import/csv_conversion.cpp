@@ -212,6 +212,8 @@ std::vector<std::string> notes_on(source& main, const options& given) {
   main.for_each_file([&](const source& file) {
     const auto name = file.rows.file.string();
     lists.insert(comparable(file.list));
+    if (file.rows.rows_above > 0)
+      notes.push_back(name + ": the header is in line " + std::to_string(file.rows.header.line) + ", and the text above it is ignored.");
     if (const auto unused = file.mapping.unused_columns(file.rows); !unused.empty())
       notes.push_back(name + ": these columns are not used: " + quoted_list(unused) + ".");
     if (const auto unset = file.mapping.fields_without_source(); !unset.empty())

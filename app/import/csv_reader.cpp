@@ -70,7 +70,7 @@ void reader::refill() {
   rest_ = std::string_view(converted_).substr(0, converted_.size() - to_left);
   if (rest_.empty() && !encoded_.empty())
     throw file_error(place_in(file_, line_) + "The text is not valid " + encoding_ +
-                     ". Save the file as UTF-8, or name its encoding, such as --encoding windows-1252, cp949 or utf-16.");
+                     ". Save the file as CSV in UTF-8, or name its encoding, such as --encoding windows-1252, cp949 or utf-16.");
 }
 
 void reader::count_lines(std::string_view text) noexcept {

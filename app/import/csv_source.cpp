@@ -50,7 +50,7 @@ std::string joined_cells(const row& r, const std::vector<std::size_t>& columns, 
 }  // namespace
 
 source::source(const import_job& job, const std::filesystem::path& file) : mapping(job.command.fields, {}, job.given) {
-  open(job, file, {job.given.id_column.empty() ? "id" : job.given.id_column, job.given.key_column});
+  open(job, file, {job.given.id_column.empty() ? "id" : job.given.id_column, job.context.resource->singular + "_id", job.given.key_column});
   find_id(job);
   read_once(job);
   open_lists(job, mapping.bindings);
@@ -99,6 +99,7 @@ void source::find_id(const import_job& job) {
                      (job.context.is_import_only(job.command) ? "its context has a key or a placement" : "it is not for import only") +
                      ". Store the old id in a field, and join items with --key COLUMN.");
   if (takes_id) id_column = mapping.use_column(rows, given.id_column.empty() ? "id" : given.id_column);
+  if (takes_id && !id_column && given.id_column.empty()) id_column = mapping.use_column(rows, job.context.resource->singular + "_id");
   if (!id_column && !given.id_column.empty()) throw missing_column(rows, "--id " + given.id_column + ": there is no such column.");
   if (!id_column && needs_id)
     throw missing_column(rows,

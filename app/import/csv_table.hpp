@@ -15,7 +15,9 @@ struct table {
   std::filesystem::path file;
   std::string encoding;
   char separator = ',';
-  row header{};  ///< its last name is not empty
+  row header{};                ///< its last name is not empty
+  std::size_t width = 0;       ///< the number of cells of each row, including the empty ones after the last name
+  std::size_t rows_above = 0;  ///< the number of ignored rows above the header that are not blank
 
   /// Finds the separator and the header: the row among the first hundred that has the most known names. If no row has one, the header
   /// has no cells.

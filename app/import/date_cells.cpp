@@ -82,8 +82,11 @@ std::string_view take_digits(std::string_view& text) {
 }
 
 bool add_offset(written_moment& m, std::string_view text) {
-  for (const std::string_view utc : {"z", "utc", "gmt"})
-    if (text.starts_with(utc)) text = trimmed(text.substr(utc.size())), m.offset = "Z";
+  for (const std::string_view utc : {"z", "utc", "gmt"}) {
+    if (!text.starts_with(utc)) continue;
+    text = trimmed(text.substr(utc.size()));
+    m.offset = "Z";
+  }
   if (text.empty()) return true;
   const char sign = text.front();
   std::string digits(text.substr(1));
@@ -163,11 +166,11 @@ result<int> date_of(const written_moment& m, const date_conventions& file) {
   if (orders.none()) return rejection::invalid({}, "is not a date that exists.");
   if (file.given_order && !names_its_order(m)) orders &= std::bitset<3>().set(static_cast<std::size_t>(*file.given_order));
   if (orders.none()) return rejection::invalid({}, "is not a date in the given --date-order.");
-  if (const auto agreed = orders & file.possible_orders[m.has_dots ? 1 : 0]; agreed.any()) {
-    orders = agreed;
-    // No common locale writes the month first with dots.
-    if (m.has_dots && orders[static_cast<std::size_t>(date_order::dmy)]) orders.reset(static_cast<std::size_t>(date_order::mdy));
-  }
+  if (!file.given_order && !names_its_order(m)) orders &= file.possible_orders[m.has_dots ? 1 : 0];
+  if (orders.none())
+    return rejection::invalid(
+        {}, m.has_dots ? "does not have the order of the other dates, or has its month first. Correct it, or add --date-order."
+                       : "has another order of day and month than the other dates. Correct it.");
   std::set<int> dates;
   bool has_short_year = false;
   for (std::size_t order = 0; order < orders.size(); ++order) {
@@ -207,12 +210,13 @@ result<instant> in_time_zone(const std::string& local_text, int date, const std:
 void date_conventions::learn_from(std::string_view cell) {
   const auto m = split_moment(cell);
   if (!m || names_its_order(*m)) return;
-  if (const auto valid = valid_orders(*m, first_year); valid.any()) possible_orders[m->has_dots ? 1 : 0] &= valid;
+  auto& possible = possible_orders[m->has_dots ? 1 : 0];
+  if (const auto agreed = possible & valid_orders(*m, first_year); agreed.any()) possible = agreed;
 }
 
 result<std::string> read_date(std::string_view cell, const date_conventions& file) {
   const auto m = split_moment(cell);
-  if (!m) return rejection::invalid({}, "is not a date, such as 2021-05-25.");
+  if (!m) return rejection::invalid({}, "is not a date, such as 2021-05-25. In a spreadsheet, format the column as dates.");
   if (m->hour != 0 || m->minute != 0 || m->second != 0 || m->fraction.find_first_not_of('0') != std::string::npos)
     return rejection::invalid({}, "has a time of day, which would be lost. Remove it, or declare the field as a timestamp.");
   const auto date = date_of(*m, file);

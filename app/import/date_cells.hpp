@@ -20,8 +20,9 @@ struct date_conventions {
   std::optional<date_order> given_order{};
   std::optional<int> first_year{};
   std::string time_zone{};  ///< empty if it is unknown
-  /// The orders in which all dates of the file are valid, by date_order: for dates without dots, and for dates with dots.
-  std::array<std::bitset<3>, 2> possible_orders{0b111, 0b111};
+  /// The orders in which the dates of the file are valid, by date_order: for dates without dots, and for dates with dots. No common
+  /// locale writes the month first with dots. A date that contradicts the earlier ones changes nothing here, and is reported later.
+  std::array<std::bitset<3>, 2> possible_orders{0b111, 0b101};
 
   void learn_from(std::string_view cell);
 };

@@ -32,7 +32,13 @@ std::string with_plain_signs(std::string_view cell) {
 }
 
 std::optional<written_number> split_number(std::string_view cell) {
-  const auto text = with_plain_signs(cell);
+  auto text = with_plain_signs(cell);
+  // Accountants write a dash for no cents, as in 12,-, and beside a currency for zero.
+  if (const auto last = text.find_last_of(number_digits); last != text.npos) {
+    if (text.compare(last + 1, 2, ",-") == 0 || text.compare(last + 1, 2, ".-") == 0) text[last + 2] = '0';
+  } else if (trimmed(text).size() > 1 && std::ranges::count(text, '-') == 1) {
+    std::ranges::replace(text, '-', '0');
+  }
   auto first = text.find_first_of(number_digits);
   if (first == std::string::npos) return std::nullopt;
   if (first > 0 && number_marks.find(text[first - 1]) != std::string_view::npos) --first;

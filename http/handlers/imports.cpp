@@ -86,7 +86,10 @@ class import_batch : public std::enable_shared_from_this<import_batch> {
   void drop_imported_lines() {
     std::map<std::uint64_t, std::uint64_t> checksums;
     for (const auto& of_shard : found_) {
-      if (!of_shard) return stop_at(pending_.front().number, of_shard.why()), respond();
+      if (!of_shard) {
+        stop_at(pending_.front().number, of_shard.why());
+        return respond();
+      }
       for (const auto& imported : *of_shard) checksums.emplace(imported.number, imported.checksum);
     }
     for (auto& l : std::exchange(pending_, {})) {

@@ -16,7 +16,10 @@ std::vector<idempotency_key> next_imported_lines(const snapshot& now, const type
   journal_reader reader(now, from);
   for (std::size_t records = 0; records < records_max; ++records) try {
       const auto raw = reader.next();
-      if (!raw) return from = 0, lines;
+      if (!raw) {
+        from = 0;
+        break;
+      }
       if (raw->sequence < from) continue;
       from = raw->sequence + 1;
       const auto key = decode_body(raw->sequence, raw->partition, raw->body, types).idempotency;

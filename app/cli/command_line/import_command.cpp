@@ -32,6 +32,7 @@ template <class T>
 CLI::Option* add_choice(CLI::App& c, const std::string& name, std::optional<T>& into, const std::map<std::string, T>& choices,
                         const std::string& help) {
   std::vector<std::string> words;
+  words.reserve(choices.size());
   for (const auto& [word, choice] : choices) words.push_back(word);
   return c
       .add_option_function<std::string>(
@@ -45,7 +46,8 @@ void add_csv_options(CLI::App& c, csv::options& o) {
   const auto check_zone = [](const std::string& zone) { return is_time_zone(zone) ? "" : "must be a time zone, such as Europe/Berlin"; };
   auto* const command = c.add_option("--command", o.command, "Read FILE as CSV, and send this command for each row")->type_name("NAME");
   const std::vector all{
-      c.add_option("--id", o.id_column, "The column with the aggregate's id; default: a column 'id'")->type_name("COLUMN"),
+      c.add_option("--id", o.id_column, "The column with the aggregate's id; default: a column such as id or order_id")
+          ->type_name("COLUMN"),
       add_field_option(c, "--items", o.item_files, "LIST=FILE", "A CSV file with the items of a list"),
       c.add_option_function<std::string>("--key", set_key, "The column that joins a row to its items, and its name in their file")
           ->type_name("COLUMN[=COLUMN]"),

@@ -88,9 +88,9 @@ struct files {
     auto converted = convert(declared(), write("orders.csv", text), given, [](const auto&...) {});
     notes = converted.notes;
     std::map<std::uint64_t, json> all;
-    std::uint64_t number = 0;
+    std::uint64_t number = 1;
     converted.lines.seekg(0);
-    for (std::string line; ++number, std::getline(converted.lines, line);)
+    for (std::string line; std::getline(converted.lines, line); ++number)
       if (!line.empty()) all[number] = json_or_throw(line);
     return all;
   }
@@ -144,6 +144,8 @@ TEST_CASE("csv import: a cell is read as its writer meant it") {
       {"rate", {"5E-2"}, 0.05},
       {"rate", {",5"}, 0.5},
       {"total", {"18"}, euros(1800)},
+      {"total", {"12,- €"}, euros(1200)},
+      {"total", {" -   €"}, euros(0)},
       {"total", {"EUR -0.07"}, euros(-7)},
       {"total", {"32.379999999999995"}, euros(3238)},
       {"day", {"03/04/1997", "13/04/1997"}, "1997-04-03"},
@@ -179,7 +181,7 @@ TEST_CASE("csv import: an ambiguous or invalid cell is reported with its line, i
       {"total", {"18.0050"}, "more decimal places than EUR"},
       {"total", {"$18"}, "is not in EUR"},
       {"day", {"03/04/1997"}, "--date-order"},
-      {"day", {"03/04/1997", "13/04/1997", "04/13/1997"}, "--date-order"},
+      {"day", {"04.13.1997"}, "--date-order"},
       {"day", {"14.03.97"}, "--first-year"},
       {"day", {"1997-02-29"}, "is not a date that exists"},
       {"day", {"35503"}, "is not a date"},
@@ -232,8 +234,9 @@ TEST_CASE("csv import: columns are matched by name or by option, and the others 
   CHECK(lines.at(3) ==
         json{{"command", "import_order"}, {"id", 7}, {"fields", {{"customerName", "Ann\nLee"}, {"address", {{"city", "Bonn"}}}}}});
   CHECK(lines.at(5).at("fields").at("address").is_null());
-  CHECK_THAT(f.notes.at(0), Contains("not used: 'fax'."));
-  CHECK_THAT(f.notes.at(1), Contains("no column") && Contains("'units'"));
+  CHECK_THAT(f.notes.at(0), Contains("the header is in line 2"));
+  CHECK_THAT(f.notes.at(1), Contains("not used: 'fax'."));
+  CHECK_THAT(f.notes.at(2), Contains("no column") && Contains("'units'"));
   f.given.columns = {{"custommerName", "kunde"}};
   CHECK_THROWS_WITH(f.fields_of("Kunde\nAnn\n"), Contains("has no field 'custommerName'"));
 }
@@ -241,6 +244,7 @@ TEST_CASE("csv import: columns are matched by name or by option, and the others 
 TEST_CASE("csv import: a damaged row is an error, and never swallows or shifts data") {
   const auto [rows, reason] = GENERATE(Catch::Generators::table<std::string, std::string>({
       {"Ann,1,x,y\n", "orders.csv:2: The row has 4 cells"},
+      {"Lee, Ann,1,\n", "orders.csv:2: The row has 4 cells"},
       {"Ann,1,x\nBob,2", "orders.csv:3: The row has 2 cells"},
       {"Ann,1,\"x\nBob,2,y\n", "orders.csv:2: column 3: The cell begins with a quote"},
       {"Ann,1,\"x\nBob,2,\"y\"\n", "orders.csv:2: column 3: The cell begins with a quote"},
@@ -248,6 +252,17 @@ TEST_CASE("csv import: a damaged row is an error, and never swallows or shifts d
       {std::string(41, 'n') + ",1,x\n", "orders.csv:2: column 'customerName': Field 'customerName' must have"},
   }));
   CHECK_THROWS_WITH(files().fields_of("customerName,units,note\n" + rows), Contains(reason));
+}
+
+TEST_CASE("csv import: only data become commands, and no data are ignored") {
+  const std::string header = "Order ID,customerName,city\n";
+  const auto lines = files().lines_of(header + "--,---,----\n7,Ann,Bonn\n" + header + "3,Bob,Ulm\n");
+  CHECK((lines.size() == 2 && lines.at(3)["id"] == 7 && lines.at(5)["id"] == 3));
+  CHECK_THROWS_WITH(files().lines_of("7,Ann,Bonn\n" + header), Contains("orders.csv:1: This row looks like data"));
+  CHECK_THROWS_WITH(files().first_of("day", {"13/04/1997", "04/13/1997"}), Contains("orders.csv:3: ") && Contains("another order"));
+  files korean;
+  korean.given.currency = "KRW";
+  CHECK(korean.fields_of("customerName,total\nAnn,\"\\12,000\"\n")[0]["total"]["amount"] == 12000);
 }
 
 TEST_CASE("csv import: items are joined to their rows in any order, and none is lost or doubled") {
