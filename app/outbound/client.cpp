@@ -7,15 +7,19 @@
 #include <openssl/x509_vfy.h>
 
 #include <pthread.h>
+#include <sys/socket.h>
+#include <unistd.h>
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
 #include <exception>
+#include <list>
 #include <map>
 #include <new>
 #include <stdexcept>
+#include <system_error>
 #include <thread>
 #include <unordered_map>
 #include <utility>
@@ -119,6 +123,25 @@ bool is_safe_to_repeat(const request& r) {
   return r.method == "GET" || std::ranges::any_of(r.headers, [](const std::string& h) { return h.starts_with("Idempotency-Key: "); });
 }
 
+// Shuts a socket down when a stop is requested, which ends any wait of libcurl. It keeps a descriptor of its own, because libcurl may close
+// its descriptor at any time.
+class interruption {
+ public:
+  interruption(int socket, const std::stop_token& stop) : socket_(::fcntl(socket, F_DUPFD_CLOEXEC, 0)) {
+    on_stop_.emplace(stop, [this] { ::shutdown(socket_, SHUT_RDWR); });
+  }
+  ~interruption() {
+    on_stop_.reset();
+    ::close(socket_);
+  }
+  interruption(const interruption&) = delete;
+  interruption& operator=(const interruption&) = delete;
+
+ private:
+  const int socket_;
+  std::optional<std::stop_callback<std::function<void()>>> on_stop_;
+};
+
 // One request while libcurl executes it. Only one thread uses a transfer at a time.
 class transfer {
  public:
@@ -136,6 +159,7 @@ class transfer {
     curl_easy_setopt(easy_, CURLOPT_SSL_CTX_FUNCTION, &transfer::on_tls);
     curl_easy_setopt(easy_, CURLOPT_SSL_CTX_DATA, this);
     curl_easy_setopt(easy_, CURLOPT_SOCKOPTFUNCTION, &transfer::on_socket);
+    curl_easy_setopt(easy_, CURLOPT_SOCKOPTDATA, this);
     if (!request_.verifies_server)
       for (const auto check : {CURLOPT_SSL_VERIFYPEER, CURLOPT_SSL_VERIFYHOST}) curl_easy_setopt(easy_, check, 0L);
     request_.mail ? prepare_mail(*request_.mail) : prepare_http();
@@ -150,6 +174,12 @@ class transfer {
   transfer& operator=(const transfer&) = delete;
 
   CURL* handle() const noexcept { return easy_; }
+
+  // Sends an e-mail on the calling thread. `stop` ends it early.
+  response send_mail(std::stop_token stop) {
+    stop_ = std::move(stop);
+    return finish(curl_easy_perform(easy_));
+  }
 
   // Called when libcurl has finished with `result`. If the response is a redirect that may be followed, prepares the handle for the new URL
   // and returns true. The caller must then run the handle again.
@@ -234,6 +264,12 @@ class transfer {
     curl_easy_setopt(easy_, CURLOPT_UPLOAD, 1L);
     curl_easy_setopt(easy_, CURLOPT_READFUNCTION, &transfer::on_read);
     curl_easy_setopt(easy_, CURLOPT_READDATA, this);
+    // A server may take ten minutes to confirm a message (RFC 5321, 4.5.3.2.6). To give up earlier would send the message twice.
+    constexpr long confirmation_limit_s = 600;
+    curl_easy_setopt(easy_, CURLOPT_SERVER_RESPONSE_TIMEOUT, confirmation_limit_s);
+    curl_easy_setopt(easy_, CURLOPT_NOPROGRESS, 0L);
+    curl_easy_setopt(easy_, CURLOPT_XFERINFOFUNCTION, &transfer::on_mail_progress);
+    curl_easy_setopt(easy_, CURLOPT_XFERINFODATA, this);
   }
 
   // Makes libcurl reuse a connection only for requests with the same trust store. libcurl cannot see the store that on_tls() installs, but
@@ -261,7 +297,9 @@ class transfer {
   // One deadline applies to the whole exchange, including redirects.
   void set_time_limits() {
     curl_easy_setopt(easy_, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request_.connect_limit.count()));
-    if (request_.time_limit.count() == 0) return;
+    curl_easy_setopt(easy_, CURLOPT_LOW_SPEED_LIMIT, request_.stall_limit.count() > 0 ? 1L : 0L);
+    curl_easy_setopt(easy_, CURLOPT_LOW_SPEED_TIME, static_cast<long>(request_.stall_limit.count()));
+    if (request_.time_limit.count() == 0 || request_.mail) return;  // see on_mail_progress()
     const auto spent = std::chrono::duration_cast<milliseconds>(steady::now() - request_.began_at);
     curl_easy_setopt(easy_, CURLOPT_TIMEOUT_MS, static_cast<long>(std::max(milliseconds(1), request_.time_limit - spent).count()));
   }
@@ -327,6 +365,12 @@ class transfer {
     return CURL_PREREQFUNC_OK;
   }
 
+  // Returns 1 to abort. The time limit of an e-mail ends when its last byte has been sent.
+  static int on_mail_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+    const auto& t = *static_cast<transfer*>(self);
+    return t.stop_.stop_requested() || (t.sent_bytes_ < t.request_.body.size() && t.is_overdue()) ? 1 : 0;
+  }
+
   static std::size_t on_read(char* bytes, std::size_t size, std::size_t n, void* self) {
     auto& t = *static_cast<transfer*>(self);
     const auto copied = t.request_.body.copy(bytes, size * n, t.sent_bytes_);
@@ -368,8 +412,9 @@ class transfer {
   }
 
   // Sets close-on-exec, because a child process would otherwise keep the connection open.
-  static int on_socket(void*, curl_socket_t socket, curlsocktype) {
+  static int on_socket(void* self, curl_socket_t socket, curlsocktype) {
     ::fcntl(socket, F_SETFD, FD_CLOEXEC);
+    if (auto& t = *static_cast<transfer*>(self); t.stop_.stop_possible()) t.interruptions_.emplace_back(socket, t.stop_);
     return CURL_SOCKOPT_OK;
   }
 
@@ -391,6 +436,8 @@ class transfer {
   std::string body_;
   std::vector<http_header> received_headers_;
   std::exception_ptr thrown_;
+  std::stop_token stop_;
+  std::list<interruption> interruptions_;
   char error_[CURL_ERROR_SIZE] = {};
 };
 
@@ -437,6 +484,9 @@ class client::loop {
     stopping_ = true;
     transfers_.wake();
     thread_.join();
+    for (auto& m : mails_) m.sender.request_stop();
+    for (auto& m : mails_) m.sender.join();
+    for (auto& m : mails_) m.report();
     for (auto& [easy, e] : in_flight_) transfers_.remove(easy);
     for (auto& [easy, e] : in_flight_) e->done({.sent = true});
     for (auto& [r, done] : submitted_) done({});
@@ -487,11 +537,35 @@ class client::loop {
       taken.swap(submitted_);
     }
     for (auto& [r, done] : taken) {
+      if (r.mail) {
+        start_mail(std::move(r), std::move(done));
+        continue;
+      }
       auto e = std::make_unique<exchange>(std::move(r), std::move(done));
       auto* const easy = e->what.handle();
       in_flight_.emplace(easy, std::move(e));
       curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, receive_buffer_bytes);
       transfers_.add(easy);
+    }
+  }
+
+  // libcurl blocks while it waits for a mail server's last replies, also among concurrent transfers. So each e-mail has its own thread.
+  // The senders of notifications limit their number.
+  void start_mail(request r, response_callback done) {
+    const auto m = mails_.emplace(mails_.end());
+    m->done = std::move(done);
+    try {
+      m->sender = std::jthread([this, m, r = std::move(r)](std::stop_token stop) mutable {
+        {
+          transfer sending(std::move(r));
+          m->outcome = sending.send_mail(std::move(stop));
+          call_after({}, [m] { m->report(); });
+        }  // waits for the reply to QUIT
+        call_after({}, [this, m] { mails_.erase(m); });
+      });
+    } catch (const std::system_error& e) {
+      m->done({0, e.what()});
+      mails_.erase(m);
     }
   }
 
@@ -524,6 +598,16 @@ class client::loop {
   // The size of each request's receive buffer. It is smaller than libcurl's default of 16 KiB, because every waiting request holds one.
   static constexpr long receive_buffer_bytes = 4096;
 
+  struct mail_in_flight {
+    void report() {
+      if (done) std::exchange(done, nullptr)(std::move(outcome));
+    }
+    response_callback done;
+    response outcome;
+    std::jthread sender;
+  };
+
+  std::list<mail_in_flight> mails_;
   transfer_set transfers_;
   std::unordered_map<CURL*, std::unique_ptr<exchange>> in_flight_;
   mutex mutex_;

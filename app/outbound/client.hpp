@@ -78,10 +78,13 @@ struct request {
   milliseconds connect_limit{5000};
   /// The limit for the whole exchange, including name resolution. With 0, only `connect_limit` applies.
   milliseconds time_limit{5000};
+  /// If not 0, the exchange fails when it has transferred nothing for this long. Use it in place of `time_limit` for bodies of any size.
+  std::chrono::seconds stall_limit{0};
   std::size_t body_bytes_max = 64U << 10U;  ///< the limit for the response body; a longer body fails the exchange
   bool bypasses_proxies = false;            ///< connect directly, and ignore the proxy variables
   std::function<void(std::string_view name, std::string_view value)> on_header{};  ///< called for each response header
-  /// If set, the body is sent as an e-mail, and the status of the response is the last SMTP reply code.
+  /// If set, the body is sent as an e-mail, and the status of the response is the last SMTP reply code. `time_limit` then ends with the
+  /// body's last byte, and the server has ten minutes to confirm the message.
   std::optional<smtp_envelope> mail{};
   /// Whether the request counts against client::exchanges_max. False if the sender enforces its own limit.
   bool is_counted = true;

@@ -14,7 +14,7 @@ struct smtp_settings {
   std::string url, from;
   std::string user, password;
   std::string ca_file;
-  std::chrono::milliseconds timeout{10000};  ///< the time limit of one delivery attempt, including connecting
+  std::chrono::milliseconds timeout{10000};  ///< the time limit for connecting and sending, without the confirmation
 };
 
 /// Sends notifications by e-mail if the recipient has an address, and otherwise to another sink. Every attempt has the same Message-ID.

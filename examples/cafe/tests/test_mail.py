@@ -1,5 +1,6 @@
 """Notifications by e-mail, against a third-party mail server (aiosmtpd)."""
 
+import asyncio
 import email
 import email.policy
 import ssl
@@ -10,7 +11,7 @@ from aiosmtpd.smtp import AuthResult
 
 from cafe import basket, open_cafe, sell, sell_to_a_guest
 from certificates import make_certificate
-from crema import DEADLINE_S, all_rows, await_log, barrier, assert_invariants_hold, dead_letters, free_port, run, set_status
+from crema import DEADLINE_S, all_rows, await_log, barrier, assert_invariants_hold, dead_letters, free_port, run, set_status, wait_until
 from erasure import SMALL_FILES, answers_with, files_with, forget
 
 SYSTEM = "cafe"
@@ -21,6 +22,7 @@ class Mailbox:
 
     def __init__(self):
         self.mails, self.replies = [], []
+        self.confirms_from, self.has_enough = 1, asyncio.Event()  # no e-mail is confirmed until so many have arrived
 
     async def handle_RCPT(self, server, session, envelope, address, options):
         envelope.rcpt_tos.append(address)
@@ -28,6 +30,9 @@ class Mailbox:
 
     async def handle_DATA(self, server, session, envelope):
         self.mails.append(email.message_from_bytes(envelope.content, policy=email.policy.strict))
+        if len(self.mails) >= self.confirms_from:
+            self.has_enough.set()
+        await self.has_enough.wait()
         return self.replies.pop(0) if self.replies else "250 OK"
 
 
@@ -76,6 +81,20 @@ def test_a_busy_server_gets_the_same_mail_again_and_an_unknown_mailbox_is_a_dead
     assert "550" in letter["error"]
     for address in ("kim", "kim@", "Kim <kim@example.com>", "kim@example.com\n"):
         assert order(node, address).json()["field"] == "email"
+
+
+def test_a_mail_that_waits_for_its_confirmation_holds_up_no_other_and_no_stop(post_office):
+    box, node = post_office()
+    box.confirms_from = 4
+    for number in range(4):
+        order(node, f"guest{number}@example.com")
+        wait_until(lambda sent=number + 1: len(box.mails) == sent, "the e-mail")
+    barrier(node)
+    assert len({mail["Message-ID"] for mail in box.mails}) == len(box.mails) == 4
+    box.confirms_from, box.has_enough = 99, asyncio.Event()
+    order(node, "kim@example.com")
+    wait_until(lambda: len(box.mails) == 5, "the e-mail")
+    node.stop()
 
 
 @pytest.mark.parametrize("scheme", ["smtp", "smtps"])
