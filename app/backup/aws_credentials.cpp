@@ -7,9 +7,11 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "app/backup/aws_response.hpp"
 #include "app/backup/parse_xml.hpp"
 #include "core/base/process/c_deleter.hpp"
 #include "core/encoding/edited_file.hpp"
+#include "core/encoding/json.hpp"
 #include "storage/backup/object_store.hpp"
 
 namespace crema::offsite {
@@ -18,6 +20,18 @@ namespace {
 
 // AWS offers new credentials five minutes before the old credentials expire, so renewing them every two minutes is early enough.
 constexpr std::chrono::seconds renew_after{120};
+// A request must arrive before its credentials expire.
+constexpr std::chrono::seconds expiry_margin{30};
+// While the credentials are still valid, a source that has failed is left alone for this long.
+constexpr std::chrono::seconds retry_renewal_after{10};
+
+std::optional<std::chrono::system_clock::time_point> expiry_in(const std::string& text) {
+  timestamp at;
+  if (!parse_iso_text(text, at)) return std::nullopt;
+  return std::chrono::system_clock::time_point(std::chrono::milliseconds(at.ms));
+}
+
+bool expires_soon(const aws_credentials& c) { return c.expires_at && *c.expires_at - expiry_margin <= std::chrono::system_clock::now(); }
 
 std::string token_in(const std::string& file) {
   std::string token;
@@ -36,7 +50,7 @@ aws_credentials credentials_in_json(const std::string& text, const std::string& 
   const auto text_at = [&](const char* name) {
     return document.is_object() && document[name].is_string() ? document[name].get<std::string>() : "";
   };
-  return complete({text_at("AccessKeyId"), text_at("SecretAccessKey"), text_at("Token")}, source);
+  return complete({text_at("AccessKeyId"), text_at("SecretAccessKey"), text_at("Token"), expiry_in(text_at("Expiration"))}, source);
 }
 
 }  // namespace
@@ -65,13 +79,21 @@ aws_credentials aws_credential_chain::get() {
     return {std::move(id), first_variable({"AWS_SECRET_ACCESS_KEY"}), first_variable({"AWS_SESSION_TOKEN"})};
   const lock_guard lock(mutex_);
   const auto now = std::chrono::steady_clock::now();
-  if (!role_credentials_ || now >= renews_at_) try {
+  const bool are_usable = role_credentials_ && !expires_soon(*role_credentials_);
+  if (!are_usable || now >= renews_at_) try {
       role_credentials_ = from_role();
       renews_at_ = now + renew_after;
     } catch (const std::runtime_error&) {
-      if (!role_credentials_ || now >= renews_at_ + renew_after) throw;
+      if (!are_usable) throw;
+      renews_at_ = now + retry_renewal_after;
     }
   return *role_credentials_;
+}
+
+bool aws_credential_chain::renew_soon() {
+  const lock_guard lock(mutex_);
+  if (role_credentials_) role_credentials_->expires_at = std::chrono::system_clock::now();
+  return role_credentials_.has_value();
 }
 
 // The file is read again for each request, so that an operator can rotate the key without a restart.
@@ -96,11 +118,9 @@ aws_credentials aws_credential_chain::from_role() const {
 
 std::string aws_credential_chain::fetch(outbound::request r, const std::string& source) const {
   auto a = send_(std::move(r));
-  if (a.error.empty() && a.status == 200) return std::move(a.body);
-  const auto error = source + " did not return credentials for the backup bucket (" +
-                     (a.error.empty() ? std::to_string(a.status) : a.failure_reason) + "); check the IAM role.";
-  if (a.status / 100 == 4 && a.status != 429) throw storage::store_rejection(error);
-  throw std::runtime_error(error);
+  const auto outcome = classify(a, aws_body::document);
+  if (outcome.is == aws_outcome::kind::success) return std::move(a.body);
+  outcome.fail(source + " did not return credentials for the backup bucket (" + outcome.reason + "); check the IAM role.");
 }
 
 aws_credentials aws_credential_chain::from_web_identity(const std::string& token_file) const {
@@ -112,9 +132,9 @@ aws_credentials aws_credential_chain::from_web_identity(const std::string& token
                      "&WebIdentityToken=" + query_value(token_in(token_file)),
              .content_type = "application/x-www-form-urlencoded"},
             source));
-  return complete(
-      {answer.get(result + "AccessKeyId", ""), answer.get(result + "SecretAccessKey", ""), answer.get(result + "SessionToken", "")},
-      source);
+  return complete({answer.get(result + "AccessKeyId", ""), answer.get(result + "SecretAccessKey", ""),
+                   answer.get(result + "SessionToken", ""), expiry_in(answer.get(result + "Expiration", ""))},
+                  source);
 }
 
 aws_credentials aws_credential_chain::from_container(const std::string& url) const {
@@ -138,6 +158,8 @@ aws_credentials aws_credential_chain::from_instance() const {
                                     .headers = {"X-aws-ec2-metadata-token-ttl-seconds: 60"},
                                     .time_limit = std::chrono::seconds(1),
                                     .bypasses_proxies = true});
+  if (const auto outcome = classify(session, aws_body::document); session.status != 0 && outcome.is == aws_outcome::kind::temporary)
+    outcome.fail(source + " is busy (" + outcome.reason + ").");
   if (session.status != 200)
     throw storage::store_rejection(
         "No credentials for the backup bucket were found; set backup.s3.credentialsFile or AWS_ACCESS_KEY_ID, or give this machine an IAM "

@@ -18,6 +18,7 @@ std::string query_value(const std::string& text);
 
 struct aws_credentials {
   std::string key_id, secret, session_token = {};
+  std::optional<std::chrono::system_clock::time_point> expires_at = {};
 };
 
 /// Takes credentials from the first source that is available, in this order: `file`, the variable AWS_ACCESS_KEY_ID, a web identity (EKS),
@@ -32,6 +33,8 @@ class aws_credential_chain {
   /// Returns the current credentials. Throws storage::store_rejection if no source has credentials or access is denied, and
   /// std::runtime_error if a retry may succeed.
   aws_credentials get();
+  /// Makes the next get() ask for new credentials. Returns false if they do not come from a role, and so cannot be renewed.
+  bool renew_soon();
 
  private:
   aws_credentials from_file() const;

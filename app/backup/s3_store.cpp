@@ -6,6 +6,7 @@
 #include <future>
 
 #include <crema/external/signature.hpp>
+#include "app/backup/aws_response.hpp"
 #include "app/backup/parse_xml.hpp"
 #include "core/base/text/text.hpp"
 #include "storage/backup/interruptible_store.hpp"
@@ -14,7 +15,12 @@ namespace crema::offsite {
 
 namespace {
 
-constexpr std::size_t upload_bytes_per_second_min = 64U << 10U;
+// How long a request may transfer nothing. An upload seems to stand still while the kernel sends the last bytes that it has buffered. A
+// small upload gets a short limit, because the following commits wait for it.
+std::chrono::seconds stall_limit_of(const std::string& method, std::size_t body_bytes) {
+  constexpr std::size_t buffered_bytes_max = 8U << 20U, bytes_per_second_min = 64U << 10U;
+  return std::chrono::seconds(method == "PUT" ? 10 + std::min(body_bytes, buffered_bytes_max) / bytes_per_second_min : 60);
+}
 
 // Returns an empty string if OpenSSL does not provide the algorithm. For example, MD5 is unavailable in FIPS mode.
 std::string digest_of(const char* algorithm, std::string_view body) {
@@ -82,16 +88,15 @@ std::string s3_store::send(const std::string& method, const std::string& target,
   if (!credentials.session_token.empty()) r.secret_headers.push_back("x-amz-security-token: " + credentials.session_token);
   r.body = std::move(body);
   r.content_type = "application/octet-stream";
-  r.time_limit = method == "PUT" ? std::chrono::seconds(10 + r.body.size() / upload_bytes_per_second_min) : std::chrono::seconds(120);
+  r.time_limit = {};
+  r.stall_limit = stall_limit_of(method, r.body.size());
   r.body_bytes_max = 1U << 30U;
   r.signing = {"aws:amz:" + region_ + ":s3", credentials.key_id + ":" + credentials.secret};
   auto a = exchange(std::move(r));
-  if (a.error.empty() && a.status / 100 == 2) return std::move(a.body);
-  const auto why =
-      a.error.empty() ? std::to_string(a.status) + " " + parse_xml(a.body).get("Error.Code", "").substr(0, 100) : a.failure_reason;
-  const auto error = method + " at " + bucket_url_ + " failed (" + why + "); " + advice_for(a.status);
-  if (a.error.empty() && a.status < 500 && a.status != 408 && a.status != 429) throw storage::store_rejection(error);
-  throw std::runtime_error(error);
+  auto outcome = classify(a, method == "GET" && target.starts_with('/') ? aws_body::object : aws_body::document);
+  if (outcome.is == aws_outcome::kind::success) return std::move(a.body);
+  if (outcome.has_expired_credentials && credentials_.renew_soon()) outcome.is = aws_outcome::kind::temporary;
+  outcome.fail(method + " at " + bucket_url_ + " failed (" + outcome.reason + "); " + advice_for(a.status));
 }
 
 outbound::response s3_store::exchange(outbound::request request) {

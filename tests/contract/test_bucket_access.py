@@ -22,9 +22,8 @@ class Amazon(http.server.BaseHTTPRequestHandler):
     def answer(self, body):
         if self.path.startswith("/bucket"):
             self.server.to_bucket.append((self.command, self.headers, body))
-            if self.server.failures > 0:
-                self.server.failures -= 1
-                return 503, "<Error><Code>SlowDown</Code></Error>"
+            if self.server.failures:
+                return self.server.failures.pop(0)
             return (200, "<ListBucketResult/>") if "list-type" in self.path or self.command == "PUT" else (404, "")
         if (self.command, self.path) == ("PUT", "/latest/api/token"):
             return 200, "imds"
@@ -32,6 +31,8 @@ class Amazon(http.server.BaseHTTPRequestHandler):
             return 200, json.dumps(ROLE) if self.path.endswith("/security-credentials/shop") else "shop"
         if (self.path, self.headers["Authorization"]) == ("/container", "proof+1"):
             return 200, json.dumps(ROLE)
+        if self.server.from_sts:
+            return self.server.from_sts.pop(0)
         form = dict(urllib.parse.parse_qsl(body.decode()))
         return (200, FROM_STS) if (form.get("WebIdentityToken"), form.get("RoleArn")) == ("proof+1", "arn:aws:iam::1:role/shop") else (403, "")
 
@@ -51,7 +52,7 @@ class Amazon(http.server.BaseHTTPRequestHandler):
 @pytest.fixture
 def amazon():
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Amazon) as server:
-        server.to_bucket, server.failures, server.url = [], 0, f"http://127.0.0.1:{server.server_port}"
+        server.to_bucket, server.failures, server.from_sts, server.url = [], [], [], f"http://127.0.0.1:{server.server_port}"
         threading.Thread(target=server.serve_forever, args=(0.01,)).start()
         yield server
         server.shutdown()
@@ -81,10 +82,32 @@ def test_missing_credentials_are_named(amazon):
     assert "set backup.s3.credentialsFile or AWS_ACCESS_KEY_ID" in dry_run(amazon, AWS_EC2_METADATA_DISABLED="true")
 
 
-def test_a_restore_outlasts_a_bucket_that_is_busy(amazon):
-    amazon.failures = 2
+def error(status, code):
+    return status, f"<Error><Code>{code}</Code></Error>"
+
+
+@pytest.mark.parametrize("failure", [error(503, "SlowDown"), error(400, "RequestTimeout"), error(200, "InternalError"), (200, "<ListBucketRes")])
+def test_a_restore_outlasts_a_temporary_error(amazon, failure):
+    amazon.failures = [failure]
     said = dry_run(amazon, AWS_ACCESS_KEY_ID="role", AWS_SECRET_ACCESS_KEY="not-a-secret")
-    assert "503 SlowDown" in said and "Trying again" in said and "there is no backup at this location" in said
+    assert f"failed ({failure[0]}" in said and "Trying again" in said and "there is no backup at this location" in said
+
+
+def test_a_final_error_is_not_repeated(amazon):
+    amazon.failures = [error(400, "ExpiredToken")]  # nothing can renew the credentials of the variables
+    assert "400 ExpiredToken" in dry_run(amazon, AWS_ACCESS_KEY_ID="role", AWS_SECRET_ACCESS_KEY="not-a-secret")
+    assert len(amazon.to_bucket) == 1
+
+
+def test_credentials_are_renewed_after_a_temporary_error_of_sts_and_when_they_have_expired(amazon, tmp_path):
+    (tmp_path / "token").write_text("proof+1")
+    expired = FROM_STS.replace("session", "old").replace("</Credentials>", "<Expiration>2001-01-01T00:00:00Z</Expiration></Credentials>")
+    amazon.from_sts = [(400, "<ErrorResponse><Error><Code>IDPCommunicationError</Code></Error></ErrorResponse>"), (200, expired),
+                       (200, FROM_STS.replace("session", "revoked"))]
+    amazon.failures = [error(503, "SlowDown"), error(400, "ExpiredToken")]
+    said = dry_run(amazon, AWS_WEB_IDENTITY_TOKEN_FILE=str(tmp_path / "token"), AWS_ROLE_ARN="arn:aws:iam::1:role/shop")
+    assert "400 IDPCommunicationError" in said and "there is no backup at this location" in said
+    assert [headers["x-amz-security-token"] for _, headers, _ in amazon.to_bucket[:3]] == ["old", "revoked", "session"]
 
 
 def test_each_upload_has_the_checksum_that_object_lock_requires(amazon, make_node, tmp_path):
