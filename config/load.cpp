@@ -289,11 +289,11 @@ class loader {
   }
 
   // Returns what is wrong with a secret, if anything. An empty secret would disable the protection, and a secret with whitespace could not
-  // be sent in a header.
-  static std::optional<std::string> secret_error(const setting& value) {
+  // be sent in a header. A secret that has a form of its own, such as a list, may have spaces.
+  static std::optional<std::string> secret_error(const declaration& d, const setting& value) {
     const auto* text = std::get_if<std::string>(&value);
     if (text == nullptr || text->empty()) return "is empty; give the secret, or leave the setting out";
-    const auto cannot_be_sent = [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7F; };
+    const auto cannot_be_sent = [&](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F || (c == ' ' && d.form.empty()); };
     if (std::any_of(text->begin(), text->end(), cannot_be_sent)) return "contains whitespace or a control character; remove it";
     return std::nullopt;
   }
@@ -302,7 +302,7 @@ class loader {
     if (d.constant && !may_vary_constants_)
       throw config_error(origin + ": " + d.name + " is a constant (" + value_text(d.default_value) + "), not a setting; remove it");
     auto fault = value && in_bounds(d, *value) ? std::nullopt : std::optional("must be " + bounds_text(d));
-    if (!fault && d.secret) fault = secret_error(*value);
+    if (!fault && d.secret) fault = secret_error(d, *value);
     if (fault) throw config_error(origin + ": " + d.name + " is " + (d.secret ? "set" : "\"" + shown(written) + "\"") + ", but " + *fault);
     result_.entries_.insert_or_assign(d.name, values::entry{std::move(*value), origin});
   }

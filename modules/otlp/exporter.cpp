@@ -197,17 +197,54 @@ std::string otlp_json(const resource& r, const std::vector<system_spans>& all) {
 
 // Everything except stop() runs on the HTTP client's thread, whose callbacks keep the worker alive until the last request has ended. At
 // most one batch is in flight.
+namespace {
+
+// The message shows no part of the setting, because it is a secret.
+std::vector<std::string> header_lines(std::string_view setting) {
+  std::vector<std::string> lines;
+  while (!setting.empty()) {
+    const auto entry = trimmed(setting.substr(0, setting.find(',')));
+    setting.remove_prefix(std::min(setting.find(','), setting.size() - 1) + 1);
+    if (entry.empty()) continue;
+    const auto equals = std::min(entry.find('='), entry.size());
+    const auto name = trimmed(entry.substr(0, equals));
+    const auto value = percent_decoded(trimmed(entry.substr(std::min(equals + 1, entry.size()))));
+    if (name.empty() || value.empty() || !std::ranges::all_of(name, is_unreserved) || visible(value) != value)
+      throw std::invalid_argument("trace.otlp.headers must be a list such as api-key=1234,team=blue, without control characters");
+    lines.push_back(std::string(name) + ": " + value);
+  }
+  return lines;
+}
+
+// A collector that has rejected only some spans responds with 200, and must not get them again.
+struct partial_success {
+  std::size_t rejected = 0;
+  std::string message{};
+
+  static partial_success in(const std::string& body) {
+    const auto document = json::parse(body, nullptr, false);
+    const auto part = document.is_object() ? document.value("partialSuccess", json()) : json();
+    if (!part.is_object()) return {};
+    const auto text_of = [](const json& j) { return j.is_string() ? j.get<std::string>() : j.is_number() ? j.dump() : ""; };
+    return {number_from<std::size_t>(text_of(part.value("rejectedSpans", json()))).value_or(0),
+            text_of(part.value("errorMessage", json()))};
+  }
+};
+
+}  // namespace
+
 class exporter::worker : public std::enable_shared_from_this<worker> {
  public:
   worker(outbound::client& by, const exporter_settings& s, std::vector<span_source> sources, telemetry::metrics& m)
       : client_(by),
         settings_(s),
         from_{s.service_name, parse_attributes(s.resource_attributes)},
+        headers_(header_lines(s.headers)),
         trust_(by.trust_of("trace.otlp.caFile", s.ca_file)),
         sources_(std::move(sources)),
         random_(s.seed),
         exported_(m.make_counter("crema_spans_exported_total", "Spans that the collector accepted")),
-        dropped_(m.make_counter("crema_spans_dropped_total", "Spans that the collector did not receive")),
+        dropped_(m.make_counter("crema_spans_dropped_total", "Spans that the collector did not receive, or rejected")),
         failed_posts_(m.make_counter("crema_span_posts_failed_total", "POSTs of spans that the collector did not accept")) {
     outbound::check_url("trace.otlp.url", s.url);
   }
@@ -282,7 +319,7 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     for (const auto& q : batch_) all[q.source].spans.push_back(q.what);
     ++tries_;
     is_in_flight_ = true;
-    outbound::request r{.url = settings_.url, .body = otlp_json(from_, all), .trusted = trust_->current()};
+    outbound::request r{.url = settings_.url, .secret_headers = headers_, .body = otlp_json(from_, all), .trusted = trust_->current()};
     r.time_limit = r.connect_limit = stopping_ ? left_to_stop() : settings_.timeout;
     client_.send(std::move(r), [self = shared_from_this()](const outbound::response& a) { self->on_answer(a); });
   }
@@ -295,12 +332,16 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     if (ended_) return;  // the worker has already stopped
     is_in_flight_ = false;
     const bool taken = a.status >= 200 && a.status < 300;
-    has_failed_ = !taken;
-    taken ? progress_.succeed(job_name, now_ms()) : progress_.fail(job_name, error_in(a));
+    const auto partly = taken ? partial_success::in(a.body) : partial_success{batch_.size()};
+    const auto rejected = std::min(partly.rejected, batch_.size());
+    const auto error = taken ? "the collector rejected spans: " + visible(partly.message.substr(0, 200)) : error_in(a);
+    has_failed_ = rejected == batch_.size();
+    has_failed_ ? progress_.fail(job_name, error) : progress_.succeed(job_name, now_ms());
     if (!taken) failed_posts_.add();
     if (!taken && may_be_tried_again(a.status) && tries_ < settings_.tries_max && !stopping_) return try_again(a);
-    (taken ? exported_ : dropped_).add(static_cast<double>(batch_.size()));
-    if (!taken) log_dropped_batch(a);
+    exported_.add(static_cast<double>(batch_.size() - rejected));
+    dropped_.add(static_cast<double>(rejected));
+    if (rejected > 0) log_dropped_spans(rejected, error);
     batch_.clear();
     take_new();
     if (queue_.size() >= settings_.batch_spans || stopping_) return next_batch();
@@ -313,10 +354,10 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     wait(std::min(std::max(jittered, a.retry_after.value_or(milliseconds(0))), settings_.retry_max));
   }
 
-  void log_dropped_batch(const outbound::response& a) const {
+  void log_dropped_spans(std::size_t spans, const std::string& reason) const {
     telemetry::log(telemetry::level::warn,
                    "a batch of spans was dropped, because the collector did not accept it; check the collector at trace.otlp.url",
-                   {{"spans", std::to_string(batch_.size())}, {"tries", std::to_string(tries_)}, {"reason", error_in(a)}});
+                   {{"spans", std::to_string(spans)}, {"tries", std::to_string(tries_)}, {"reason", reason}});
   }
 
   void begin_to_stop() {
@@ -334,6 +375,7 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
   outbound::client& client_;
   const exporter_settings settings_;
   const resource from_;
+  const std::vector<std::string> headers_;
   const std::shared_ptr<const outbound::reloadable_trust> trust_;
   const std::vector<span_source> sources_;
   std::minstd_rand random_;

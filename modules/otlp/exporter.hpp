@@ -26,6 +26,7 @@ namespace crema::otlp {
 struct exporter_settings {
   std::string url;  ///< the collector's endpoint, such as "http://collector:4318/v1/traces"
   std::string ca_file;
+  std::string headers;            ///< as in OTEL_EXPORTER_OTLP_HEADERS, such as "api-key=1234,team=blue"
   std::size_t batch_spans = 512;  ///< the maximum number of spans in one POST
   std::chrono::milliseconds interval{1000};
   std::size_t queue_spans = 8192;
@@ -63,7 +64,7 @@ struct span_source {
 
 class exporter {
  public:
-  /// Starts exporting. Throws std::invalid_argument if the URL or the CA file cannot be used.
+  /// Starts exporting. Throws std::invalid_argument if the URL, the headers or the CA file cannot be used.
   exporter(std::shared_ptr<outbound::client> by, const exporter_settings& s, std::vector<span_source> sources, telemetry::metrics& metrics);
   ~exporter();  ///< calls stop()
   exporter(const exporter&) = delete;

@@ -33,6 +33,11 @@ class otlp_module final : public node_module {
          config::http_url().with_standard_variables(
              {{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", ""}, {"OTEL_EXPORTER_OTLP_ENDPOINT", "/v1/traces"}}),
          "OTLP/HTTP endpoint for spans, such as http://127.0.0.1:4318/v1/traces. If empty, spans are not exported.");
+    auto headers = config::secret();
+    headers.form = "a list of name=value";
+    bind(settings_.headers, "trace.otlp.headers",
+         std::move(headers).with_standard_variables({{"OTEL_EXPORTER_OTLP_TRACES_HEADERS", ""}, {"OTEL_EXPORTER_OTLP_HEADERS", ""}}),
+         "Headers for trace.otlp.url, such as api-key=1234,team=blue. Values are percent-encoded.");
     bind(settings_.service_name, "trace.serviceName", config::text().with_standard_variables({{"OTEL_SERVICE_NAME", ""}}),
          "The service.name of exported spans. If empty, it is taken from trace.resourceAttributes and defaults to the name of the node's "
          "microservice, to gateway, or to crema.");

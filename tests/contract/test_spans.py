@@ -115,6 +115,22 @@ def test_spans_reach_the_collector_also_one_that_is_busy_first(make_node, make_c
     assert "crema_spans_exported_total" in node.get("/actuator/prometheus").text
 
 
+def test_a_collector_gets_its_headers_and_spans_that_it_rejects_count_as_dropped(make_node, make_collector):
+    collector = make_collector([200])
+    collector.reply = b'{"partialSuccess": {"rejectedSpans": "100000", "errorMessage": "no quota"}}'
+    node = make_node({"trace.otlp.url": collector.url, "trace.otlp.intervalMs": 20}, started=False)
+    node.environment = {"OTEL_EXPORTER_OTLP_HEADERS": "api-key=a%20b=, x-team=dark blue"}
+    node.start().post("/orders", json=order_body())
+
+    def counted(name):
+        lines = node.get("/actuator/prometheus").text.splitlines()
+        return next(float(line.split()[-1]) for line in lines if line.startswith(f"crema_spans_{name}_total"))
+
+    wait_until(lambda: counted("dropped"), "the rejection")
+    assert counted("exported") == 0
+    assert (collector.headers["api-key"], collector.headers["x-team"]) == ("a b=", "dark blue")
+
+
 def test_a_rejected_order_is_traced_to_its_node_and_shard(tmp_path, make_collector):
     collector = make_collector([200])
     with Cluster(tmp_path, settings={"cluster.shards": 3, "trace.samplePercent": 0, "trace.otlp.url": collector.url, "trace.otlp.intervalMs": 20}) as cluster:

@@ -14,6 +14,7 @@ class Collector:
 
     def __init__(self, statuses):
         self.statuses, self.posts, self.lock = list(statuses), [], threading.Lock()
+        self.headers, self.reply = None, b""  # of the last request, and for every response
         outer = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -21,10 +22,12 @@ class Collector:
                 body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
                 with outer.lock:
                     status = outer.statuses[0] if len(outer.statuses) == 1 else outer.statuses.pop(0)
+                    outer.headers = self.headers
                     outer.posts.append((self.path, self.headers["Content-Type"], status, body))
                 self.send_response(status)
-                self.send_header("Content-Length", "0")
+                self.send_header("Content-Length", len(outer.reply))
                 self.end_headers()
+                self.wfile.write(outer.reply)
 
             def log_message(self, *_):
                 pass
