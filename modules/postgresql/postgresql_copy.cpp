@@ -1,6 +1,5 @@
 #include "modules/postgresql/postgresql_copy.hpp"
 
-#include <poll.h>
 #include <postgresql/libpq-fe.h>
 #include <sys/socket.h>
 
@@ -9,6 +8,7 @@
 #include <cstdio>
 #include <functional>
 #include <future>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
@@ -47,22 +47,24 @@ std::string first_line(const char* message) {
 
 constexpr int stop_poll_interval_ms = 100;
 
-connection_ptr begin_to_connect(const std::string& url, const std::string& password) {
-  // The connection parameters. Those after "dbname" (the URL) override the URL's values. The keepalive and the timeout detect a server that
-  // has silently disappeared.
-  const char* const names[] = {"dbname", "password", "application_name", "client_encoding", "keepalives_idle", "tcp_user_timeout", nullptr};
-  const char* const values[] = {url.c_str(), password.empty() ? nullptr : password.c_str(), "crema", "UTF8", "10", "20000", nullptr};
+// Only this blocking form of connecting goes on to the URL's next host when a host is silent.
+connection_ptr connect_to(const std::string& url, const std::string& password) {
+  // The URL, which is "dbname", overrides the parameters before it, and is overridden by those after it. The keepalive and the timeout
+  // detect a server that has silently disappeared.
+  const char* const names[] = {"connect_timeout", "dbname",          "password",         "application_name",
+                               "client_encoding", "keepalives_idle", "tcp_user_timeout", nullptr};
+  const char* const values[] = {"10", url.c_str(), password.empty() ? nullptr : password.c_str(), "crema", "UTF8", "10", "20000", nullptr};
   constexpr int url_is_dbname = 1;
-  return connection_ptr(::PQconnectStartParams(names, values, url_is_dbname));
+  return connection_ptr(::PQconnectdbParams(names, values, url_is_dbname));
 }
 
-// The DNS lookup may take long and cannot be cancelled, so it runs on a thread that can be abandoned.
+// Connecting may take long and cannot be cancelled, so it runs on a thread that can be abandoned.
 connection_ptr connect_in_background(const std::string& url, const std::string& password, const std::stop_token& stop) {
-  std::packaged_task<connection_ptr()> beginning([url, password] { return begin_to_connect(url, password); });
+  std::packaged_task<connection_ptr()> beginning([url, password] { return connect_to(url, password); });
   auto begun = beginning.get_future();
   std::thread(std::move(beginning)).detach();
   while (begun.wait_for(std::chrono::milliseconds(stop_poll_interval_ms)) != std::future_status::ready)
-    if (stop.stop_requested()) throw copy_failed("stopped while resolving the host name of the PostgreSQL server");
+    if (stop.stop_requested()) throw copy_failed("stopped while connecting to the PostgreSQL server");
   return begun.get();
 }
 
@@ -81,7 +83,7 @@ class connection {
   void open(const std::string& url, const std::string& password, const std::stop_token& stop) {
     close();
     server_ = connect_in_background(url, password, stop).release();
-    await_server(stop);
+    if (::PQstatus(server_) != CONNECTION_OK) fail();
     {
       const lock_guard lock(mutex_);
       socket_ = ::PQsocket(server_);
@@ -140,19 +142,6 @@ class connection {
   }
 
  private:
-  void await_server(const std::stop_token& stop) {
-    using std::chrono::steady_clock;
-    constexpr std::chrono::seconds limit{10};
-    const auto end = steady_clock::now() + limit;
-    for (auto wanted = PGRES_POLLING_WRITING; wanted != PGRES_POLLING_OK;) {
-      if (::PQstatus(server_) == CONNECTION_BAD || wanted == PGRES_POLLING_FAILED) fail();
-      if (stop.stop_requested() || steady_clock::now() > end)
-        throw copy_failed("the PostgreSQL server did not respond to the connection attempt");
-      pollfd socket{::PQsocket(server_), static_cast<short>(wanted == PGRES_POLLING_READING ? POLLIN : POLLOUT), 0};
-      if (::poll(&socket, 1, stop_poll_interval_ms) != 0) wanted = ::PQconnectPoll(server_);
-    }
-  }
-
   [[noreturn]] void fail() const {
     throw copy_failed(server_ == nullptr ? "not connected to the PostgreSQL server" : first_line(::PQerrorMessage(server_)));
   }
@@ -333,14 +322,22 @@ std::string table_definition(const view_declaration& view, const std::string& sc
   for (const auto& f : view.resource.finders) {
     if (f.sum_of) continue;
     std::string columns;
+    // A B-tree rejects a row whose entry exceeds about 2,700 bytes. A hash index takes a text of any length.
+    std::size_t bytes_left = 2600;
     for (std::size_t i = 0; i < f.fields.size(); ++i) {
       const auto field = f.fields[i];
       if (f.is_declared_index() && i > 0 && f.fields[i - 1] == field) continue;  // money has two entries, and one column
       const auto column = sql_name(type.fields[field].name);
-      if (type.fields[field].has_parts())
+      const auto& spec = type.fields[field];
+      const auto bytes_max = 16 + (spec.kind == field_kind::text ? 4 * std::min(spec.max_length, bytes_left) : 0);
+      if (spec.has_parts()) {
         sql.append("CREATE INDEX ON ").append(table).append(" USING gin (").append(column).append(" jsonb_path_ops);\n");
-      else
+      } else if (bytes_max > bytes_left) {
+        sql.append("CREATE INDEX ON ").append(table).append(" USING hash (").append(column).append(");\n");
+      } else {
         columns.append(column).append(",");
+        bytes_left -= bytes_max;
+      }
     }
     if (!columns.empty()) sql.append("CREATE INDEX ON ").append(table).append(" (").append(columns).append("id);\n");
   }
@@ -643,7 +640,7 @@ class postgresql_copy final : public view_copy {
     }
     const auto prefix = system_.name + "_copy_" + shard_prefix(in_);
     int number = 1;
-    while (!server_.query("SELECT 1 FROM pg_namespace WHERE nspname = $1", {prefix + std::to_string(number)}).empty()) ++number;
+    while (!server_.query("SELECT 1 FROM pg_namespace WHERE nspname = $1", {snake_case(prefix + std::to_string(number))}).empty()) ++number;
     schema_ = prefix + std::to_string(number);
     server_.query("CREATE SCHEMA " + sql_name(schema_) + "; COMMENT ON SCHEMA " + sql_name(schema_) + " IS '" + mark + "'");
     server_.query(definition(sql_name(schema_)));
@@ -671,12 +668,14 @@ class postgresql_copy final : public view_copy {
     publish("events", union_of("events", schemas));
     for (const auto& v : system_.views) publish(v.resource.collection, query_of(v, schemas));
     server_.query("DELETE FROM " + copies_ + " WHERE shards <> $1", {shards});
-    const auto replaced = server_.query(
-        "SELECT nspname FROM pg_namespace WHERE starts_with(nspname, $1) AND obj_description(oid, 'pg_namespace') = $2 AND nspname NOT IN"
-        " (SELECT schema FROM " +
-            copies_ + ")",
-        {system_.name + "_copy_", mark});
-    for (const auto& other : replaced) server_.query("DROP SCHEMA " + sql_name(*other.front()) + " CASCADE");
+    // One statement reads both lists, because another shard may be adding its schema. The catalog has the names as sql_name() writes them.
+    const auto names = server_.query("SELECT schema, true FROM " + copies_ + " UNION ALL SELECT nspname, false FROM pg_namespace" +
+                                         " WHERE starts_with(nspname, $1) AND obj_description(oid, 'pg_namespace') = $2",
+                                     {snake_case(system_.name + "_copy_"), mark});
+    std::map<std::string, bool> is_listed;
+    for (const auto& row : names) is_listed[snake_case(*row.front())] |= row.back() == "t";
+    for (const auto& [schema, stays] : is_listed)
+      if (!stays) server_.query("DROP SCHEMA " + sql_name(schema) + " CASCADE");
   }
 
   std::string query_of(const view_declaration& view, const std::vector<std::string>& schemas) const {

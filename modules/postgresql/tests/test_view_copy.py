@@ -231,6 +231,15 @@ def test_a_stop_waits_for_no_server_that_is_silent(make_node):
             assert time.monotonic() - begun < 7  # the connection attempt times out after 10 s
 
 
+def test_the_second_host_is_tried_if_the_first_is_silent(make_node):
+    with socket.create_server(("127.0.0.1", 0)) as silent, socket.create_server(("127.0.0.1", 0)) as second:
+        hosts = ",".join(f"127.0.0.1:{one.getsockname()[1]}" for one in (silent, second))
+        make_node({"postgresql.url": f"postgresql://{hosts}/shop?connect_timeout=2"})
+        second.settimeout(DEADLINE_S)
+        with second.accept()[0] as connection:
+            assert connection.recv(8)
+
+
 def test_a_url_with_a_password_is_rejected(tmp_path):
     told = run("serve", "--data", tmp_path, "--set", "postgresql.url=postgresql://crema:secret@db/shop")
     assert told.returncode == 2
