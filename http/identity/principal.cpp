@@ -10,16 +10,13 @@ namespace {
 
 using nlohmann::json;
 
+// A name may contain dots itself, as the URLs do that Auth0 recommends. So each dot is tried, the last one first.
 const json* find_path(const json& claims, std::string_view path) {
-  const auto* at = &claims;
-  while (!path.empty()) {
-    const auto name = path.substr(0, path.find('.'));
-    path.remove_prefix(std::min(name.size() + 1, path.size()));
-    const auto found = at->is_object() ? at->find(std::string(name)) : at->end();
-    if (found == at->end()) return nullptr;
-    at = &*found;
-  }
-  return at;
+  if (!claims.is_object()) return nullptr;
+  for (auto end = path.size(); end != std::string_view::npos && end > 0; end = path.rfind('.', end - 1))
+    if (const auto found = claims.find(std::string(path.substr(0, end))); found != claims.end())
+      return end == path.size() ? &*found : find_path(*found, path.substr(end + 1));
+  return nullptr;
 }
 
 std::vector<std::string> roles_in(const json& claims, std::string_view path) {

@@ -7,7 +7,8 @@ namespace crema::payments {
 
 namespace {
 
-constexpr std::int64_t stripe_units_max = 99'999'999;
+// The limit of most cards. Other payment methods have lower limits, which Stripe applies when the customer chooses one.
+constexpr std::int64_t stripe_units_max = 999'999'999'999;
 constexpr std::int64_t toss_won_min = 100, toss_won_max = 999'999'999;
 
 // Stripe's minimum amounts, in minor units. For other currencies, the minimum depends on the day's exchange rate, so it is not checked

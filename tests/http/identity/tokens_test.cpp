@@ -89,6 +89,9 @@ TEST_CASE("tokens: given another issuer or audience, or roles elsewhere, then th
   CHECK(v.requester->roles == std::vector<std::string>{"manager"});
   s.roles_claim = "realm_access.roles";
   CHECK(token_verifier(s).verify_credential(token, now_s).requester->roles.empty());
+  s.roles_claim = "https://login.example/roles";
+  const auto of_auth0 = ours.issue({{"iss", "https://login.example"}, {"aud", "shop"}, {s.roles_claim, "manager"}});
+  CHECK(token_verifier(s).verify_credential(of_auth0, now_s).requester->roles == std::vector<std::string>{"manager"});
 }
 
 TEST_CASE("tokens: invalid base64url in a token or key is rejected without a crash") {

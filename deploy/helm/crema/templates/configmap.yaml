@@ -11,7 +11,7 @@
 {{- if and (index $settings "security.insecure") (not (hasKey $settings "security.allowedHosts")) }}
 {{- /* Not NAME.NAMESPACE: a namespace such as "dev" is also a public top-level domain. */}}
 {{- $hosts := list .Release.Name (printf ".%s-nodes" .Release.Name) ".svc" ".svc.cluster.local" }}
-{{- if .Values.ingress.enabled }}{{ $hosts = append $hosts .Values.ingress.host }}{{ end }}
+{{- if .Values.ingress.enabled }}{{ $hosts = append $hosts (trimPrefix "*" .Values.ingress.host) }}{{ end }}
 {{- $_ := set $settings "security.allowedHosts" $hosts }}
 {{- end }}
 {{- range $name, $_ := .Values.secretFiles }}

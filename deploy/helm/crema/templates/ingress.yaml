@@ -13,9 +13,9 @@ spec:
   ingressClassName: {{ . }}
   {{- end }}
   tls:
-    - {hosts: [{{ .host }}], secretName: {{ .tlsSecret }}}
+    - {hosts: [{{ quote .host }}], secretName: {{ .tlsSecret }}}
   rules:
-    - host: {{ .host }}
+    - host: {{ quote .host }}
       http:
         paths:
           - {path: /, pathType: Prefix, backend: {service: {name: {{ $.Release.Name }}, port: {name: http}}}}

@@ -144,7 +144,7 @@ http_response stripe_account::create_session(const http_request& r) {
   const auto reject = [](const std::string& code, const std::string& message) {
     throw invalid_request(stripe_objects::error(400, code, message), false);
   };
-  if (p.amount > 99'999'999) reject("amount_too_large", "The total amount has more than 8 digits.");
+  if (p.amount > 999'999'999'999) reject("amount_too_large", "The total amount has more than 12 digits.");
   // Stripe's minimum follows exchange rates and the payment method. These are the lowest that it documents.
   if (p.amount < (p.currency == "krw" ? 100 : 30)) reject("amount_too_small", "The total amount is below the minimum.");
   if (options.has_managed_payments && form.text_or("managed_payments[enabled]", "") != "false")
