@@ -33,7 +33,7 @@ crema_library(core/base/process PRIVATE_LINKS abseil::symbolize systemd::systemd
 crema_library(core/base/telemetry LINKS core_base_text PRIVATE_LINKS prometheus-cpp::core spdlog::headers)
 crema_library(core/base/tls LINKS core_base_telemetry Boost::headers OpenSSL::SSL)
 crema_library(core/feed LINKS core core_base_telemetry core_base_process HOT topics.cpp)
-crema_library(core LINKS core_base_text core_base_telemetry nlohmann_json::nlohmann_json PRIVATE_LINKS cctz::cctz OpenSSL::Crypto xxhash::xxhash HOT encoding/codec.cpp encoding/parsed_json.cpp)
+crema_library(core LINKS core_base_text core_base_telemetry nlohmann_json::nlohmann_json PRIVATE_LINKS CURL::libcurl cctz::cctz OpenSSL::Crypto xxhash::xxhash HOT encoding/codec.cpp encoding/parsed_json.cpp)
 crema_library(storage/kv/directory)
 crema_library(storage WITH recovery/restore recovery/tables LINKS core core_base_process storage_kv_directory Boost::headers PRIVATE_LINKS lmdb::lmdb xxhash::xxhash zstd::zstd APART kv/)
 crema_library(http/identity LINKS nlohmann_json::nlohmann_json PRIVATE_LINKS core storage_kv_directory cjose::cjose OpenSSL::Crypto)

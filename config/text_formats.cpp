@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include <crema/external/url.hpp>
 #include <crema/money.hpp>
 #include "config/registry.hpp"
 #include "core/base/text/text.hpp"
@@ -73,14 +74,12 @@ bool is_address_or_network(std::string_view s) {
 
 bool is_origin(std::string_view s) {
   if (s == "*") return true;
-  const auto end = s.find("://");
-  if (end == 0 || end == std::string_view::npos) return false;
-  const auto host = s.substr(end + 3);
-  return !host.empty() && s.find_first_of("/ \t?#@*\"", end + 3) == std::string_view::npos &&
+  const auto url = parse_url(s);
+  return url && !url->has_user && url->rest.empty() && s.find('*') == std::string_view::npos &&
          std::none_of(s.begin(), s.end(), [](char c) { return c >= 'A' && c <= 'Z'; });
 }
 
-bool is_http_url(std::string_view s) { return s.empty() || s.starts_with("http://") || s.starts_with("https://"); }
+bool is_http_url(std::string_view s) { return s.empty() || ((s.starts_with("http://") || s.starts_with("https://")) && parse_url(s)); }
 bool is_assignment(std::string_view s) { return s.find('=') != std::string_view::npos && s.front() != '='; }
 
 bool is_plain_name(std::string_view s) {

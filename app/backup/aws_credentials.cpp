@@ -1,7 +1,5 @@
 #include "app/backup/aws_credentials.hpp"
 
-#include <curl/curl.h>
-
 #include <cstdlib>
 #include <fstream>
 #include <nlohmann/json.hpp>
@@ -9,7 +7,6 @@
 
 #include "app/backup/aws_response.hpp"
 #include "app/backup/parse_xml.hpp"
-#include "core/base/process/c_deleter.hpp"
 #include "core/encoding/edited_file.hpp"
 #include "core/encoding/json.hpp"
 #include "storage/backup/object_store.hpp"
@@ -60,12 +57,6 @@ std::string first_variable(std::initializer_list<const char*> names, const std::
     // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
     if (const char* const set = std::getenv(name); set != nullptr && *set != '\0') return set;
   return otherwise;
-}
-
-std::string query_value(const std::string& text) {
-  const std::unique_ptr<char, process::c_deleter<curl_free>> escaped(curl_easy_escape(nullptr, text.c_str(), 0));
-  if (!escaped) throw std::bad_alloc();
-  return escaped.get();
 }
 
 aws_credential_chain::aws_credential_chain(std::string file, std::string region, sender send)
@@ -119,19 +110,21 @@ aws_credentials aws_credential_chain::from_role() const {
 std::string aws_credential_chain::fetch(outbound::request r, const std::string& source) const {
   auto a = send_(std::move(r));
   const auto outcome = classify(a, aws_body::document);
-  if (outcome.is == aws_outcome::kind::success) return std::move(a.body);
+  if (outcome.is == outbound::outcome::success) return std::move(a.body);
   outcome.fail(source + " did not return credentials for the backup bucket (" + outcome.reason + "); check the IAM role.");
 }
 
 aws_credentials aws_credential_chain::from_web_identity(const std::string& token_file) const {
   const std::string source = "AWS STS", result = "AssumeRoleWithWebIdentityResponse.AssumeRoleWithWebIdentityResult.Credentials.";
-  const auto answer = parse_xml(
-      fetch({.url = first_variable({"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"}, "https://sts." + region_ + ".amazonaws.com"),
-             .body = "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=" + query_value(first_variable({"AWS_ROLE_ARN"})) +
-                     "&RoleSessionName=" + query_value(first_variable({"AWS_ROLE_SESSION_NAME"}, "crema")) +
-                     "&WebIdentityToken=" + query_value(token_in(token_file)),
-             .content_type = "application/x-www-form-urlencoded"},
-            source));
+  const auto answer =
+      parse_xml(fetch({.url = first_variable({"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"}, "https://sts." + region_ + ".amazonaws.com"),
+                       .body = form_encoded({{"Action", "AssumeRoleWithWebIdentity"},
+                                             {"Version", "2011-06-15"},
+                                             {"RoleArn", first_variable({"AWS_ROLE_ARN"})},
+                                             {"RoleSessionName", first_variable({"AWS_ROLE_SESSION_NAME"}, "crema")},
+                                             {"WebIdentityToken", token_in(token_file)}}),
+                       .content_type = "application/x-www-form-urlencoded"},
+                      source));
   return complete({answer.get(result + "AccessKeyId", ""), answer.get(result + "SecretAccessKey", ""),
                    answer.get(result + "SessionToken", ""), expiry_in(answer.get(result + "Expiration", ""))},
                   source);
@@ -158,7 +151,7 @@ aws_credentials aws_credential_chain::from_instance() const {
                                     .headers = {"X-aws-ec2-metadata-token-ttl-seconds: 60"},
                                     .time_limit = std::chrono::seconds(1),
                                     .bypasses_proxies = true});
-  if (const auto outcome = classify(session, aws_body::document); session.status != 0 && outcome.is == aws_outcome::kind::temporary)
+  if (const auto outcome = classify(session, aws_body::document); session.status != 0 && outcome.is == outbound::outcome::temporary)
     outcome.fail(source + " is busy (" + outcome.reason + ").");
   if (session.status != 200)
     throw storage::store_rejection(

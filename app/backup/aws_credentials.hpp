@@ -13,8 +13,6 @@ namespace crema::offsite {
 
 /// Returns the value of the first of these environment variables that is set and not empty, or `otherwise` if there is none.
 std::string first_variable(std::initializer_list<const char*> names, const std::string& otherwise = {});
-/// Percent-encodes `text`, for use as a value in a URL's query.
-std::string query_value(const std::string& text);
 
 struct aws_credentials {
   std::string key_id, secret, session_token = {};

@@ -20,12 +20,12 @@ constexpr std::string_view temporary_codes[] = {
 }  // namespace
 
 void aws_outcome::fail(const std::string& message) const {
-  if (is == kind::final) throw storage::store_rejection(message);
+  if (is == outbound::outcome::final) throw storage::store_rejection(message);
   throw std::runtime_error(message);
 }
 
 aws_outcome classify(const outbound::response& response, aws_body expected) {
-  using kind = aws_outcome::kind;
+  using kind = outbound::outcome;
   if (!response.error.empty()) return {kind::temporary, response.failure_reason};
   const bool has_success_status = response.status / 100 == 2;
   if (has_success_status && expected == aws_body::object) return {};
@@ -34,8 +34,7 @@ aws_outcome classify(const outbound::response& response, aws_body expected) {
   const bool is_cut_off = document.empty() && response.body.starts_with('<');
   if (has_success_status && !is_cut_off && document.count("Error") == 0) return {};
   const auto code = document.get("Error.Code", document.get("ErrorResponse.Error.Code", "")).substr(0, 100);
-  const bool is_temporary = has_success_status || response.status >= 500 || response.status == 408 || response.status == 429 ||
-                            std::ranges::count(temporary_codes, code) > 0;
+  const bool is_temporary = outbound::outcome_of(response) != kind::final || std::ranges::count(temporary_codes, code) > 0;
   return {is_temporary ? kind::temporary : kind::final, std::to_string(response.status) + (code.empty() ? "" : " " + code),
           code == "ExpiredToken" || code == "TokenRefreshRequired"};
 }

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "app/outbound/client.hpp"
+#include "app/outbound/outcome.hpp"
 
 namespace crema::offsite {
 
@@ -11,9 +11,7 @@ namespace crema::offsite {
 enum class aws_body : std::uint8_t { document, object };
 
 struct aws_outcome {
-  enum class kind : std::uint8_t { success, temporary, final };
-
-  kind is = kind::success;
+  outbound::outcome is = outbound::outcome::success;
   std::string reason{};  ///< for an error, such as "400 RequestTimeout"
   bool has_expired_credentials = false;
 

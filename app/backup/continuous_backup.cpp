@@ -7,6 +7,7 @@
 #include "app/backup/s3_store.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
+#include "core/encoding/json.hpp"
 #include "core/queries/health_report.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/interruptible_store.hpp"
@@ -159,6 +160,12 @@ void continuous_backup::add_health(health_report& to) const {
   if (const auto age = all.front().age) component["ageMs"] = age->count();
   component["shards"] = covered.shards;
   if (scheduler_.is_append_only()) component["appendOnly"] = true;
+  if (const auto first = scheduler_.incomplete_erasure())
+    to.conditions.push_back({condition_type::erasure_incomplete,
+                             {},
+                             "The store refuses to delete expired objects or their old versions. They may have the personal data of the "
+                             "erasures since " +
+                                 to_iso_text(*first) + "."});
 }
 
 }  // namespace crema::offsite

@@ -19,6 +19,9 @@ class encrypted_store final : public storage::object_store {
   std::string get(const std::string& key) override;
   std::vector<std::string> list(const std::string& folder, const std::string& after) override { return below_->list(folder, after); }
   void remove(const std::string& key) override { below_->remove(key); }
+  std::optional<std::uint64_t> remove_old_versions(const std::string& folder, std::uint64_t before_ms) override {
+    return below_->remove_old_versions(folder, before_ms);
+  }
 
  private:
   const std::unique_ptr<storage::object_store> below_;

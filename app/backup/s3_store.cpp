@@ -6,9 +6,11 @@
 #include <future>
 
 #include <crema/external/signature.hpp>
+#include <crema/external/url.hpp>
 #include "app/backup/aws_response.hpp"
 #include "app/backup/parse_xml.hpp"
 #include "core/base/text/text.hpp"
+#include "storage/backup/for_each_key.hpp"
 #include "storage/backup/interruptible_store.hpp"
 
 namespace crema::offsite {
@@ -54,10 +56,11 @@ s3_store::s3_store(const backup_settings& settings, std::stop_token stop)
   const auto endpoint = with_aws_variables(settings).endpoint;
   const auto with_slash = [](const std::string& text) { return text.ends_with('/') ? text : text + "/"; };
   const auto path = with_slash(settings.url.substr(scheme.size()));
-  if (path.starts_with('/') || !std::ranges::all_of(path, [](char c) { return c == '/' || query_value({c}).size() == 1; }))
+  if (path.starts_with('/') || !std::ranges::all_of(path, [](char c) { return c == '/' || is_unreserved(c); }))
     throw std::invalid_argument("backup.url must be s3://BUCKET/PREFIX, with only letters, digits, '-', '_', '.' and '/'");
-  if (endpoint.find('@') != std::string::npos)
+  if (const auto url = parse_url(endpoint); url && url->has_user)
     throw std::invalid_argument("backup.s3.endpoint must not have credentials; put them into backup.s3.credentialsFile");
+  outbound::check_url("backup.s3.endpoint", endpoint);
   const auto slash = path.find('/');
   bucket_url_ = with_slash(endpoint) + path.substr(0, slash);
   prefix_ = path.substr(slash + 1);
@@ -66,7 +69,7 @@ s3_store::s3_store(const backup_settings& settings, std::stop_token stop)
 // libcurl 7 signs the query without sorting it, so the parameters must already be in sorted order.
 std::vector<std::string> s3_store::list(const std::string& folder, const std::string& after) {
   const auto query =
-      "list-type=2&prefix=" + query_value(prefix_ + folder) + (after.empty() ? "" : "&start-after=" + query_value(prefix_ + after));
+      "list-type=2&prefix=" + percent_encoded(prefix_ + folder) + (after.empty() ? "" : "&start-after=" + percent_encoded(prefix_ + after));
   std::vector<std::string> keys;
   for (std::string continuation;;) {
     const auto document = parse_xml(send("GET", "?" + continuation + query, {}));
@@ -75,8 +78,46 @@ std::vector<std::string> s3_store::list(const std::string& folder, const std::st
     for (const auto& [name, entry] : *page)
       if (name == "Contents") keys.push_back(entry.get<std::string>("Key").substr(prefix_.size()));
     if (!page->get("IsTruncated", false)) return keys;
-    continuation = "continuation-token=" + query_value(page->get<std::string>("NextContinuationToken")) + "&";
+    continuation = "continuation-token=" + percent_encoded(page->get<std::string>("NextContinuationToken")) + "&";
   }
+}
+
+// Object Lock protects each version for the same period, so after one refusal, no newer version is tried.
+std::optional<std::uint64_t> s3_store::remove_old_versions(const std::string& folder, std::uint64_t before_ms) try {
+  std::optional<std::uint64_t> kept_since_ms;
+  for (version_listing listing(before_ms); has_versions_;) {
+    const auto optional = [](const std::string& name, const std::string& text) {
+      return text.empty() ? "" : name + percent_encoded(text) + "&";
+    };
+    auto found = listing.read(send("GET",
+                                   "?" + optional("key-marker=", listing.key_marker()) + "prefix=" + percent_encoded(prefix_ + folder) +
+                                       "&" + optional("version-id-marker=", listing.version_marker()) + "versions=",
+                                   {}));
+    if (!found) throw storage::store_rejection(bucket_url_ + " did not respond with an S3 list of versions.");
+    auto& versions = found->versions;
+    const auto unlocked = std::ranges::lower_bound(versions, kept_since_ms.value_or(before_ms), {}, &object_version::written_at_ms);
+    const auto kept = versions.begin() + static_cast<std::ptrdiff_t>(remove_versions({versions.begin(), unlocked}));
+    if (kept != unlocked) kept_since_ms = kept->written_at_ms;
+    std::erase_if(found->markers, [&](const auto& m) { return std::ranges::count(kept, versions.end(), m.key, &object_version::key) > 0; });
+    remove_versions(found->markers);
+    if (listing.key_marker().empty()) break;
+  }
+  return kept_since_ms;
+} catch (const storage::store_rejection&) { return 0; }
+
+// Returns the index of the first version that the store refuses to remove, or the number of versions.
+std::size_t s3_store::remove_versions(const std::vector<object_version>& versions) {
+  constexpr std::size_t at_once = 8;
+  for (std::size_t first = 0; first < versions.size(); first += at_once) try {
+      std::vector<std::string> targets(std::min(at_once, versions.size() - first));
+      for (auto i = first; auto& target : targets) {
+        const auto& v = versions[i++];
+        target = "/" + percent_encoded(v.key, [](unsigned char c) { return c == '/' || is_unreserved(c); }) +
+                 "?versionId=" + percent_encoded(v.id);
+      }
+      storage::for_each_key(targets, at_once, [this](const std::string& target) { send("DELETE", target, {}); });
+    } catch (const storage::store_rejection&) { return first; }
+  return versions.size();
 }
 
 // A PUT includes the header Content-MD5, because a bucket with Object Lock requires it.
@@ -92,10 +133,13 @@ std::string s3_store::send(const std::string& method, const std::string& target,
   r.stall_limit = stall_limit_of(method, r.body.size());
   r.body_bytes_max = 1U << 30U;
   r.signing = {"aws:amz:" + region_ + ":s3", credentials.key_id + ":" + credentials.secret};
+  r.keeps_headers = true;
   auto a = exchange(std::move(r));
+  const http_response head{a.status, std::move(a.headers)};
+  if (head.header("x-amz-version-id").value_or("null") != "null" || head.header("x-amz-delete-marker") == "true") has_versions_ = true;
   auto outcome = classify(a, method == "GET" && target.starts_with('/') ? aws_body::object : aws_body::document);
-  if (outcome.is == aws_outcome::kind::success) return std::move(a.body);
-  if (outcome.has_expired_credentials && credentials_.renew_soon()) outcome.is = aws_outcome::kind::temporary;
+  if (outcome.is == outbound::outcome::success) return std::move(a.body);
+  if (outcome.has_expired_credentials && credentials_.renew_soon()) outcome.is = outbound::outcome::temporary;
   outcome.fail(method + " at " + bucket_url_ + " failed (" + outcome.reason + "); " + advice_for(a.status));
 }
 

@@ -1,9 +1,11 @@
 // An object store in an S3-compatible bucket. It uses path-style addressing, and libcurl signs the requests.
 #pragma once
 
+#include <atomic>
 #include <stop_token>
 
 #include "app/backup/aws_credentials.hpp"
+#include "app/backup/s3_versions.hpp"
 #include "app/backup/settings.hpp"
 #include "app/outbound/client.hpp"
 #include "storage/backup/object_store.hpp"
@@ -24,8 +26,10 @@ class s3_store final : public storage::object_store {
   std::string get(const std::string& key) override { return send("GET", "/" + prefix_ + key, {}); }
   std::vector<std::string> list(const std::string& folder, const std::string& after) override;
   void remove(const std::string& key) override { send("DELETE", "/" + prefix_ + key, {}); }
+  std::optional<std::uint64_t> remove_old_versions(const std::string& folder, std::uint64_t before_ms) override;
 
  private:
+  std::size_t remove_versions(const std::vector<object_version>& versions);
   std::string send(const std::string& method, const std::string& target, std::string body);
   outbound::response exchange(outbound::request request);
 
@@ -33,6 +37,7 @@ class s3_store final : public storage::object_store {
   const std::stop_token stop_;
   const std::shared_ptr<const outbound::trust> trusted_;
   std::string bucket_url_, prefix_;
+  std::atomic<bool> has_versions_ = false;  // whether a response has shown that the bucket has, or has had, versioning
   outbound::client client_;
   aws_credential_chain credentials_;
 };

@@ -41,8 +41,7 @@ void print_backlog_outcome(std::ostream& out, const json& outcome, const std::st
     out << "… and " << all - entries.size() << " more; use a narrower filter to see them\n";
   out << count("done") << ' ' << would << done << ", " << count("skipped") << " skipped."
       << (is_dry_run ? " Nothing was changed.\n" : "\n");
-  if (count("more") > 0)
-    out << count("more") << " more match, but one command changes at most runtime.backlogChangeMax entries. Run the command again.\n";
+  if (count("more") > 0) out << count("more") << " more match, but one command changes only a limited number. Run the command again.\n";
 }
 
 }  // namespace
@@ -59,7 +58,7 @@ std::string backlog_options::query() const {
                                                             {"olderThanMs", age_parameter("--older-than", older_than)},
                                                             {"newerThanMs", age_parameter("--newer-than", newer_than)}};
   for (const auto& [name, wanted] : conditions)
-    if (!wanted.empty()) text.append(text.empty() ? "?" : "&").append(name).append("=").append(encoded(wanted));
+    if (!wanted.empty()) text.append(text.empty() ? "?" : "&").append(name).append("=").append(percent_encoded(wanted));
   return text;
 }
 

@@ -119,7 +119,7 @@ class file_import {
         clock_(clock),
         file_(options.file),
         name_(options.name),
-        target_("/actuator/imports/" + encoded(name_)),
+        target_("/actuator/imports/" + percent_encoded(name_)),
         has_items_(!options.csv.item_files.empty()),
         lines_(lines),
         progress_(progress),

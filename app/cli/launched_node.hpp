@@ -20,8 +20,9 @@ struct launched_node {
   std::uint64_t restarts = 0;  ///< how often the node was restarted after a failure
   /// What the launcher is waiting for, such as "drink to become ready". Empty if it is not waiting.
   std::string awaited{};
-  bool is_changing = false;  ///< a requested start, restart or stop has not ended yet
-  std::string failure{};     ///< why the last requested change failed; empty if it did not fail
+  bool is_changing = false;           ///< a requested start, restart or stop has not ended yet
+  std::string failure{};              ///< why the last requested change failed; empty if it did not fail
+  bool is_release_unchanged = false;  ///< the process has the same program and settings file as the one before it
 };
 
 }  // namespace crema::cli

@@ -125,7 +125,8 @@ int launched_system::restart(const std::vector<std::string>& names) const {
   for (const auto& name : chosen) {
     ask({launcher_request::kind::restart, name});
     const auto restarted = complete_change(name);
-    out_ << name << " is ready again, as process " << restarted.process << '.' << std::endl;
+    out_ << name << " is ready again, as process " << restarted.process << '.'
+         << (restarted.is_release_unchanged ? " Its program and settings file have not changed." : "") << std::endl;
   }
   return ok;
 }
@@ -149,7 +150,7 @@ void launched_system::remove(const remote& cluster, const std::string& name) con
     if (cluster_member(status, name).is_null()) return {};
     try_member_change(cluster,
                       // The cluster rejects this request until the node has been unreachable for a few seconds.
-                      cluster.request("DELETE", "/actuator/cluster/" + encoded(name)));
+                      cluster.request("DELETE", "/actuator/cluster/" + percent_encoded(name)));
     return "the cluster to remove " + name;
   });
   ask({launcher_request::kind::forget, name});
@@ -176,7 +177,8 @@ int launched_system::scale(const std::string& microservice, std::uint32_t count,
     if (node.microservice != name || node.number == 1 || node.number > count) continue;
     if (member_at(cluster_member(status, node.name), "drained") == true)  // an interrupted `scale` has left the node drained
       wait_for([&] {
-        const auto why = try_member_change(cluster, cluster.request("POST", "/actuator/cluster/" + encoded(node.name) + "/add", "{}"));
+        const auto why =
+            try_member_change(cluster, cluster.request("POST", "/actuator/cluster/" + percent_encoded(node.name) + "/add", "{}"));
         return why.empty() ? why : node.name + " to return to service (" + why + ")";
       });
     if (!node.is_changing && node.status == "running") continue;

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <nlohmann/json.hpp>
 
+#include <crema/external/url.hpp>
 #include "app/cli/remote.hpp"
 #include "core/encoding/json.hpp"
 
@@ -15,7 +16,7 @@ namespace crema::cli {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(launcher_request, is, name, number)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(launched_node, name, url, microservice, number, status, note, process, up_seconds, restarts,
-                                                awaited, is_changing, failure)
+                                                awaited, is_changing, failure, is_release_unchanged)
 
 namespace {
 
@@ -24,11 +25,9 @@ constexpr std::size_t launcher_request_bytes_max = 4096, launcher_reply_bytes_ma
 
 // Creates a socket, and calls `use` (bind or connect) on it. Returns the socket, or -1 on failure.
 int open_launcher_socket(const std::string& url, int flags, std::chrono::seconds time_limit, int (*use)(int, const sockaddr*, socklen_t)) {
-  constexpr std::string_view localhost = "localhost:";
-  const auto slashes = url.find("//");
-  auto authority = url.substr(slashes == std::string::npos ? 0 : slashes + 2);
-  if (authority.starts_with(localhost)) authority.replace(0, localhost.size(), "127.0.0.1:");
-  const auto name = "crema-launcher/" + std::to_string(::geteuid()) + "/" + authority.substr(0, authority.find('/'));
+  const auto node = parse_url(url.find("://") == std::string::npos ? "http://" + url : url).value_or(url_parts{});
+  const auto name = "crema-launcher/" + std::to_string(::geteuid()) + "/" + (node.host == "localhost" ? "127.0.0.1" : node.host) + ":" +
+                    std::to_string(node.port);
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   name.copy(address.sun_path + 1, sizeof address.sun_path - 1);

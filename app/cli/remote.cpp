@@ -15,6 +15,7 @@
 #include "core/encoding/json.hpp"
 
 #include <crema/bounded_duration.hpp>
+#include <crema/external/url.hpp>
 
 namespace crema::cli {
 
@@ -28,7 +29,7 @@ constexpr std::size_t event_bytes_max = 4U << 20U;
 std::string events_target(const event_options& o) {
   std::string query;
   const auto add = [&](const char* name, const std::string& v) {
-    query += (query.empty() ? "?" : "&") + std::string(name) + '=' + encoded(v);
+    query += (query.empty() ? "?" : "&") + std::string(name) + '=' + percent_encoded(v);
   };
   if (!o.from.empty()) add("from", o.from);
   if (o.follow) add("follow", "true");
@@ -290,8 +291,6 @@ int remote::change(outbound::request r, const std::string& done) const {
   return 0;
 }
 
-std::string encoded(std::string_view s) { return percent_encoded(s, is_unreserved); }
-
 std::int64_t duration_ms(const char* option, std::string_view text) {
   constexpr std::pair<std::string_view, std::int64_t> units[] = {
       {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
@@ -317,9 +316,10 @@ int run_module_command(const remote& node, const module_command& command, const 
     return a.body;
   };
   const auto fetch_status = [&](const std::string& url) -> std::string {
-    const auto path_at = std::min(url.find('/', url.find("//") + 2), url.size());
-    const remote site(url.substr(0, path_at), {}, node.out, false);
-    auto r = site.request("GET", url.substr(path_at), {}, std::chrono::seconds(10));
+    const auto parts = parse_url(url);
+    if (!parts) return "it is not a URL";
+    const remote site(parts->scheme + "://" + parts->authority, {}, node.out, false);
+    auto r = site.request("GET", parts->rest, {}, std::chrono::seconds(10));
     r.follows_redirects = false;
     const auto a = outbound::send_and_wait(std::move(r), [](unsigned, std::string_view) {});
     return a.status == 0 ? a.failure_reason : "HTTP " + std::to_string(a.status);
@@ -365,7 +365,7 @@ int drain_node(const remote& node, const std::string& name, const std::string& t
   bool is_drained = false;
   const auto poll = [&] {
     if (!is_drained) {
-      const auto a = node.send(node.request("POST", "/actuator/cluster/" + encoded(name) + "/drain", "{}"));
+      const auto a = node.send(node.request("POST", "/actuator/cluster/" + percent_encoded(name) + "/drain", "{}"));
       if (a.status == 503) return pending_stop(text_at(json_or_discarded(a.body), "detail", long_text));  // a shard has no leader
       if (a.status >= 300) node.fail(a);
       is_drained = true;

@@ -79,8 +79,6 @@ class remote {
   std::shared_ptr<const outbound::trust> trusted_;
 };
 
-/// Percent-encodes a path segment or a query value.
-std::string encoded(std::string_view s);
 /// Restricts `target` to one shard, if one is given.
 std::string with_shard_parameter(const std::string& target, std::optional<std::uint32_t> shard);
 

@@ -504,7 +504,7 @@ int show_supervisors(const remote& node, bool all) {
 int show_actors(const remote& node, const std::string& what, bool watch, std::ostream& err) {
   constexpr std::size_t watched_rows_max = 15;  // with more rows, the worst actors would scroll off the screen
   const auto aggregate = what.find('/') == std::string::npos ? std::string() : what;
-  const auto target = "/actuator/actors" + (what.empty() ? "" : (aggregate.empty() ? "?context=" : "?aggregate=") + encoded(what));
+  const auto target = "/actuator/actors" + (what.empty() ? "" : (aggregate.empty() ? "?context=" : "?aggregate=") + percent_encoded(what));
   const auto print = [&](std::ostream& out, const json& document) {
     const auto& actors = array_at(document, "actors");
     print_actors(out, document, aggregate, watch ? watched_rows_max : actors.size());
@@ -521,7 +521,7 @@ int show_actors(const remote& node, const std::string& what, bool watch, std::os
 int show_locks(const remote& node, const std::string& context) {
   const auto nothing = with_program_name("No aggregate is locked. Waiting messages: crema outbox");
   return show_waiting(node, {"/actuator/locks", "locks", "aggregate", "aggregate", describe_lock, nothing.c_str()},
-                      context.empty() ? "" : "?context=" + encoded(context));
+                      context.empty() ? "" : "?context=" + percent_encoded(context));
 }
 
 int show_outbox(const remote& node, const backlog_options& o) {

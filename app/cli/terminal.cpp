@@ -3,8 +3,10 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 #include <algorithm>
+#include <clocale>
 #include <cstdio>
 #include <cstdlib>
+#include <cwchar>
 #include <nlohmann/json.hpp>
 #include <ostream>
 #include <string_view>
@@ -89,6 +91,18 @@ visible_output::int_type visible_output::overflow(int_type c) {
 
 int visible_output::sync() { return write_escaped(buffered_.size()) && original_->pubsync() == 0 ? 0 : -1; }
 
+std::size_t display_width(std::string_view text) {
+  static const locale_t unicode = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  const locale_t before = ::uselocale(unicode);
+  std::size_t columns = 0;
+  for (std::size_t at = 0; at < text.size();) {
+    const int width = ::wcwidth(static_cast<wchar_t>(take_character(text, at)));
+    columns += width < 0 ? 1 : static_cast<std::size_t>(width);
+  }
+  ::uselocale(before);
+  return columns;
+}
+
 std::string first_characters(std::string_view text, std::size_t count) {
   std::size_t end = 0;
   for (; count > 0 && end < text.size(); --count) take_character(text, end);
@@ -116,10 +130,10 @@ void print_table(std::ostream& out, const nlohmann::json& rows, const std::vecto
   }
   std::vector<std::size_t> widths(columns.size());
   for (const auto& line : lines)
-    for (std::size_t i = 0; i < line.size(); ++i) widths[i] = std::max(widths[i], character_count(line[i]));
+    for (std::size_t i = 0; i < line.size(); ++i) widths[i] = std::max(widths[i], display_width(line[i]));
   for (const auto& line : lines) {
     std::string text;
-    for (std::size_t i = 0; i < line.size(); ++i) text += line[i] + std::string(widths[i] - character_count(line[i]) + 2, ' ');
+    for (std::size_t i = 0; i < line.size(); ++i) text += line[i] + std::string(widths[i] - display_width(line[i]) + 2, ' ');
     text.erase(text.find_last_not_of(' ') + 1);
     out << text << '\n';
   }

@@ -48,6 +48,8 @@ void print_table(std::ostream& out, const nlohmann::json& rows, const std::vecto
 inline constexpr std::size_t short_text = 80, long_text = 400;  ///< widths in columns, for one_line() and text_at()
 /// Returns text from a node as a single line, with control characters escaped, and truncated after `columns_max`.
 std::string one_line(std::string_view s, std::size_t columns_max = short_text);
+/// The number of columns that the text takes on a terminal. A Korean letter takes two, and a combining accent none.
+std::size_t display_width(std::string_view text);
 /// Returns the first `count` characters of UTF-8 text. Never cuts inside a character.
 std::string first_characters(std::string_view text, std::size_t count);
 

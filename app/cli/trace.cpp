@@ -170,7 +170,7 @@ void add_lines(std::vector<line>& lines, const json& step, const std::string& he
 // Limits the indentation to `columns_max`. A line that is nested more deeply shows its depth as a number instead.
 void limit_indentation(line& l, std::size_t columns_max) {
   constexpr std::size_t level_columns = 3;
-  const auto columns = character_count(l.head);
+  const auto columns = display_width(l.head);
   if (columns <= columns_max) return;
   const auto level = "(" + std::to_string(columns / level_columns) + ") ";
   const auto trunks = first_characters(l.head, columns_max - std::min(columns_max, level.size()));
@@ -186,7 +186,7 @@ std::vector<std::string> wrapped(const line& l, std::size_t columns) {
     const auto begin = end + 1;
     end = l.text.find(' ', begin);
     const auto word = l.text.substr(begin, end - begin);
-    if (character_count(rows.back()) + 1 + character_count(word) <= columns)
+    if (display_width(rows.back()) + 1 + display_width(word) <= columns)
       rows.back() += " " + word;
     else if (!word.empty())
       rows.push_back(l.hanging + word);
@@ -229,7 +229,7 @@ std::string drawn_conversation(const json& root, timestamp started, const termin
   std::size_t widest = 0;
   for (auto& l : lines) {
     limit_indentation(l, t.columns / 4);
-    if (!l.is_mark) widest = std::max(widest, character_count(l.head + l.text));
+    if (!l.is_mark) widest = std::max(widest, display_width(l.head + l.text));
   }
   const auto text_columns = std::min(widest, t.columns - t.columns / 4 - time_columns);
   const auto bar_columns = t.columns - text_columns - time_columns - 3;
@@ -241,7 +241,7 @@ std::string drawn_conversation(const json& root, timestamp started, const termin
   for (const auto& l : lines) {
     const auto time = l.handled ? "+" + duration_text(*l.handled - all.first) : std::string();
     auto rows = wrapped(l, l.is_mark ? t.columns : text_columns);
-    const auto blanks = text_columns + time_columns - std::min(text_columns + time_columns, character_count(rows.front()) + time.size());
+    const auto blanks = text_columns + time_columns - std::min(text_columns + time_columns, display_width(rows.front()) + time.size());
     rows.front() += std::string(blanks + 1, ' ') + time + "  " + bar_of(l, all, bar_columns, t.utf8);
     for (const auto& row : rows) out += row.substr(0, row.find_last_not_of(' ') + 1) + "\n";
   }
@@ -352,7 +352,7 @@ std::optional<std::string> path_of_spans(const std::string& text) {
   const auto slash = text.find('/');
   const auto id = slash == std::string::npos ? text : text.substr(slash + 1);
   if (id.size() != 32 || id.find_first_not_of("0123456789abcdef") != std::string::npos) return std::nullopt;
-  return (slash == std::string::npos ? "" : "/" + encoded(text.substr(0, slash))) + "/actuator/traces/" + id;
+  return (slash == std::string::npos ? "" : "/" + percent_encoded(text.substr(0, slash))) + "/actuator/traces/" + id;
 }
 
 // The parts of an aggregate's name. For example, "hotel/pay/3" has the prefix "/hotel", the context "pay" and the id "3".
@@ -364,7 +364,7 @@ aggregate_name parse_name(const std::string& text) {
   const auto slash = text.rfind('/');
   aggregate_name n{"", text.substr(0, slash), slash == std::string::npos ? "" : text.substr(slash + 1)};
   if (const auto before = n.context.rfind('/'); before != std::string::npos) {
-    n.prefix = "/" + encoded(n.context.substr(0, before));
+    n.prefix = "/" + percent_encoded(n.context.substr(0, before));
     n.context.erase(0, before + 1);
   }
   if (n.context.empty() || n.id.empty() || n.id.find_first_not_of("0123456789") != std::string::npos)
@@ -426,7 +426,7 @@ int show_trace(const remote& node, const terminal& t, const std::string& what, b
   }
   const auto name = parse_name(what);
   const auto collection = collection_of(node, name, declared);
-  const auto answer = node.send(node.request("GET", name.prefix + "/" + encoded(collection) + "/" + name.id + "/trace"));
+  const auto answer = node.send(node.request("GET", name.prefix + "/" + percent_encoded(collection) + "/" + name.id + "/trace"));
   if (answer.status != 200) node.fail(answer, "a token that may read " + collection);
   return node.print(node.document_of(answer),
                     [&](const json& tree) { node.out << (mermaid ? mermaid_diagram(tree) : drawn_tree(tree, t)); });

@@ -4,8 +4,10 @@
 #include <iterator>
 #include <stdexcept>
 #include <stop_token>
+#include <thread>
 #include <utility>
 
+#include "app/outbound/outcome.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/telemetry/log.hpp"
@@ -31,7 +33,24 @@ outbound::request json_request(const std::string& url, const std::shared_ptr<con
           .url = url,
           .headers = {"Accept: application/json"},
           .trusted = trusted,
+          .body_bytes_max = 1U << 20U,
           .bypasses_proxies = outbound::is_loopback(url)};
+}
+
+// A user waits for these requests, so the pauses are short, and a request that has timed out is not repeated.
+std::optional<std::chrono::milliseconds> pause_before_retry(const outbound::response& a, std::uint32_t attempts) {
+  constexpr outbound::retry_limits retries{3, std::chrono::milliseconds(200), std::chrono::milliseconds(1000)};
+  if (outbound::outcome_of(a) != outbound::outcome::temporary || a.error == "timeout") return std::nullopt;
+  return retries.pause_after(a, attempts, process::random_number());
+}
+
+void ask_issuer(outbound::client& by, outbound::request r, std::function<void(const http::issuer_response&)> done, std::uint32_t attempt) {
+  r.began_at = std::chrono::steady_clock::now();
+  by.send(r, [&by, r, done = std::move(done), attempt](const outbound::response& a) {
+    if (const auto pause = pause_before_retry(a, attempt))
+      return by.call_after(*pause, [&by, r, done, attempt] { ask_issuer(by, r, done, attempt + 1); });
+    done({a.status, a.failure_reason, a.body, outbound::outcome_of(a) == outbound::outcome::temporary});
+  });
 }
 
 }  // namespace
@@ -41,13 +60,13 @@ issuer_connection::issuer_connection(const std::string& issuer)
 
 http::issuer_transport issuer_connection::to_issuer() {
   return [this](http::issuer_request r, std::function<void(const http::issuer_response&)> done) {
-    if (!outbound::is_loopback(r.url) && !r.url.starts_with("https://")) return done({0, "it is not an https:// URL", {}});
+    if (!outbound::is_loopback(r.url) && !r.url.starts_with("https://")) return done({0, "it is not an https:// URL", {}, true});
     auto out = json_request(r.url, trusted_);
     if (!r.form.empty()) out.method = "POST";
     if (!r.authorization.empty()) out.secret_headers = {"Authorization: " + r.authorization};
     out.body = std::move(r.form);
     out.content_type = "application/x-www-form-urlencoded";
-    client_.send(std::move(out), [done = std::move(done)](const outbound::response& a) { done({a.status, a.failure_reason, a.body}); });
+    ask_issuer(client_, std::move(out), std::move(done), 1);
   };
 }
 
@@ -67,7 +86,11 @@ issuer_keys::issuer_keys(std::string url, std::filesystem::path file, std::chron
 }
 
 std::string issuer_keys::fetch(bool& changed) {
-  const auto got = outbound::send_and_wait(json_request(url_, trusted_));
+  auto got = outbound::send_and_wait(json_request(url_, trusted_));
+  for (std::uint32_t attempts = 1; const auto pause = pause_before_retry(got, attempts); ++attempts) {
+    std::this_thread::sleep_for(*pause);
+    got = outbound::send_and_wait(json_request(url_, trusted_));
+  }
   if (!got.failure_reason.empty()) return got.failure_reason;
   if (got.status != 200) return "status " + std::to_string(got.status);
   if (!identity::has_keys(got.body)) return "the response has no public signing key";

@@ -24,6 +24,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include <crema/external/url.hpp>
 #include "app/outbound/transfer_set.hpp"
 
 namespace crema::outbound {
@@ -83,7 +84,7 @@ CURL* make_handle() {
   return made;
 }
 
-struct url_parts {
+struct curl_url_parts {
   const std::unique_ptr<CURLU, void (*)(CURLU*)> parsed{curl_url(), curl_url_cleanup};
 
   bool read(const std::string& url) {
@@ -188,7 +189,7 @@ class transfer {
     if (!request_.follows_redirects || result != CURLE_OK || (s != 307 && s != 308) || redirects_ >= redirects_max) return false;
     const char* to = info<const char*>(CURLINFO_REDIRECT_URL);
     if (to == nullptr) return false;
-    url_parts before, next;
+    curl_url_parts before, next;
     if (!before.read(request_.url) || !next.read(to)) return false;
     const auto scheme = next.part(CURLUPART_SCHEME);
     if (scheme != "https" && (scheme != "http" || before.part(CURLUPART_SCHEME) == "https")) return false;
@@ -460,21 +461,16 @@ response send_and_wait(request r, chunk_handler on_chunk) {
 void check_url(const std::string& setting, const std::string& url, const std::string& scheme) {
   const auto no_url = "is not a URL; the format is " + scheme + "s://host:port/path";
   const auto reject = [&](const std::string& why) { throw std::invalid_argument(setting + " " + why); };
-  if (url.find("://") == std::string::npos) reject(no_url);
-  if (!url.starts_with(scheme + "://") && !url.starts_with(scheme + "s://"))
+  if (url.find("://") != std::string::npos && !url.starts_with(scheme + "://") && !url.starts_with(scheme + "s://"))
     reject("must begin with " + scheme + ":// or " + scheme + "s://");
-  const auto host_at = url.find("://") + 3;
-  if (host_at == url.size() || url[host_at] == '/' || url[host_at] == ':') reject("names no host");
-  url_parts parts;
-  if (!parts.read(url)) reject(no_url);
-  if (!parts.part(CURLUPART_USER).empty() || !parts.part(CURLUPART_PASSWORD).empty()) reject("must not contain a user name or password");
+  const auto parts = parse_url(url);
+  if (!parts || !curl_url_parts().read(url)) reject(no_url);
+  if (parts->has_user) reject("must not contain a user name or password");
 }
 
 bool is_loopback(const std::string& url) {
-  url_parts parts;
-  if (!parts.read(url)) return false;
-  const auto host = parts.part(CURLUPART_HOST);
-  return host == "localhost" || host == "[::1]" || (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
+  const auto parts = parse_url(url);
+  return parts && parts->is_loopback();
 }
 
 class client::loop {

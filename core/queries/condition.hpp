@@ -68,6 +68,7 @@ enum class condition_type : std::uint8_t {
   disk_slow,
   building,
   constraints_unchecked,
+  erasure_incomplete,
   requests_dead_lettered,
   quota_exceeded,
   untrusted_proxy,

@@ -1,15 +1,14 @@
 #include "http/access/issuer.hpp"
 
 #include <algorithm>
-#include <boost/url/encode.hpp>
-#include <boost/url/rfc/unreserved_chars.hpp>
 #include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
 
+#include <crema/external/http_message.hpp>
+#include <crema/external/signature.hpp>
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/json.hpp"
-#include "http/identity/digest.hpp"
 #include "http/identity/principal.hpp"
 
 namespace crema::http {
@@ -17,16 +16,6 @@ namespace crema::http {
 namespace {
 
 using nlohmann::json;
-
-std::string encoded(std::string_view text) {
-  return boost::urls::encode(boost::core::string_view(text.data(), text.size()), boost::urls::unreserved_chars);
-}
-
-std::string form_of(const std::vector<std::pair<const char*, std::string>>& fields) {
-  std::string form;
-  for (const auto& [name, value] : fields) form.append(form.empty() ? "" : "&").append(name).append("=").append(encoded(value));
-  return form;
-}
 
 // The URL will be copied into a Location header, so it must contain only visible ASCII characters.
 bool is_plain_url(std::string_view text) {
@@ -60,14 +49,14 @@ void issuer_client::find_endpoint(const char* name, const result_callback<std::s
 
 void issuer_client::find_sign_in_url(const identity::sign_in_attempt& attempt, const std::string& back,
                                      const result_callback<std::string>& done) const {
-  auto asked = form_of({{"response_type", "code"},
-                        {"client_id", settings_.client_id},
-                        {"redirect_uri", back},
-                        {"scope", settings_.scopes},
-                        {"state", attempt.state()},
-                        {"nonce", attempt.nonce()},
-                        {"code_challenge", attempt.challenge()},
-                        {"code_challenge_method", "S256"}});
+  auto asked = form_encoded({{"response_type", "code"},
+                             {"client_id", settings_.client_id},
+                             {"redirect_uri", back},
+                             {"scope", settings_.scopes},
+                             {"state", attempt.state()},
+                             {"nonce", attempt.nonce()},
+                             {"code_challenge", attempt.challenge()},
+                             {"code_challenge_method", "S256"}});
   find_endpoint("authorization_endpoint", [asked = std::move(asked), done](std::variant<std::string, problem> found) {
     if (auto* const page = std::get_if<std::string>(&found)) page->append(page->find('?') == std::string::npos ? "?" : "&").append(asked);
     done(std::move(found));
@@ -76,21 +65,20 @@ void issuer_client::find_sign_in_url(const identity::sign_in_attempt& attempt, c
 
 void issuer_client::redeem(const std::string& code, const identity::sign_in_attempt& attempt, const std::string& back,
                            const result_callback<tokens>& done) const {
-  std::vector<std::pair<const char*, std::string>> fields{
+  std::vector<std::pair<std::string, std::string>> fields{
       {"grant_type", "authorization_code"}, {"code", code}, {"redirect_uri", back}, {"code_verifier", attempt.verifier()}};
   issuer_request r;
   if (settings_.client_secret.empty())
     fields.emplace_back("client_id", settings_.client_id);
   else  // a client with a secret uses HTTP Basic authentication (RFC 6749, 2.3.1)
-    r.authorization = "Basic " + identity::to_base64(encoded(settings_.client_id) + ":" + encoded(settings_.client_secret));
-  r.form = form_of(fields);
+    r.authorization = "Basic " + base64(percent_encoded(settings_.client_id) + ":" + percent_encoded(settings_.client_secret));
+  r.form = form_encoded(fields);
   find_endpoint("token_endpoint", [self = shared_from_this(), r = std::move(r), done](std::variant<std::string, problem> found) mutable {
     if (auto* const away = std::get_if<problem>(&found)) return done(std::move(*away));
     r.url = std::get<std::string>(std::move(found));
     const auto url = r.url;
     self->to_issuer_(std::move(r), [url, done](const issuer_response& a) {
-      if (!a.failure_reason.empty() || a.status >= 500)
-        return done(no_answer(url, a.failure_reason.empty() ? std::to_string(a.status) : a.failure_reason));
+      if (a.is_temporary_error) return done(no_answer(url, a.failure_reason.empty() ? std::to_string(a.status) : a.failure_reason));
       const auto document = json_or_discarded(a.body);
       if (a.status != 200 || !document.is_object()) {
         const auto why = document.is_object() ? identity::text_at(document, "error") : std::string();

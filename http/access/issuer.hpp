@@ -26,6 +26,7 @@ struct issuer_response {
   unsigned status = 0;
   std::string failure_reason;  ///< why no response arrived; empty if a response arrived
   std::string body;
+  bool is_temporary_error = false;  ///< the issuer is unreachable or busy, so the response says nothing about the request
 };
 /// Sends a request to the issuer, and returns without waiting. `done` is called once, on any thread, and must not throw.
 using issuer_transport = std::function<void(issuer_request, std::function<void(const issuer_response&)> done)>;

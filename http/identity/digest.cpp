@@ -10,14 +10,6 @@
 
 namespace crema::identity {
 
-std::string to_base64(std::string_view bytes) {
-  std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');  // OpenSSL appends a null character
-  const auto size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()), reinterpret_cast<const unsigned char*>(bytes.data()),
-                                    static_cast<int>(bytes.size()));
-  text.resize(static_cast<std::size_t>(size));
-  return text;
-}
-
 std::string digest_of(std::string_view text) { return to_hex(digest_bytes_of(text)); }
 
 std::string digest_bytes_of(std::string_view text) {

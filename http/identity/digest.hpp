@@ -1,4 +1,4 @@
-// SHA-256, base64 and random secrets, by OpenSSL.
+// SHA-256 and random secrets, by OpenSSL.
 #pragma once
 
 #include <string>
@@ -9,7 +9,6 @@ namespace crema::identity {
 /// Returns the SHA-256 digest of `text`, as lower-case hexadecimal digits.
 std::string digest_of(std::string_view text);
 std::string digest_bytes_of(std::string_view text);
-std::string to_base64(std::string_view bytes);
 /// Returns 32 random bytes, as 64 hexadecimal digits. On failure, throws std::runtime_error with a message that ends with `purpose`.
 std::string random_secret(const std::string& purpose);
 

@@ -11,6 +11,7 @@
 #include <optional>
 #include <stdexcept>
 
+#include <crema/external/signature.hpp>
 #include "core/base/process/c_deleter.hpp"
 #include "core/encoding/edited_file.hpp"
 #include "core/encoding/json.hpp"
@@ -126,7 +127,7 @@ constexpr std::size_t secret_digits = 64;  // the length of a result of random_s
 
 // RFC 4648, section 5.
 std::string to_base64url(std::string_view bytes) {
-  auto text = to_base64(bytes);
+  auto text = base64(bytes);
   std::replace(text.begin(), text.end(), '+', '-');
   std::replace(text.begin(), text.end(), '/', '_');
   return text.substr(0, text.find('='));

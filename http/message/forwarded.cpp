@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include <crema/external/url.hpp>
 #include "core/base/text/text.hpp"
 
 namespace crema::http {
@@ -173,14 +174,8 @@ std::string base_url(const request& r, std::string_view own_prefix) {
 }
 
 server_address address_of(const request& r) {
-  const auto url = base_url(r, {});
-  const auto scheme_end = url.find("://");
-  const auto authority = std::string_view(url).substr(scheme_end + 3, url.find('/', scheme_end + 3) - scheme_end - 3);
-  const auto host_end = end_of_host(authority);
-  server_address a{url.substr(0, scheme_end), std::string(host_in(authority)), 0};
-  const auto port = authority.substr(std::min(host_end + 1, authority.size()));
-  if (std::from_chars(port.data(), port.data() + port.size(), a.port).ec != std::errc{}) a.port = a.scheme == "https" ? 443 : 80;
-  return a;
+  auto url = parse_url(base_url(r, {})).value_or(url_parts{is_https(r) ? "https" : "http"});
+  return {std::move(url.scheme), std::move(url.host), url.port};
 }
 
 std::string_view client_address(const request& r, const address_list& trusted) {

@@ -4,11 +4,16 @@
 #include <string>
 #include <utility>
 
-#include "app/outbound/client.hpp"
+#include "app/outbound/outcome.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/ports/notification_sink.hpp"
 
 namespace crema::notifications {
+
+inline call_result::kind result_of(outbound::outcome is) {
+  using enum call_result::kind;
+  return is == outbound::outcome::success ? succeeded : is == outbound::outcome::temporary ? retry : failed;
+}
 
 /// Returns a callback that converts a server's response into a delivery report with `report_of`, and passes the report to `done`. If the
 /// delivery failed, the callback logs the message `rejected` with the notification's `id`.

@@ -57,9 +57,9 @@ std::string mail_of(const outgoing_notification& n, const std::string& from) {
 }
 
 delivery_report report_of_mail(const outbound::response& a) {
-  if (a.failure_reason.empty() && a.status / 100 == 2) return {result_kind::succeeded};
-  return {a.status >= 550 && a.status <= 554 ? result_kind::failed : result_kind::retry,
-          a.status >= 400 ? "the mail server answered " + std::to_string(a.status) : a.failure_reason};
+  const auto is = result_of(outbound::outcome_of(a, outbound::protocol::smtp));
+  if (is == result_kind::succeeded) return {is};
+  return {is, a.status >= 400 ? "the mail server answered " + std::to_string(a.status) : a.failure_reason};
 }
 
 }  // namespace

@@ -70,12 +70,10 @@ delivery_report report_of_post(const std::string& url, const outbound::response&
   http->status = a.status;
   http->error = a.error;
   http->url = url;
-  delivery_report r{result_kind::succeeded};
+  delivery_report r{result_of(outbound::outcome_of(a, outbound::protocol::webhook))};
   r.retry_after = a.retry_after;
   r.http = http;
-  if (a.status / 100 == 2) return r;
-  const bool is_permanent = a.status >= 400 && a.status < 500 && a.status != 408 && a.status != 425 && a.status != 429;
-  r.is = is_permanent ? result_kind::failed : result_kind::retry;
+  if (r.is == result_kind::succeeded) return r;
   r.reason = a.status != 0 ? "the webhook answered " + std::to_string(a.status) : a.failure_reason;
   return r;
 }

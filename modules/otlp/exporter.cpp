@@ -10,7 +10,8 @@
 #include <random>
 #include <utility>
 
-#include "core/base/process/backoff.hpp"
+#include <crema/external/url.hpp>
+#include "app/outbound/outcome.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
@@ -55,21 +56,6 @@ std::string redacted_url(std::string_view url) {
   return query == std::string_view::npos ? std::string(url) : std::string(url.substr(0, query + 1)) + redacted_query(url.substr(query + 1));
 }
 
-// The host and port of an http:// or https:// URL; an IPv6 address without brackets.
-std::pair<std::string_view, std::uint16_t> server_of(std::string_view url) {
-  const auto begin = url.find("://");
-  if (begin == std::string_view::npos) return {};
-  auto authority = url.substr(begin + 3);
-  authority = authority.substr(0, authority.find_first_of("/?#"));
-  const auto bracket = authority.find(']');
-  const auto colon = std::min(authority.find(':', bracket == std::string_view::npos ? 0 : bracket), authority.size());
-  const auto host = authority.starts_with('[') ? authority.substr(1, colon - 2) : authority.substr(0, colon);
-  const auto port = authority.substr(std::min(colon + 1, authority.size()));
-  std::uint16_t number = url.starts_with("https:") ? 443 : 80;
-  std::from_chars(port.data(), port.data() + port.size(), number);  // keeps the default if the URL has no port
-  return {host, number};
-}
-
 // Span.SpanKind of trace.proto.
 enum class span_kind : std::uint8_t { internal = 1, server = 2, client = 3, consumer = 5 };
 
@@ -108,10 +94,10 @@ void add_http(json& to, const http_exchange& h) {
     add_text(to, "http.route", h.route);
     if (h.status >= 500) to.push_back(text("error.type", std::to_string(h.status)));
   } else {
-    const auto [host, port] = server_of(h.url);
+    const auto server = parse_url(h.url).value_or(url_parts{});
     to.push_back(text("url.full", redacted_url(h.url)));
-    add_text(to, "server.address", host);
-    to.push_back(number("server.port", port));
+    add_text(to, "server.address", server.host);
+    to.push_back(number("server.port", server.port));
     if (h.status == 0)
       add_text(to, "error.type", h.error);
     else if (h.status >= 400)
@@ -324,21 +310,20 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     client_.send(std::move(r), [self = shared_from_this()](const outbound::response& a) { self->on_answer(a); });
   }
 
-  static bool may_be_tried_again(unsigned status) noexcept {
-    return status == 0 || status == 429 || status == 502 || status == 503 || status == 504;
-  }
-
   void on_answer(const outbound::response& a) {
     if (ended_) return;  // the worker has already stopped
     is_in_flight_ = false;
-    const bool taken = a.status >= 200 && a.status < 300;
+    const auto outcome = outbound::outcome_of(a, outbound::protocol::otlp);
+    const bool taken = outcome == outbound::outcome::success;
     const auto partly = taken ? partial_success::in(a.body) : partial_success{batch_.size()};
     const auto rejected = std::min(partly.rejected, batch_.size());
     const auto error = taken ? "the collector rejected spans: " + visible(partly.message.substr(0, 200)) : error_in(a);
     has_failed_ = rejected == batch_.size();
     has_failed_ ? progress_.fail(job_name, error) : progress_.succeed(job_name, now_ms());
     if (!taken) failed_posts_.add();
-    if (!taken && may_be_tried_again(a.status) && tries_ < settings_.tries_max && !stopping_) return try_again(a);
+    const outbound::retry_limits retries{settings_.tries_max, settings_.retry_min, settings_.retry_max};
+    if (outcome == outbound::outcome::temporary && !stopping_)
+      if (const auto pause = retries.pause_after(a, tries_, random_())) return wait(*pause);
     exported_.add(static_cast<double>(batch_.size() - rejected));
     dropped_.add(static_cast<double>(rejected));
     if (rejected > 0) log_dropped_spans(rejected, error);
@@ -346,12 +331,6 @@ class exporter::worker : public std::enable_shared_from_this<worker> {
     take_new();
     if (queue_.size() >= settings_.batch_spans || stopping_) return next_batch();
     wait(settings_.interval);
-  }
-
-  // Schedules a retry with backoff. A longer Retry-After from the collector is honoured, up to retry_max.
-  void try_again(const outbound::response& a) {
-    const auto jittered = process::backoff(tries_, settings_.retry_min, settings_.retry_max, random_());
-    wait(std::min(std::max(jittered, a.retry_after.value_or(milliseconds(0))), settings_.retry_max));
   }
 
   void log_dropped_spans(std::size_t spans, const std::string& reason) const {

@@ -6,6 +6,7 @@
 #include <sstream>
 #include <stdexcept>
 
+#include <crema/external/url.hpp>
 #include "modules/payments/checkout.hpp"
 #include "modules/payments/settings.hpp"
 
@@ -26,12 +27,9 @@ std::string public_url(const system_settings& settings) {
 }
 
 bool is_on_this_machine(const std::string& url) {
-  auto host = url.substr(url.find("//") + 2);
-  if (host.starts_with("[::1]") || host.starts_with("[::]")) return true;
-  host = host.substr(0, host.find_first_of(":/"));
-  for (auto& c : host) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  if (host.ends_with('.')) host.pop_back();
-  return ("." + host).ends_with(".localhost") || host == "0.0.0.0" || (host.starts_with("127.") && is_digit(host.back()));
+  auto parts = parse_url(url).value_or(url_parts{});
+  if (parts.host.ends_with('.')) parts.host.pop_back();
+  return parts.is_loopback() || parts.host.ends_with(".localhost") || parts.host == "0.0.0.0" || parts.host == "::";
 }
 
 std::string first_characters(const std::string& text, std::size_t count) {

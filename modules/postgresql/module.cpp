@@ -6,14 +6,7 @@ namespace crema::postgresql {
 
 namespace {
 
-bool is_postgresql_url(std::string_view s) { return s.empty() || s.starts_with("postgresql://"); }
-
-bool has_password(std::string_view url) {
-  const auto scheme = url.find("://");
-  if (scheme == std::string_view::npos) return false;
-  const auto user = url.substr(scheme + 3, url.rfind('@') == std::string_view::npos ? 0 : url.rfind('@') - scheme - 3);
-  return user.find(':') != std::string_view::npos || url.find("password=") != std::string_view::npos;
-}
+bool is_postgresql_url(std::string_view s) { return s.empty() || options_in(std::string(s)); }
 
 class postgresql_module final : public node_module {
  public:
@@ -25,7 +18,8 @@ class postgresql_module final : public node_module {
     bind(settings_.password, "postgresql.password", config::secret(), "Password for postgresql.url.");
     bind.constant(settings_.cached_bytes_max, "postgresql.cachedBytesMax");
     bind.require([](const config::values& v) -> std::optional<std::string> {
-      if (!has_password(v.get_text("postgresql.url"))) return std::nullopt;
+      const auto options = options_in(v.get_text("postgresql.url"));
+      if (!options || !options->contains("password")) return std::nullopt;
       return "postgresql.url contains a password, which would be displayed: move the password to a file and set postgresql.passwordFile";
     });
   }

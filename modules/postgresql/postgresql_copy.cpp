@@ -722,6 +722,15 @@ class postgresql_copy final : public view_copy {
 
 }  // namespace
 
+std::optional<std::set<std::string>> options_in(const std::string& url) {
+  const std::unique_ptr<PQconninfoOption, decltype(&::PQconninfoFree)> all(::PQconninfoParse(url.c_str(), nullptr), ::PQconninfoFree);
+  if (!all || !(url.starts_with("postgresql://") || url.starts_with("postgres://"))) return std::nullopt;
+  std::set<std::string> given;
+  for (const auto* option = all.get(); option->keyword != nullptr; ++option)
+    if (option->val != nullptr) given.insert(option->keyword);
+  return given;
+}
+
 std::shared_ptr<view_copy> make_postgresql_copy(const system_declaration& system, const copy_settings& settings, shard_position in) {
   return settings.url.empty() ? nullptr : std::make_shared<postgresql_copy>(system, settings, in);
 }

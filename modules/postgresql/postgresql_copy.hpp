@@ -7,6 +7,8 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 
 #include "core/ports/view_copy.hpp"
@@ -18,6 +20,9 @@ struct copy_settings {
   std::string password;
   std::size_t cached_bytes_max = std::size_t{128} << 20U;  ///< for the rows of each view that stay cached in memory
 };
+
+/// Returns the connection options that a URL sets, such as "host", or nullopt if libpq cannot read the URL.
+std::optional<std::set<std::string>> options_in(const std::string& url);
 
 /// Returns the copy for the shard `in`, or null if the settings name no database. `system` must outlive the copy.
 std::shared_ptr<view_copy> make_postgresql_copy(const system_declaration& system, const copy_settings& settings, shard_position in);

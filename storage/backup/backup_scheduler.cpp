@@ -170,6 +170,14 @@ backup_scheduler::last_errors backup_scheduler::errors() const {
   return all;
 }
 
+std::optional<timestamp> backup_scheduler::incomplete_erasure() const {
+  std::optional<timestamp> first;
+  const lock_guard lock(mutex_);
+  for (const auto& s : shards_)
+    if (const auto at = s.writer ? s.writer->incomplete_erasure() : std::nullopt; at && (!first || *at < *first)) first = at;
+  return first;
+}
+
 bool backup_scheduler::is_append_only() const {
   const lock_guard lock(mutex_);
   return std::ranges::any_of(shards_, [](const shard_state& s) { return s.writer && s.writer->is_append_only(); });

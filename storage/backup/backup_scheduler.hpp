@@ -70,6 +70,8 @@ class backup_scheduler {
   last_errors errors() const;
   /// Whether the object store has rejected the removal of an object for any shard. See backup_writer::is_append_only().
   bool is_append_only() const;
+  /// The earliest backup_writer::incomplete_erasure() of all shards.
+  std::optional<timestamp> incomplete_erasure() const;
 
  private:
   struct shard_state {

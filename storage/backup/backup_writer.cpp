@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <fstream>
 #include <numeric>
+#include <utility>
 
 #include "core/base/process/assertion.hpp"
 #include "core/base/text/text.hpp"
@@ -15,6 +16,7 @@
 #include "storage/backup/for_each_key.hpp"
 #include "storage/backup/scratch_directory.hpp"
 #include "storage/backup/stored_commits.hpp"
+#include "storage/erasure/erasure.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/marker_file.hpp"
 #include "storage/kv/logged/purger.hpp"
@@ -460,6 +462,7 @@ std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::ch
               "expiry removes nothing that the latest restore needs");
   remove(folder_, keys);
   expire_ancestors(keep_from_ms);
+  expire_versions(keep_from_ms, is_append_only_ ? std::optional(stored.restorable_since_ms()) : std::nullopt);
   if (parts_.shard == 0 && own_base != nullptr) reject_rival_timelines();
   return needed->batches.back().at_ms;
 }
@@ -474,6 +477,27 @@ void backup_writer::reject_rival_timelines() const {
       throw storage_error(storage_errc::outdated, "The backup has several timelines, so a restore cannot choose one. This node writes /" +
                                                       timeline_folder_ + ". If that is the right one, move /" + other.folder() +
                                                       " out of the backup.");
+}
+
+// An old version stays for the retention period too, so that versioning still undoes an accidental removal. `kept_since_ms` is the time of
+// the oldest object, if the store has refused to remove expired objects.
+void backup_writer::expire_versions(std::uint64_t keep_from_ms, std::optional<std::uint64_t> kept_since_ms) {
+  std::vector folders{folder_};
+  for (const auto ancestor : ancestors()) folders.push_back(parts_.system_folder + folder_of_timeline(ancestor));
+  for (const auto& folder : folders)
+    if (const auto since = parts_.objects.remove_old_versions(folder, keep_from_ms))
+      kept_since_ms = std::min(*since, kept_since_ms.value_or(*since));
+  std::optional<timestamp> first;
+  for (const auto& [id, erasure] : kept_since_ms ? read_erasures(*parts_.data.read()) : erasures_by_id())
+    if (std::cmp_greater_equal(erasure.requested_at.ms, *kept_since_ms) && (!first || erasure.requested_at < *first))
+      first = erasure.requested_at;
+  const lock_guard lock(mutex_);
+  incomplete_erasure_ = first;
+}
+
+std::optional<timestamp> backup_writer::incomplete_erasure() const {
+  const lock_guard lock(mutex_);
+  return incomplete_erasure_;
 }
 
 void backup_writer::expire_ancestors(std::uint64_t keep_from_ms) {

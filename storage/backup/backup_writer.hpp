@@ -24,6 +24,7 @@
 #include <exception>
 #include <functional>
 
+#include <crema/time.hpp>
 #include "core/base/process/mutex.hpp"
 #include "storage/backup/retry_policy.hpp"
 #include "storage/backup/stored_timeline.hpp"
@@ -45,9 +46,9 @@ class backup_writer {
     std::filesystem::path directory;  ///< the directory of `data`
     node_store_options options;
     std::function<std::uint64_t()> random;
-    std::uint64_t id;                   ///< the writer id, which identifies this process
-    retry_policy retries = {};          ///< how the upload of each part of a base backup is retried
-    std::size_t parallel_requests = 1;  ///< how many objects are removed in parallel
+    std::uint64_t id;                       ///< the writer id, which identifies this process
+    retry_policy retries = {};              ///< how the upload of each part of a base backup is retried
+    std::size_t parallel_requests = 1;      ///< how many objects are removed in parallel
     std::chrono::milliseconds patience{0};  ///< see writer_lease
   };
   /// While the data change, the writer compares the stored backup with its own state at this interval.
@@ -81,6 +82,9 @@ class backup_writer {
   /// Whether the store has rejected the removal of an object. The store must then expire old objects itself, for example by a lifecycle
   /// rule.
   bool is_append_only() const { return is_append_only_; }
+  /// If the store has refused to remove expired objects that may have erased personal data, returns when the first such erasure was
+  /// requested. The last expire() has found this out.
+  std::optional<timestamp> incomplete_erasure() const;
 
   bool needs_base(std::uint64_t now_ms, std::chrono::milliseconds interval) const;
   /// Copies the data file, and uploads the copy as a base backup. The base backup can be restored only after the next send_commits().
@@ -129,6 +133,7 @@ class backup_writer {
   void remove_abandoned(const backup_catalog& stored, std::uint64_t pending, std::uint64_t now_ms);
   void send_erasures();
   void expire_ancestors(std::uint64_t keep_from_ms);
+  void expire_versions(std::uint64_t keep_from_ms, std::optional<std::uint64_t> kept_since_ms);
   void reject_rival_timelines() const;
   [[noreturn]] void report_conflict() const;
   base_backup copy_data(const std::filesystem::path& copy, std::uint64_t now_ms, const std::stop_token& stop) const;
@@ -145,7 +150,7 @@ class backup_writer {
   std::optional<std::uint64_t> checked_start_;  // the first index of the commit buffer at the last check_store()
   // The backup's last index, if the last check_store() found commits that this node lacks.
   std::optional<std::uint64_t> diverged_tip_;
-  std::exception_ptr check_error_;  // the error of the last check_store()
+  std::exception_ptr check_error_;    // the error of the last check_store()
   std::uint64_t checked_change_ = 0;  // the log index of the last change at the last check_store()
   bool has_conflict_ = false, is_barred_ = false, has_unchecked_changes_ = false;
   bool is_announced_ = false;      // whether a batch was uploaded since the lease was acquired
@@ -158,6 +163,7 @@ class backup_writer {
   std::uint64_t system_end_ = 0;  // the offset after the last record of any shard, as of the last uploaded batch
   mutable mutex mutex_;
   chain_state chain_ GUARDED_BY(mutex_);
+  std::optional<timestamp> incomplete_erasure_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::storage

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -22,6 +24,9 @@ class object_store {
   /// end_marker.hpp.
   virtual std::vector<std::string> list(const std::string& folder, const std::string& after) = 0;
   virtual void remove(const std::string& key) = 0;
+  /// Some stores keep a removed or overwritten object as an old version. Removes those below `folder` that were written before
+  /// `before_ms`. If the store refuses, returns when the oldest of them was written, or 0 if that is not known.
+  virtual std::optional<std::uint64_t> remove_old_versions(const std::string& /*folder*/, std::uint64_t /*before_ms*/) { return {}; }
 };
 
 }  // namespace crema::storage

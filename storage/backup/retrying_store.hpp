@@ -22,6 +22,9 @@ class retrying_store final : public object_store {
   void remove(const std::string& key) override {
     policy_.run([&](auto) { below_.remove(key); });
   }
+  std::optional<std::uint64_t> remove_old_versions(const std::string& folder, std::uint64_t before_ms) override {
+    return policy_.run([&](auto) { return below_.remove_old_versions(folder, before_ms); });
+  }
 
  private:
   object_store& below_;

@@ -7,6 +7,7 @@
 #include <string>
 #include <tuple>
 
+#include <crema/external/http_message.hpp>
 #include "core/encoding/json.hpp"
 #include "core/queries/declared_sums.hpp"
 #include "http/resources/paging.hpp"

@@ -39,20 +39,6 @@ std::size_t request_record::number_of(const std::array<std::uint8_t, 16>& trace_
 
 std::string parameter_text(const nlohmann::json& v) { return v.is_string() ? v.get<std::string>() : v.dump(); }
 
-std::string percent_encoded(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    constexpr std::string_view hex = "0123456789ABCDEF";
-    if (std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '.') {
-      out += c;
-    } else {
-      const auto byte = static_cast<unsigned char>(c);
-      out.append({'%', hex[byte >> 4U], hex[byte & 15U]});
-    }
-  }
-  return out;
-}
-
 std::string resource_path(std::string_view path) {
   const auto id_start = path.find('/', 1);
   return std::string(id_start == std::string_view::npos ? path : path.substr(0, path.find('/', id_start + 1)));

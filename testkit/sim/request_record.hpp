@@ -63,7 +63,6 @@ struct request_record {
 
 /// Formats a JSON value for a query parameter or a token's claim. A string loses its quotes.
 std::string parameter_text(const nlohmann::json& v);
-std::string percent_encoded(std::string_view text);
 /// The resource's part of a path: "/orders/11/refund" gives "/orders/11".
 std::string resource_path(std::string_view path);
 /// The id at a path's end, as in "/orders/11".

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include <crema/external/http_message.hpp>
+#include <crema/external/url.hpp>
 #include "testkit/sim/tokens.hpp"
 
 namespace crema::sim {
@@ -169,7 +171,7 @@ void simulated_clients::record_links(const json& body) {
     return;
   }
   const auto self = body["_links"]["self"].value("href", "");
-  const auto path = self.substr(std::min(self.size(), self.find('/', self.find("//") + 2)));
+  const auto path = parse_url(self).value_or(url_parts{}).rest;
   if (std::ranges::count(path, '/') != 2) return;
   forget_links(path);
   for (const auto& [name, link] : body["_links"].items())
@@ -199,7 +201,7 @@ void simulated_clients::expect_events(const simulated_client& p, const request_r
 
 void simulated_clients::record_success(request_record& a, const http::response& r) {
   grant now{r.status, {}, r.version, r.body.empty() ? json() : json::parse(r.body)};
-  if (const auto link = header_of(r, "Location"); !link.empty()) now.location = link.substr(link.find('/', link.find("//") + 2));
+  if (const auto link = header_of(r, "Location"); !link.empty()) now.location = parse_url(link).value().rest;
   if (a.granted && (!a.may_have_only_read() || !header_of(r, "Idempotency-Replayed").empty())) {
     const bool same = a.granted->location == now.location && a.granted->body == now.body && a.granted->version == now.version;
     found_.expect(!a.keyed || same, "request ", a.number, " returned ", a.granted->body.dump(),

@@ -394,7 +394,7 @@ def issuer_of(served):
     class Issuer(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             served["asked"] += 1
-            self.send_response(200)
+            self.send_response(served["errors"].pop() if served.get("errors") else 200)
             self.end_headers()
             self.wfile.write(served["body"])
 
@@ -419,6 +419,14 @@ def test_a_token_with_an_unknown_key_id_waits_for_the_issuers_keys_at_a_limited_
         unknown = base64.urlsafe_b64encode(b'{"alg":"ES256","kid":"unknown"}').decode().rstrip("=") + new[new.index("."):]
         assert {Caller(node, unknown).get("/orders").status_code for _ in range(20)} == {401}
         assert served["asked"] <= 1 + (time.monotonic() - began) // 5
+
+
+def test_a_first_start_outlasts_temporary_errors_of_the_issuer(make_node, tmp_path):
+    token = make_token(tmp_path / "keys", "manager")
+    served = {"body": (tmp_path / "keys/tokens.json").read_bytes(), "asked": 0, "errors": [429, 503]}
+    with issuer_of(served) as issuer:
+        node = make_node({"security.keysUrl": f"http://127.0.0.1:{issuer.server_port}/keys"})
+        assert Caller(node, token).get("/orders").status_code == 200 and served["asked"] == 3
 
 
 def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):

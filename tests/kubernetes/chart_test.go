@@ -214,6 +214,24 @@ func TestPortsExist(t *testing.T) {
 	})
 }
 
+func TestAWildcardHostIsAllowedAtTheNodes(t *testing.T) {
+	values := valuesOf(t, "everything")
+	values["ingress"].(map[string]interface{})["host"] = "*.shop.example"
+	texts, err := render("shop", values)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := decode(t, texts)
+	if host := o.ingresses[0].Spec.Rules[0].Host; host != "*.shop.example" {
+		t.Errorf("the Ingress has the host %q", host)
+	}
+	for name, text := range texts {
+		if strings.HasSuffix(name, "configmap.yaml") && strings.Contains(text, "*.shop.example") {
+			t.Error("security.allowedHosts writes a wildcard as a leading dot")
+		}
+	}
+}
+
 // Each node is scraped once: by one Service.
 func TestMonitorSelectsOneService(t *testing.T) {
 	forEachExample(t, func(t *testing.T, o objects) {

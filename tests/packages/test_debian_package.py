@@ -201,6 +201,11 @@ def test_a_node_that_is_not_alive_is_restarted(machine):
     machine.sh("rm -r /etc/systemd/system/crema.service.d; systemctl daemon-reload; systemctl restart crema")
 
 
+def test_the_service_waits_for_the_network_and_is_restarted_after_any_number_of_failures(machine):
+    shown = machine.sh("systemctl show --property Wants --property StartLimitIntervalUSec crema")
+    assert "network-online.target" in shown and "StartLimitIntervalUSec=0" in shown
+
+
 def test_the_service_may_do_what_it_must_and_little_else(machine):
     machine.order()
     assert "monday" in machine.sh("crema backup /var/backups/crema/monday && ls /var/backups/crema")

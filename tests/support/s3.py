@@ -19,6 +19,13 @@ def put(url):
     return subprocess.run(command, capture_output=True).returncode == 0
 
 
+def send(method, url, body=""):
+    """Returns the body of a successful response. The parameters of the URL must be sorted."""
+    command = ["curl", "--fail", "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", KEY, "-X", method,
+               "--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", *(["--data-binary", body] if method == "PUT" else []), url]
+    return subprocess.run(command, capture_output=True, text=True, check=True).stdout
+
+
 def seaweedfs(programs, directory, port):
     identity = {"name": "tester", "credentials": [dict(zip(("accessKey", "secretKey"), KEY.split(":")))], "actions": ["Admin", "Read", "Write", "List"]}
     (directory / "s3.json").write_text(json.dumps({"identities": [identity]}))

@@ -30,13 +30,13 @@ constexpr std::chrono::seconds switch_limit{120};
 
 int switch_context(const remote& node, const std::string& name, bool running) {
   return node.change(
-      node.request("POST", "/actuator/contexts/" + encoded(name) + (running ? "/start" : "/stop"), "{}", switch_limit),
+      node.request("POST", "/actuator/contexts/" + percent_encoded(name) + (running ? "/start" : "/stop"), "{}", switch_limit),
       name + (running ? " is running."
                       : with_program_name(" is stopped. Its durable messages wait; start it with: crema context start ") + name));
 }
 
 int resume_calls(const remote& node, const std::string& service) {
-  const auto query = service.empty() ? "" : "?service=" + encoded(service);
+  const auto query = service.empty() ? "" : "?service=" + percent_encoded(service);
   return node.change(node.request("POST", "/actuator/calls/resume" + query, "{}"), "The pause has ended, and calls are sent again.");
 }
 
@@ -49,7 +49,7 @@ int resolve_call(const remote& node, const call_options& o) {
       throw usage_error("--body-file " + o.body_file + ": cannot be read; check the path and the file's permissions");
     wanted = {{"response", {{"status", *o.status}, {"body", std::string(std::istreambuf_iterator<char>(file), {})}}}};
   }
-  return node.change(node.request("POST", "/actuator/calls/" + encoded(o.id) + "/resolve", dump_json(wanted)),
+  return node.change(node.request("POST", "/actuator/calls/" + percent_encoded(o.id) + "/resolve", dump_json(wanted)),
                      "Call " + o.id + (o.unknown ? " is resolved: its result is unknown." : " is resolved with the given response."));
 }
 
@@ -203,7 +203,7 @@ void add_senders(command_line& line, repair_arguments& args) {
   });
   auto& lift = line.add_remote(group, "lift", "Accept the commands of a rejected sender again", [&] {
     const auto& node = line.node();
-    return node.change(node.request("DELETE", "/actuator/senders/" + encoded(args.sender)),
+    return node.change(node.request("DELETE", "/actuator/senders/" + percent_encoded(args.sender)),
                        "The rejection of sender " + args.sender + " is lifted.");
   });
   lift.add_option("ID", args.sender, "The sender, as the list shows it")->required();

@@ -23,7 +23,7 @@ struct cluster_change {
 };
 
 int change_node(const remote& node, const std::string& name, const cluster_change& what) {
-  const auto target = "/actuator/cluster/" + encoded(name);
+  const auto target = "/actuator/cluster/" + percent_encoded(name);
   return node.change(what.name == "remove" ? node.request("DELETE", target) : node.request("POST", target + "/" + what.name, "{}"),
                      name + what.done);
 }

@@ -21,7 +21,7 @@ class Mailbox:
     """`replies`: the SMTP replies to the next e-mails, which are recorded regardless."""
 
     def __init__(self):
-        self.mails, self.replies = [], []
+        self.mails, self.replies, self.takes_s = [], [], 0
         self.confirms_from, self.has_enough = 1, asyncio.Event()  # no e-mail is confirmed until so many have arrived
 
     async def handle_RCPT(self, server, session, envelope, address, options):
@@ -33,6 +33,7 @@ class Mailbox:
         if len(self.mails) >= self.confirms_from:
             self.has_enough.set()
         await self.has_enough.wait()
+        await asyncio.sleep(self.takes_s)
         return self.replies.pop(0) if self.replies else "250 OK"
 
 
@@ -95,6 +96,14 @@ def test_a_mail_that_waits_for_its_confirmation_holds_up_no_other_and_no_stop(po
     order(node, "kim@example.com")
     wait_until(lambda: len(box.mails) == 5, "the e-mail")
     node.stop()
+
+
+def test_a_confirmation_may_take_longer_than_the_time_limit(post_office):
+    box, node = post_office()
+    box.takes_s = 11  # the limit for all other steps is ten seconds
+    order(node, "kim@example.com")
+    barrier(node)
+    assert len(box.mails) == 1
 
 
 @pytest.mark.parametrize("scheme", ["smtp", "smtps"])

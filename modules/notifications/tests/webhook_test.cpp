@@ -298,7 +298,7 @@ TEST_CASE("webhook: given a URL that cannot be posted to, then the start says wh
   CHECK_THROWS_WITH(make("nonsense"), Contains("https://host:port/path"));
   CHECK_THROWS_WITH(make("ftp://host/"), Contains("must begin with http:// or https://"));
   CHECK_THROWS_WITH(make("http://user:secret@host/"), Contains("must not contain a user"));
-  CHECK_THROWS_WITH(make("http:///path"), Contains("names no host"));
+  CHECK_THROWS_WITH(make("http:///path"), Contains("https://host:port/path"));
 }
 
 }  // namespace crema::webhook_test

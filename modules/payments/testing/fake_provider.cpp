@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <crema/external/url.hpp>
 #include "core/encoding/json.hpp"
 #include "modules/payments/reconciliation.hpp"
 
@@ -86,7 +87,7 @@ void fake_provider::arrive_at_page(ledger_payment& p, timestamp merchant_expiry)
 }
 
 void fake_provider::send_back(const std::string& url) {
-  const auto target = url.substr(url.find('/', url.find("//") + 2));
+  const auto target = parse_url(url).value().rest;
   if (world_.one_in(4)) return world_.count("customer closed the tab");
   for (int visits = world_.one_in(5) ? 2 : 1; visits > 0; --visits)
     world_.after(milliseconds(world_.below(20)), [this, target] { world_.visit({"GET", target}, [](const auto&) {}); });

@@ -61,4 +61,9 @@ TEST_CASE("visible output: a table cell's width is its displayed width") {
   CHECK(out.str() == "a        b\n\\u202ex  1\nyy       2\n");
 }
 
+TEST_CASE("terminal: a table is padded by display width") {
+  const json rows{{{"a", "커피"}, {"b", 1}}, {{"a", "cafe\u0301"}, {"b", 2}}, {{"a", "latte"}, {"b", 3}}};
+  CHECK(printed([&](std::ostream& out) { print_table(out, rows, {}, {}); }) == "a      b\n커피   1\ncafe\u0301   2\nlatte  3\n");
+}
+
 }  // namespace crema::cli::visible_output_test

@@ -1,6 +1,7 @@
 // Sign-in attempts at the issuer, and revoked tokens.
 #include <catch2/catch.hpp>
 
+#include <crema/external/signature.hpp>
 #include "http/identity/digest.hpp"
 #include "http/identity/tokens.hpp"
 
@@ -36,7 +37,7 @@ TEST_CASE("sign-in: an expired, future or modified attempt is invalid or does no
 
 // RFC 7636, appendix B.
 TEST_CASE("sign-in: SHA-256 in base64 matches the test vector") {
-  CHECK(to_base64(digest_bytes_of("dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk")) == "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw+cM=");
+  CHECK(crema::base64(digest_bytes_of("dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk")) == "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw+cM=");
   const auto challenge = sign_in_attempt::begin("/ui/", now_s).challenge();
   CHECK(challenge.size() == 43);
   CHECK(challenge.find_first_of("+/=") == std::string::npos);
