@@ -21,7 +21,7 @@ constexpr int not_executed = 127;                   // the exit code if the prog
 
 // Runs in the child after fork(). Calling unsetenv() is safe here: no other thread of the launcher changes the environment, so no thread
 // holds the environment's lock at the fork.
-[[noreturn]] void become_child(const char* executable, char* const* argv, int output, pid_t launcher) {
+[[noreturn]] void become_child(const process_command& command, char* const* argv, int output, pid_t launcher) {
   // Have the kernel kill this process when the launcher dies. SIGTERM would not be enough: if the process hung during its shutdown, no
   // launcher would be left to kill it.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -30,18 +30,18 @@ constexpr int not_executed = 127;                   // the exit code if the prog
   sigemptyset(&none);
   ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
   ::unsetenv("NOTIFY_SOCKET");  // only the launcher notifies the service manager
-  ::execvp(executable, argv);
+  if (command.directory.empty() || ::chdir(command.directory.c_str()) == 0)
+    ::execvp(command.executable.empty() ? argv[0] : command.executable.c_str(), argv);
   std::perror(argv[0]);
   ::_exit(not_executed);
 }
 
 }  // namespace
 
-child_process::child_process(std::vector<std::string> command, std::function<void(std::string_view)> on_line, const std::string& executable)
-    : on_line_(std::move(on_line)) {
+child_process::child_process(process_command command, std::function<void(std::string_view)> on_line) : on_line_(std::move(on_line)) {
   std::vector<char*> argv;
-  argv.reserve(command.size() + 1);
-  for (auto& word : command) argv.push_back(word.data());
+  argv.reserve(command.words.size() + 1);
+  for (auto& word : command.words) argv.push_back(word.data());
   argv.push_back(nullptr);
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) throw std::system_error(errno, std::generic_category(), "cannot create a pipe");
@@ -50,8 +50,8 @@ child_process::child_process(std::vector<std::string> command, std::function<voi
   ::fcntl(output_.get(), F_SETFL, O_NONBLOCK);
   const auto launcher = ::getpid();
   pid_ = ::fork();
-  if (pid_ < 0) throw std::system_error(errno, std::generic_category(), "cannot start " + command.front());
-  if (pid_ == 0) become_child(executable.empty() ? argv[0] : executable.c_str(), argv.data(), write_end.get(), launcher);
+  if (pid_ < 0) throw std::system_error(errno, std::generic_category(), "cannot start " + command.words.front());
+  if (pid_ == 0) become_child(command, argv.data(), write_end.get(), launcher);
 }
 
 child_process::~child_process() {

@@ -17,11 +17,18 @@
 
 namespace crema::launch {
 
+struct process_command {
+  std::vector<std::string> words;
+  std::string executable{};  ///< the file to execute; if empty, PATH is searched for the first word, as a shell does
+  std::string directory{};   ///< the working directory; if empty, that of this process
+
+  friend bool operator==(const process_command&, const process_command&) = default;
+};
+
 class child_process {
  public:
-  /// Starts `command`, and searches PATH for its program as a shell does. If the program cannot be executed, the child prints an error and
-  /// exits. If `executable` is set, that file is executed instead, under the program's name. Throws std::system_error.
-  child_process(std::vector<std::string> command, std::function<void(std::string_view)> on_line, const std::string& executable = {});
+  /// If the program cannot be executed, the child prints an error and exits. Throws std::system_error.
+  child_process(process_command command, std::function<void(std::string_view)> on_line);
   /// Kills the process, unless it has already exited.
   ~child_process();
   child_process(const child_process&) = delete;

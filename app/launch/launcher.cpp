@@ -16,6 +16,7 @@
 #include "app/cli/launcher_socket.hpp"
 #include "app/launch/output_queue.hpp"
 #include "app/launch/recent_failures.hpp"
+#include "app/launch/release_directory.hpp"
 #include "app/launch/supervised_node.hpp"
 #include "cluster/transport/development_certificates.hpp"
 #include "core/base/process/process.hpp"
@@ -103,7 +104,7 @@ class launcher {
       failures_file_.replace(failures_.encode());
     };
     nodes_.emplace_back(node,
-                        supervised_node::ports{options_, probes_, [this](const std::string& text) { announce(text); },
+                        supervised_node::ports{options_, release_directory_, probes_, [this](const std::string& text) { announce(text); },
                                                [this, name = node.name](std::string_view line) { show_output(name, line); }, note_failure});
     name_width_ = std::max(name_width_, node.name.size());
   }
@@ -245,6 +246,7 @@ class launcher {
   }
 
   const cli::launch_options& options_;
+  const std::filesystem::path release_directory_ = release_directory(options_.serve_command.front());
   const process::signals signals_;  // blocks the signals, so it must be created before any thread starts
   output_queue output_{STDOUT_FILENO};
   outbound::client probes_;

@@ -2,44 +2,50 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
-#include <utility>
+
+#include "app/launch/release_directory.hpp"
 
 namespace crema::launch {
 
 namespace {
 
-// Searches PATH for the program in the same way as execvp().
-std::filesystem::path find_program(const std::string& name) {
-  const char* const path = std::getenv("PATH");
-  std::istringstream directories(path != nullptr && name.find('/') == std::string::npos ? path : "");
-  for (std::string directory; std::getline(directories, directory, ':');) {
-    std::error_code unknown;
-    auto file = std::filesystem::path(directory) / name;
-    if (::access(file.c_str(), X_OK) == 0 && std::filesystem::is_regular_file(file, unknown)) return file;
-  }
-  return name;
+// Resolves the links among the directories. A link to the file itself stays, because its name is the name of the process.
+std::filesystem::path in_resolved_directory(const std::filesystem::path& file) {
+  std::error_code unknown;
+  const auto directory = std::filesystem::canonical(file.parent_path(), unknown);
+  return unknown ? file : directory / file.filename();
 }
 
 }  // namespace
 
-release::release(std::vector<std::string> command)
-    : command_(std::move(command)), program_(::open(find_program(command_.front()).c_str(), O_PATH | O_CLOEXEC)) {
+release::release(std::vector<std::string> command, const std::filesystem::path& directory) {
+  const auto given = std::ranges::find(command, "--config") - command.begin() + 1;
+  const bool has_settings = given < std::ssize(command);
+  const auto settings_at = static_cast<std::size_t>(given);
+  const auto resolve = [&] {
+    process_command found{command, in_resolved_directory(directory / find_program(command.front())), in_resolved_directory(directory / "")};
+    if (std::error_code unknown; has_settings && std::filesystem::is_regular_file(directory / command[settings_at], unknown))
+      found.words[settings_at] = in_resolved_directory(directory / command[settings_at]);
+    return found;
+  };
+  // A link may be switched between two of the lookups.
+  for (auto again = resolve(); again != current_; again = resolve()) current_ = again;
+
+  program_.reset(::open(current_.executable.c_str(), O_PATH | O_CLOEXEC));
+  kept_ = {current_.words, memory_file::path_of(program_), current_.directory};
   if (struct stat s{}; ::fstat(program_.get(), &s) == 0)
     program_id_ = std::to_string(s.st_dev) + " " + std::to_string(s.st_ino) + " " + std::to_string(s.st_mtim.tv_sec) + " " +
                   std::to_string(s.st_mtim.tv_nsec);
-  const auto option = std::ranges::find(command_, "--config");
-  if (std::error_code unknown; command_.end() - option < 2 || !std::filesystem::is_regular_file(option[1], unknown)) return;
+  if (std::error_code unknown; !has_settings || !std::filesystem::is_regular_file(current_.words[settings_at], unknown)) return;
   std::ostringstream text;
-  text << std::ifstream(option[1], std::ios::binary).rdbuf();
+  text << std::ifstream(current_.words[settings_at], std::ios::binary).rdbuf();
   settings_text_ = std::move(text).str();
-  option[1] = settings_.emplace(settings_text_).path();
+  kept_.words[settings_at] = settings_.emplace(settings_text_).path();
 }
 
 }  // namespace crema::launch

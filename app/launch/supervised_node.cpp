@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include <crema/external/url.hpp>
 #include "app/cli/terminal.hpp"
 #include "core/base/process/socket_addresses.hpp"
 
@@ -44,7 +45,7 @@ std::optional<outbound::response> poll_response(std::future<outbound::response>&
 }
 
 // Classifies the response to a liveness probe. Only a 503 with the status DOWN is a failure. Any other response shows that the process
-// works, such as the 503 of a node that has too many connections.
+// works.
 liveness_policy::probe result_of(const outbound::response& a) {
   using enum liveness_policy::probe;
   if (a.status == 503 && a.body.find(R"("status":"DOWN")") != std::string::npos) return not_live;
@@ -87,7 +88,7 @@ std::string supervised_node::awaited() const {
 
 cli::launched_node supervised_node::describe(time now, bool is_looping) const {
   const auto status = [&] {
-    if (!process_) return !due_at_ ? "stopped" : runs_elsewhere_ ? "elsewhere" : is_looping ? "crash loop" : "restarting";
+    if (!process_) return address_in_use(plan_) ? "elsewhere" : !due_at_ ? "stopped" : is_looping ? "crash loop" : "restarting";
     if (stop_reason_ != stop_reason::none || liveness_.is_stopping()) return "stopping";
     return liveness_.is_failing() ? "unhealthy" : is_ready_ ? "running" : "starting";
   };
@@ -104,7 +105,8 @@ cli::launched_node supervised_node::describe(time now, bool is_looping) const {
           .restarts = restarts_,
           .awaited = awaited(),
           .is_changing = is_changing_,
-          .failure = change_failure_};
+          .failure = change_failure_,
+          .is_release_unchanged = is_release_unchanged_};
 }
 
 void supervised_node::report_wait(time now) {
@@ -134,9 +136,10 @@ void supervised_node::fail_change(const std::string& why) {
 // no data, so it can run next to the old process.
 void supervised_node::restart(time now) {
   if (check_ || (process_ && stop_reason_ == stop_reason::restart)) return;
-  auto command = with_own_settings(ports_.options.serve_command);
-  command[1] = "explain";
-  command.insert(command.begin() + 1, "config");
+  checked_release_ = current_release();
+  auto command = with_own_settings(checked_release_->current());
+  command.words[1] = "explain";
+  command.words.insert(command.words.begin() + 1, "config");
   check_output_.clear();
   check_.emplace(std::move(command), [this](std::string_view line) {
     if (check_output_.size() < quoted_characters_max) check_output_ += "\n" + cli::first_characters(line, quoted_characters_max);
@@ -153,6 +156,7 @@ void supervised_node::update_check(time now) {
     const auto why =
         plan_.name + (process_ ? " keeps its process" : " is not started") + ", because the check of the program and the settings " +
         (end ? to_words(*end) : "has not ended in " + to_words(check_time_max)) + (check_output_.empty() ? "." : ":") + check_output_;
+    checked_release_.reset();
     ports_.announce(why);
     return fail_change(why);
   }
@@ -173,6 +177,7 @@ void supervised_node::start(time now) {
 
 void supervised_node::stop(time now) {
   check_.reset();
+  checked_release_.reset();
   due_at_.reset();
   change_failure_.clear();
   is_changing_ = process_.has_value();
@@ -181,8 +186,22 @@ void supervised_node::stop(time now) {
 
 // The process
 
-std::vector<std::string> supervised_node::with_own_settings(std::vector<std::string> command) const {
-  for (const auto& [name, text] : plan_.settings) command.insert(command.end(), {"--set", name + "=" + text});
+std::shared_ptr<const release> supervised_node::current_release() const {
+  return std::make_shared<const release>(ports_.options.serve_command, ports_.release_directory);
+}
+
+// The data, their certificates and their backup stay where they are, even if a new release has another working directory.
+process_command supervised_node::with_own_settings(process_command command) const {
+  constexpr std::string_view of_data[] = {"data.directory", "cluster.authorityFile", "cluster.certificateFile", "cluster.keyFile",
+                                          "backup.url"};
+  auto settings = plan_.settings;
+  const bool has_moved = std::filesystem::path(command.directory) != std::filesystem::current_path() / "";
+  if (const auto backup = ports_.options.settings.get_text("backup.url"); has_moved && !backup.empty() && !parse_url(backup))
+    settings.emplace("backup.url", backup);
+  for (const auto& [name, text] : settings) {
+    const bool stays = has_moved && std::ranges::count(of_data, name) > 0;
+    command.words.insert(command.words.end(), {"--set", name + "=" + (stays ? std::filesystem::absolute(text).string() : text)});
+  }
   return command;
 }
 
@@ -204,14 +223,15 @@ void supervised_node::start_process(time now) {
     due_at_ = now + restart_policy::delay_min;
     return fail_change(why);
   }
-  const auto& command = ports_.options.serve_command;
-  release_ = is_rolled_back_ ? last_ready_release_ : std::make_shared<const release>(command);
+  const auto checked = check_ ? nullptr : std::exchange(checked_release_, nullptr);
+  const auto next = is_rolled_back_ ? last_ready_release_ : checked ? checked : current_release();
+  is_release_unchanged_ = release_ && release_->is_same(*next);
+  release_ = next;
   const auto handle_line = [this](std::string_view line) {
     if (!line.empty()) last_line_ = cli::first_characters(line, quoted_characters_max);
     ports_.show(line);
   };
-  process_.emplace(with_own_settings(is_rolled_back_ ? release_->command() : command), handle_line,
-                   is_rolled_back_ ? release_->executable() : "");
+  process_.emplace(with_own_settings(is_rolled_back_ ? release_->kept() : release_->current()), handle_line);
   started_at_ = readiness_due_at_ = now;
   liveness_due_at_ = now + liveness_policy::period;
   liveness_ = liveness_policy(stop_time_max_);

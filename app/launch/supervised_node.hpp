@@ -7,6 +7,7 @@
 #pragma once
 
 #include <chrono>
+#include <filesystem>
 #include <functional>
 #include <future>
 #include <memory>
@@ -32,6 +33,7 @@ class supervised_node {
   /// What the node needs from the launcher. The referenced objects must outlive the node.
   struct ports {
     const cli::launch_options& options;
+    const std::filesystem::path& release_directory;
     outbound::client& probes;
     std::function<void(const std::string&)> announce;        ///< prints a message of the launcher
     std::function<void(std::string_view)> show;              ///< prints a line of the process's output
@@ -71,7 +73,8 @@ class supervised_node {
  private:
   enum class stop_reason : std::uint8_t { none, restart, not_live, permanent };
 
-  std::vector<std::string> with_own_settings(std::vector<std::string> command) const;
+  std::shared_ptr<const release> current_release() const;
+  process_command with_own_settings(process_command command) const;
   std::string start_command() const;
   std::string awaited() const;
   void begin_change();
@@ -90,13 +93,15 @@ class supervised_node {
 
   std::optional<child_process> process_;
   std::shared_ptr<const release> release_, last_ready_release_;
+  std::shared_ptr<const release> checked_release_;  // the release of a requested restart, until its process starts
   time started_at_;
   std::optional<time> due_at_ = time();  // when the next process starts; nullopt if no start is scheduled
   std::optional<time> kill_at_;
   stop_reason stop_reason_ = stop_reason::none;
   restart_policy restart_policy_;
   bool is_ready_ = false, has_run_ = false, runs_elsewhere_ = false;
-  bool is_rolled_back_ = false;  // true after a rollback: the current or the next process runs last_ready_release_
+  bool is_release_unchanged_ = false;  // whether the process has the same release as the one before it
+  bool is_rolled_back_ = false;        // true after a rollback: the current or the next process runs last_ready_release_
   std::uint64_t restarts_ = 0;
   std::string last_line_, last_failure_;
 

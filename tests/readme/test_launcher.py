@@ -109,6 +109,13 @@ def test_without_restarts_the_commands_find_another_node_and_all_end_with_the_la
     wait_until(lambda: "--only n1" in run("health", "--url", url).stdout, "the start command in health")
     assert run("health", "--live", "--url", url).returncode == 1
 
+    assert launch.ps()["n1"]["status"] == "stopped"
+    launch.spawn([BINARY.resolve(), "launch", "--cluster", "3", "--only", "n1", *launch.options])
+    launch.says(r"n1 is ready at")
+    assert launch.ps()["n1"]["status"] == "elsewhere"
+    launch.processes[-1].terminate()
+    launch.processes[-1].wait()
+
     others = [launch.pid("n2"), launch.pid("n3")]
     os.kill(others[0], signal.SIGSTOP)
     launcher.kill()
@@ -157,6 +164,28 @@ def test_a_restart_keeps_the_old_process_or_goes_back_if_the_new_one_cannot_star
     unknown = launch.command("restart", "n2")
     assert (unknown.returncode, unknown.stderr) == (2, "crema: NAME: there is no node 'n2'; choose from: n1\n")
     assert "only microservices can be scaled" in launch.command("scale", "n1", "3").stderr
+
+
+@pytest.mark.parametrize("command", ["cd current; exec ./program", "cd -P current; exec $0/current/program"])
+def test_a_restart_takes_program_and_settings_from_the_release_that_a_link_names(launch, command):
+    for release, level in (("1", "info"), ("2", "debug")):
+        (directory := launch.directory / "releases" / release).mkdir(parents=True)
+        (directory / "settings.json").write_text(json.dumps({"log": {"level": level}}))
+    (launch.directory / "releases/1/program").symlink_to(BINARY.resolve())
+    launch.deploy(f'echo release 2 in $(pwd -P); exec "{BINARY.resolve()}" "$@"')
+    (launch.directory / "program").replace(launch.directory / "releases/2/program")
+    (launch.directory / "current").symlink_to("releases/1")
+    launch.spawn(["bash", "-c", command + ' "$@"', launch.directory, "launch", "--cluster", "1", "--config", "settings.json", *launch.options])
+    launch.says("serves one system")
+    assert launch.order() == 201 and "have not changed" in launch.command("restart").stdout
+
+    (launch.directory / "next").symlink_to("releases/2")
+    (launch.directory / "next").replace(launch.directory / "current")
+    assert re.fullmatch(r"n1 is ready again, as process \d+\.\n", launch.command("restart").stdout)
+    launch.says(r"release 2 in .*/releases/2$")
+    settings = requests.get(f"http://127.0.0.1:{launch.port}/actuator/settings", timeout=DEADLINE_S).text
+    assert "releases/2/settings.json" in settings and "releases/1/settings.json" not in settings
+    assert requests.get(f"http://127.0.0.1:{launch.port}/orders/1", timeout=DEADLINE_S).ok
 
 
 def test_a_crash_loop_is_a_condition_at_the_other_nodes_while_nobody_reads_the_output(launch):
