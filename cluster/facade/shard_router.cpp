@@ -87,6 +87,12 @@ int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : rol
 
 bool is_leaderless(const nlohmann::json& shard) { return shard.at("leader") == nlohmann::json(""); }
 
+// A shard that recovers serves nothing until all other shards have answered, which a shard without a leader cannot do.
+bool waits_for_leaderless(const std::vector<nlohmann::json>& shards, shard_id shard) {
+  return std::ranges::any_of(shards, is_leaderless) &&
+         std::ranges::any_of(shards[shard].at("nodes"), [](const auto& node) { return node.contains("unconfirmed"); });
+}
+
 // Lists the problems of all shards, beginning with the shards that have no leader. Duplicates are removed: every shard reports the same
 // problem of a node, and every shard of a microservice reports the same outage.
 std::vector<std::string> problems_of_shards(const std::vector<nlohmann::json>& shards) {
@@ -602,6 +608,7 @@ nlohmann::json shard_router::cluster_status() const {
     for (const auto context : contexts) shown["contexts"].push_back(system().contexts[context].name);
     for (auto shard = own.first; shard < own.end(); ++shard) {
       shown["shards"].push_back(shard);
+      if (shown["status"] == "UP" && waits_for_leaderless(of_each, shard)) shown["status"] = "WAITING";
       if (is_down(shard) || is_leaderless(of_each[shard])) all["status"] = shown["status"] = "DOWN";
     }
     for (auto& node : all["nodes"])

@@ -95,6 +95,7 @@ json show_node(const cluster_view& v, const std::string& name, const node_row& r
   if (const auto r = v.reports.find(name); r != v.reports.end()) {
     node["version"] = r->second.version;
     if (!r->second.time_zone_rules.empty()) node["timeZoneRules"] = r->second.time_zone_rules;
+    if (r->second.is_unconfirmed && name == leader_of(v)) node["unconfirmed"] = true;
     node["upMs"] = r->second.up_ms;
     node["load"] = static_cast<double>(r->second.load_permille) / 1000;
     node["diskFreeBytes"] = r->second.disk_free_bytes;
@@ -116,6 +117,19 @@ bool has_lost_its_vote(const cluster_view& v, const std::string& node) {
 
 bool reaches_any_voter(const cluster_view& v) {
   return std::ranges::any_of(v.nodes, [&](const auto& n) { return v.is_voter(n.first) && is_reached(v, n.first); });
+}
+
+// Says how to recover a shard without a majority. The voters of the coordination shard are the other microservices, so the recovery of
+// several microservices can leave this step.
+std::string how_to_recover(const cluster_view& v) {
+  if (!v.placement.one_per_microservice && !v.placement.is_reserved) return with_program_name("run 'crema recover'.");
+  return with_program_name(
+      "stop all nodes, run 'crema recover --shard coordination' on one that has kept its data, and start that node first.");
+}
+
+bool has_lost_its_majority(const cluster_view& v) {
+  const auto lost = std::ranges::count_if(v.nodes, [&](const auto& n) { return has_lost_its_vote(v, n.first); });
+  return lost > 0 && 2 * lost >= std::ssize(v.configuration.voters);
 }
 
 // Reports a shard that has no leader, or that would lose its majority if one more voter failed.
@@ -140,7 +154,7 @@ void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems
     for (const auto& [name, row] : v.nodes)
       if (has_lost_its_vote(v, name)) problems.push_back(name + " has lost its data" + in_shard(v) + ", so it cannot vote.");
     if (2 * reached <= voters)
-      problems.push_back("If a majority of the replicas" + in_shard(v) + with_program_name(" is lost for good, run 'crema recover'."));
+      problems.push_back("If a majority of the replicas" + in_shard(v) + " is lost for good, " + how_to_recover(v));
   } else if (voters > 2 && reached == voters / 2 + 1) {
     problems.push_back(v.shard && v.replicas != 0
                            ? "If " + name_of_shard(v) + " loses one more replica, the shard is unavailable until a replica is back."
@@ -286,6 +300,8 @@ json show(const cluster_view& v) {
 std::vector<condition> conditions_of(const cluster_view& v, const system_declaration& system, bool is_down) {
   auto found = evaluate_nodes(v);
   if (is_down || (leader_of(v).empty() && !v.is_stale)) found.push_back(lack_of_leader(v, system, is_down));
+  if (!v.is_stale && has_lost_its_majority(v) && !v.placement.is_reserved)
+    found.back().detail = "Too many replicas have lost their data, so no leader can be elected. To end this, " + how_to_recover(v);
   if (v.has_diverged) found.push_back({condition_type::replicas_differ, {}, describe_divergence(v)});
   for (const auto& [name, row] : v.nodes)
     if (!v.is_stale && has_lost_its_vote(v, name))

@@ -126,11 +126,12 @@ struct node_report {
   /// The number of the latest completed purge of erased data from disk; see storage::store_usage.
   std::uint64_t purged = 0;
   std::string time_zone_rules = {};  ///< the version of the node's time zone rules; empty if unknown
+  bool is_unconfirmed = false;       ///< the other shards have not confirmed yet that the shard's data are current
 };
 void layout(auto& io, is<node_report> auto& r) {
   io(r.version, r.up_ms, r.load_permille, r.disk_free_bytes, r.applied, r.chunk.number);
   io.fixed64(r.chunk.digest);
-  io(r.damaged, r.declaration, r.reachable_peers, r.purged, r.time_zone_rules);
+  io(r.damaged, r.declaration, r.reachable_peers, r.purged, r.time_zone_rules, r.is_unconfirmed);
 }
 
 /// A summary of a shard, such as its leader, its members and its log position. The leader sends it to the nodes that have no replica of the

@@ -207,8 +207,8 @@ void add_waiting_schemas(json& all) {
   all["backlogOutcome"] = object({{"dryRun", boolean_schema},
                                   {{"done", "skipped", "unknown"}, number},
                                   {"more", described(number,
-                                                     "The number of matching entries that were left unchanged because of "
-                                                     "runtime.backlogChangeMax. Repeat the request to change them.")},
+                                                     "The number of matching entries that were left unchanged, because one request "
+                                                     "changes at most 10,000 in each shard. Repeat the request to change them.")},
                                   {"entries", several("backlogEntry")},
                                   {"failedShards", several("failedShard")}});
 }
@@ -241,6 +241,7 @@ void add_cluster_schemas(json& all) {
                                {{"connectionSinceMs", "roundTripUs", "upMs", "diskFreeBytes", "behind"}, number},
                                {"timeZoneRules", text},
                                {{"lastError", "version", "microservice"}, text},
+                               {"unconfirmed", boolean_schema},
                                {"load", decimal},
                                {"stop", described(stop, "Whether a drained node can be stopped.")},
                                {{"leads", "replicas"}, list_of(number)}});
@@ -250,7 +251,8 @@ void add_cluster_schemas(json& all) {
                                         {"problems", list_of(text)},
                                         {"nodes", several("clusterNode")}};
   all["clusterShard"] = object(of_each);
-  all["microservice"] = object({{"name", text}, {"status", up}, {{"contexts", "nodes"}, list_of(text)}, {"shards", list_of(number)}});
+  all["microservice"] = object(
+      {{"name", text}, {"status", one_of({"UP", "WAITING", "DOWN"})}, {{"contexts", "nodes"}, list_of(text)}, {"shards", list_of(number)}});
   all["cluster"] = object(of_each, {{"shards", several("clusterShard")}, {"microservices", several("microservice")}});
 }
 

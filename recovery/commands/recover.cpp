@@ -488,6 +488,12 @@ class recovery_plan {
                 << " in that node's data directory, and keep the other folders. With their old files, the former replicas could elect a "
                    "second leader.\n";
     if (has_shared) std::cout << "Start this node first. The other microservices and the gateways keep their data directories.\n";
+    if (!system_.microservices.empty() && is_cluster_ && !chosen_.contains(0) &&
+        (set_aside_.contains(0) || !own_.contains(0) || !own_.at(0).data))
+      std::cout << with_program_name(
+          "This node must copy the coordination shard from the others, and serves nothing until then. If half of that shard's voters or "
+          "more have lost their data, one more step is needed: stop all nodes, run 'crema recover --shard coordination' on one that has "
+          "kept its data, and start that node first. 'crema health' says whether this is the case.\n");
   }
 
   // Whether the shard can be opened in the way in which the node opens it, including its log.

@@ -61,7 +61,8 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   check_bytes(announcement{"n", row, 300, true}, "016e 0700000000000000 0161 0173 01 ac02 01 00 00");
   check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}, 9}, "016e 0700000000000000 0161 0173 01 01 02 016d 016e 09");
   check_bytes(replica_reset{7, replica_reset::reason::moved}, "0700000000000000 02");
-  check_bytes(node_report{"1", 2, 3, 4, 5, {6, 7}, 9, 8, {"n"}, 1, "z"}, "0131 02 03 04 05 06 0700000000000000 09 08 01 016e 01 017a");
+  check_bytes(node_report{"1", 2, 3, 4, 5, {6, 7}, 9, 8, {"n"}, 1, "z", true},
+              "0131 02 03 04 05 06 0700000000000000 09 08 01 016e 01 017a 01");
   check_bytes(relayed_message{"a", "b", 2, "c"}, "0161 0162 02 63");
   check_bytes(transfer_probe{1, 2, 3}, "01 02 03");
   check_bytes(probe_reply{7, 1, 2, true}, "0700000000000000 01 02 01");

@@ -234,6 +234,30 @@ def test_the_other_microservices_keep_their_directories_when_the_coordination_sh
         assert len({answered(lambda: node.get("/events", params={"from": "end"})).headers["Crema-Timeline"] for node in system.running()}) == 1
 
 
+def test_after_two_microservices_are_recovered_each_report_names_the_remaining_step(tmp_path, place):
+    with Microservices(tmp_path / "split", settings={"backup.url": place}, groups=[["payment", "drink", "sale", "customercenter"]]).start() as system:
+        door, lost = system.gateway, [system.nodes["order"], system.nodes["payment"]]
+        place_with_key(door)
+        check_totals(door, 1, "payments")
+        await_backups(system)
+        for node in lost:
+            lose(node)
+        for node, name in zip(lost, ("order", "payment"), strict=True):
+            assert "'crema recover --shard coordination'" in recover(node, "--from", place, "--shard", name)
+            node.launch()
+        wait_until(lambda: "'crema recover --shard coordination'" in run("health", "--url", door.base).stdout, "the step in health")
+        wait_until(lambda: [m["status"] for m in system.status(door)["microservices"]] == ["WAITING"] * 2, "the status")
+
+        for node in system.running():
+            node.stop()
+        recover(door, "--shard", "coordination")
+        for node in (door, *lost):
+            node.launch()
+        system.wait_until_whole()
+        place_again(door)
+        check_totals(door, 2, "orders", "payments")
+
+
 def test_the_last_node_of_a_microservice_goes_on_alone(tmp_path):
     with Microservices(tmp_path / "split", groups=[["order", "sale", "drink", "customercenter"]], scaled={"payment": 3}).start() as system:
         door, survivor = system.gateway, system.nodes["payment"]

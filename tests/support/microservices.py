@@ -72,4 +72,4 @@ class Microservices(Cluster):
 
     def down(self, via=None):
         """The microservices that a node reports as down."""
-        return {m["name"] for m in self.status(via or self.gateway)["microservices"] if m["status"] != "UP"}
+        return {m["name"] for m in self.status(via or self.gateway)["microservices"] if m["status"] == "DOWN"}

@@ -50,7 +50,8 @@ void node_directory::report(const chunk_digest& chunk, bool asks_for_repair, boo
                   .damaged = asks_for_repair ? shard_.replica->id() : 0,
                   .declaration = is_stopping ? 0 : shard_.settings.declaration,
                   .purged = shard_.replica->state().usage().purged,
-                  .time_zone_rules = last_time_zone_rules().version};
+                  .time_zone_rules = last_time_zone_rules().version,
+                  .is_unconfirmed = !shard_.readers.unconfirmed.is_confirmed()};
   for (const auto& l : shard_.ports.peer_connections.port().state())
     if (l.up && l.node == l.reported_name) own.reachable_peers.insert(l.node);
   if (!shard_.replica.leader_metadata() || shard_.settings.placement.shard == 0 ||
