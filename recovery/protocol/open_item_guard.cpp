@@ -5,19 +5,6 @@
 
 namespace crema::actors {
 
-namespace {
-
-// Removes one entry from an index. The entries under the key are searched from the front. So if a key has many entries, removing them is
-// fast only in the order in which they were added. Entries are normally closed in about that order, by an operator's settlement or by a
-// repeated message.
-template <class Index, class Key, class Entry>
-void erase_from_index(Index& index, const Key& key, Entry which) {
-  const auto [first, end] = index.equal_range(key);
-  index.erase(std::find_if(first, end, [&](const auto& indexed) { return indexed.second == which; }));
-}
-
-}  // namespace
-
 open_item_guard::open_item_guard(const system_declaration& system, const storage::snapshot& stored) : system_(system) {
   const lock_guard lock(mutex_);
   for (const auto& e : storage::read_open_item_entries(stored, {}, std::numeric_limits<std::size_t>::max())) add(e);
@@ -26,20 +13,22 @@ open_item_guard::open_item_guard(const system_declaration& system, const storage
 void open_item_guard::add(const storage::meta_entry& stored) {
   const auto item = storage::loss_item::decode(stored.second);
   if (item.settlement) return;
-  const auto [at, is_new] = entries_.try_emplace(
-      stored.first, entry{item.id, item.lost, item.conversation, {item.fenced.begin(), item.fenced.end()}, item.message});
+  const auto [at, is_new] = entries_.try_emplace(stored.first, entry{item.id, item.lost, item.conversation, item.message});
   if (!is_new) return;
-  for (const auto& aggregate : item.fenced) by_fenced_.emplace(aggregate, at);
-  if (item.lost == storage::lost_part::coordinator) by_lost_coordinator_.emplace(item.conversation, at);
-  if (item.message) by_route_.emplace(item.message->route, at);
+  auto& e = at->second;
+  for (const auto& aggregate : item.fenced) e.in_fenced.push_back(by_fenced_.emplace(aggregate, &*at));
+  if (item.lost == storage::lost_part::coordinator) e.in_lost_coordinator = by_lost_coordinator_.emplace(item.conversation, &*at);
+  if (item.message) e.in_route = by_route_.emplace(item.message->route, &*at);
   has_any_ = true;
 }
 
-void open_item_guard::erase(entry_map::const_iterator which) {
+void open_item_guard::erase(const std::string& key) {
+  const auto which = entries_.find(key);
+  if (which == entries_.end()) return;
   const auto& e = which->second;
-  for (const auto& aggregate : e.fenced) erase_from_index(by_fenced_, aggregate, which);
-  if (e.lost == storage::lost_part::coordinator) erase_from_index(by_lost_coordinator_, e.conversation, which);
-  if (e.message) erase_from_index(by_route_, e.message->route, which);
+  for (const auto place : e.in_fenced) by_fenced_.erase(place);
+  if (e.lost == storage::lost_part::coordinator) by_lost_coordinator_.erase(e.in_lost_coordinator);
+  if (e.message) by_route_.erase(e.in_route);
   entries_.erase(which);
   has_any_ = !entries_.empty();
 }
@@ -49,8 +38,8 @@ void open_item_guard::change(std::vector<storage::meta_entry> entries, append_re
   for (auto& e : entries) {
     if (!e.second.empty())
       add(e);
-    else if (const auto at = entries_.find(e.first); at != entries_.end())
-      erase(at);
+    else
+      erase(e.first);
     request.derived.meta.push_back(std::move(e));
   }
 }
@@ -80,25 +69,25 @@ open_item_guard::ruling open_item_guard::find_ruling(const delivery& d, std::uin
 // repetitions: a step that runs again may see a different time, and a client that repeats its request may start a different trace.
 bool open_item_guard::append_without_repeats(std::span<append_request* const> steps, named_timers& journal) {
   const lock_guard lock(mutex_);
-  std::vector<entry_map::const_iterator> closed;
-  const auto find_entry = [&](const storage::message_digest& sent, auto member) REQUIRES(mutex_) {
+  std::vector<const entry_map::value_type*> closed;
+  const auto find_entry = [&](const storage::message_digest& sent, auto member) REQUIRES(mutex_) -> const entry_map::value_type* {
     for (auto [at, end] = by_route_.equal_range(sent.route); at != end; ++at)
       if (*at->second->second.message.*member == sent.*member && std::ranges::count(closed, at->second) == 0) return at->second;
-    return entries_.cend();
+    return nullptr;
   };
   for (auto* const step : steps)
     std::erase_if(step->record->messages, [&](const storage::stored_message& m) REQUIRES(mutex_) {
       if (by_route_.empty() || !m.payload || m.due_ms > 0) return false;
       const auto sent = storage::digest_of(m, system_);
-      auto same = find_entry(sent, &storage::message_digest::content);
-      if (same == entries_.cend()) same = find_entry(sent, &storage::message_digest::trace);
-      if (same == entries_.cend()) return false;
+      const auto* same = find_entry(sent, &storage::message_digest::content);
+      if (same == nullptr) same = find_entry(sent, &storage::message_digest::trace);
+      if (same == nullptr) return false;
       step->derived.meta.emplace_back(closed.emplace_back(same)->first, "");
       return true;
     });
   // Keep the entries after a failed append, because the step may run again and must then find them.
   if (!journal.append_all(steps)) return false;
-  for (const auto which : closed) erase(which);
+  for (const auto* const which : closed) erase(which->first);
   return true;
 }
 

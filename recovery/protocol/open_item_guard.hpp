@@ -52,19 +52,23 @@ class open_item_guard {
   }
 
  private:
+  struct entry;
+  using entry_map = std::map<std::string, entry>;  // by the entry's key in the table `meta`
+  template <class Key>
+  using entry_index = std::multimap<Key, const std::pair<const std::string, entry>*>;
   struct entry {
     std::string item;
     storage::lost_part lost = {};
     storage::aggregate_id conversation;
-    std::vector<storage::aggregate_id> fenced;
     std::optional<storage::message_digest> message;
+    // The entry's places in the indexes. A search for them would be slow, because one key may have thousands of entries.
+    std::vector<entry_index<storage::aggregate_id>::iterator> in_fenced = {};
+    entry_index<storage::aggregate_id>::iterator in_lost_coordinator = {};
+    entry_index<std::uint64_t>::iterator in_route = {};
   };
-  using entry_map = std::map<std::string, entry>;  // by the entry's key in the table `meta`
-  template <class Key>
-  using entry_index = std::multimap<Key, entry_map::const_iterator>;
 
   void add(const storage::meta_entry& stored) REQUIRES(mutex_);
-  void erase(entry_map::const_iterator which) REQUIRES(mutex_);
+  void erase(const std::string& key) REQUIRES(mutex_);
   ruling find_ruling(const delivery& d, std::uint64_t id) const;
   bool append_without_repeats(std::span<append_request* const> steps, named_timers& journal);
 
