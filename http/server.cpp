@@ -264,61 +264,23 @@ void engine::accept() {
   });
 }
 
+// Beyond http.connectionsMax, a few spare sessions tell clients about the limit, and answer health probes. A new one replaces the oldest,
+// so connections that send nothing cannot keep a probe out.
 void engine::start_session(io_loop& loop, tcp_socket socket) {
   if (stopping_) return;
+  constexpr std::size_t spare_sessions_max = 64;
+  std::shared_ptr<session> replaced;  // its destructor takes the mutex
   unique_lock lock(mutex_);
-  if (sessions_.size() >= settings.connections_max) {
-    lock.unlock();
-    reject(std::move(socket));
-    return;
-  }
-  const auto made = std::make_shared<session>(shared_from_this(), loop, std::move(socket));
+  const bool is_spare = sessions_.size() - spare_sessions_.size() >= settings.connections_max;
+  const auto made = std::make_shared<session>(shared_from_this(), loop, std::move(socket), is_spare);
   sessions_.emplace(made.get(), made);
+  if (is_spare) spare_sessions_.push_back(made.get());
+  if (is_spare && spare_sessions_.size() > spare_sessions_max)
+    replaced = sessions_.at(spare_sessions_[spare_sessions_.size() - spare_sessions_max - 1]).lock();
   lock.unlock();
+  if (replaced) recorder.rejected_connections.add();
+  if (replaced) replaced->close();
   made->start();
-}
-
-// Sends 503 to a connection that exceeds http.connectionsMax, without reading its request. At most 64 connections are rejected in this way
-// at a time. Further connections are closed without a response.
-void engine::reject(tcp_socket socket) {
-  recorder.rejected_connections.add();
-  if (tls()) return;  // close a TLS connection without a response, which would need a costly handshake
-  constexpr std::size_t at_once_max = 64;
-  if (!try_enter(rejecting_, at_once_max)) return;
-  struct rejected_connection {
-    tcp_socket socket;
-    timer closes;
-    std::string text;
-    std::array<char, 1024> rest;
-  };
-  request r;
-  r.target = "/";
-  r.now = wall_clock();
-  r.times = systems.time_format_at(r.target);
-  auto id_state = next_seed();
-  r.trace = new_trace(id_state);
-  const auto answer = render(
-      problem{
-          problem_code::overloaded, "The node has reached its limit of open connections (http.connectionsMax). Try again later.", {}, 1000},
-      r);
-  const auto at = socket.get_executor();
-  auto state = std::make_shared<rejected_connection>(rejected_connection{std::move(socket), timer(at), {}, {}});
-  state->text = "HTTP/1.1 503 Service Unavailable\r\nContent-Type: " + std::string(answer.content_type) +
-                "\r\nContent-Length: " + std::to_string(answer.body.size()) + "\r\ntraceparent: " + to_traceparent(r.trace) + "\r\n" +
-                "Cache-Control: no-store\r\n" + answer.headers + "Connection: close\r\n\r\n" + answer.body;
-  boost::system::error_code ec;
-  state->socket.non_blocking(true, ec);
-  state->socket.write_some(net::buffer(state->text), ec);  // fits into the empty send buffer of a new connection
-  state->socket.shutdown(tcp::socket::shutdown_send, ec);
-  // Keep the socket open for a moment. Closing it with the request unread would reset the connection, and the client could lose the
-  // response.
-  state->closes.expires_after(std::chrono::milliseconds(500));
-  state->closes.async_wait([self = shared_from_this(), state](const boost::system::error_code&) {
-    boost::system::error_code ignored;
-    while (state->socket.read_some(net::buffer(state->rest), ignored) > 0) {}
-    state->socket.close(ignored);
-    self->rejecting_.fetch_sub(1, std::memory_order_relaxed);
-  });
 }
 
 // Runs on the first loop.
@@ -355,6 +317,7 @@ void engine::remove_session(session* s) {
   {
     const lock_guard lock(mutex_);
     sessions_.erase(s);
+    std::erase(spare_sessions_, s);
     if (sessions_.empty()) done = std::exchange(drained_, nullptr);
   }
   if (done)

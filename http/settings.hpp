@@ -64,8 +64,10 @@ struct server_settings {
   std::size_t connections_max = 10000;    ///< the maximum number of open connections; a further connection gets 503 and is closed
   std::size_t body_bytes_max = 65536;     ///< a request with a larger body gets 413
   std::uint32_t header_bytes_max = 8192;  ///< a larger request line and headers, taken together, get 431
-  std::size_t uri_bytes_max = 8000;       ///< a request with a longer URI gets 414
-  std::size_t json_depth_max = 32;        ///< a request whose JSON body is nested more deeply gets 400
+  /// The headers Authorization and Cookie may have this much in addition, because a token with many groups is longer than that limit.
+  static constexpr std::uint32_t credential_bytes_max = 16384;
+  std::size_t uri_bytes_max = 8000;  ///< a request with a longer URI gets 414
+  std::size_t json_depth_max = 32;   ///< a request whose JSON body is nested more deeply gets 400
   /// The maximum number of requests that wait for a result, on all connections; a further request gets 503.
   std::size_t in_flight_max = 20000;
   std::size_t event_streams_max = 1000;  ///< the maximum number of open event streams; a further stream gets 503

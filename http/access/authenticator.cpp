@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include <crema/external/url.hpp>
 #include "core/base/text/text.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/extension/session_store.hpp"
@@ -26,18 +27,28 @@ std::optional<std::string> cookie_line(std::string_view name, std::string_view v
   return line.append("\r\n");
 }
 
-// Returns the host and port of a URL, or an empty string: "https://app.example:81/api" → "app.example:81".
-std::string_view authority_in(std::string_view url) noexcept {
-  const auto scheme_end = url.find("://");
-  if (scheme_end == std::string_view::npos) return {};
-  url.remove_prefix(scheme_end + 3);
-  return url.substr(0, url.find('/'));
+std::string session_cookie_name(std::size_t number) {
+  return std::string(session_cookie) + (number == 1 ? "" : "-" + std::to_string(number));
+}
+
+// The cookies that the token does not need are deleted, because they may have the end of an earlier, longer token.
+std::optional<std::string> session_cookie_lines(std::string_view token, std::string_view path, std::optional<std::int64_t> lifetime_s) {
+  std::string lines;
+  for (std::size_t number = 1; number <= session_cookies_max; ++number) {
+    const auto name = session_cookie_name(number);
+    const auto piece = token.substr(0, cookie_bytes_max - name.size() - 1);
+    token.remove_prefix(piece.size());
+    lines += *cookie_line(name, piece, path, "Strict", piece.empty() ? 0 : lifetime_s);
+  }
+  return token.empty() ? std::optional(lines) : std::nullopt;
 }
 
 // The browser sets Origin and Sec-Fetch-Site itself. A web page can neither omit nor forge these headers.
 bool is_from_foreign_page(const request& r) {
   if (!r.sec_fetch_site.empty() && r.sec_fetch_site != "same-origin" && r.sec_fetch_site != "none") return true;
-  return !r.origin.empty() && !equal_ignoring_case(authority_in(r.origin), authority_in(base_url(r, {})));
+  if (r.origin.empty()) return false;
+  const auto page = parse_url(r.origin), own = parse_url(base_url(r, {}));
+  return !page || !own || !equal_ignoring_case(page->authority, own->authority);
 }
 
 constexpr std::string_view cors_methods = "GET, HEAD, POST, PUT, PATCH, DELETE";
@@ -133,6 +144,14 @@ std::string_view cookie_value(const request& r, std::string_view name) noexcept 
   return {};
 }
 
+void join_session_cookies(request& r) {
+  const auto first = cookie_value(r, session_cookie);
+  if (session_cookie.size() + 1 + first.size() != cookie_bytes_max) return;
+  std::string rest;
+  for (std::size_t number = 2; number <= session_cookies_max; ++number) rest += cookie_value(r, session_cookie_name(number));
+  r.cookie.insert(static_cast<std::size_t>(first.data() + first.size() - r.cookie.data()), rest);
+}
+
 std::string_view bearer_token(const request& r) noexcept {
   constexpr std::string_view scheme = "Bearer ";
   const std::string_view header = r.authorization;
@@ -150,16 +169,14 @@ bool presents_credentials(const request& r) noexcept {
   return !r.authorization.empty() || !token_of(r).empty() || path.ends_with("/session") || path.ends_with("/session/callback");
 }
 
-std::optional<std::string> begin_session(std::string_view token, std::string_view path) {
-  return cookie_line(session_cookie, token, path, "Strict", {});
-}
+std::optional<std::string> begin_session(std::string_view token, std::string_view path) { return session_cookie_lines(token, path, {}); }
 
 std::string begin_persistent_session(std::string_view token, std::string_view path) {
   constexpr std::int64_t longest_kept_s = std::int64_t{400} * 86400;  // the longest cookie lifetime that browsers accept
-  return *cookie_line(session_cookie, token, path, "Strict", longest_kept_s);
+  return *session_cookie_lines(token, path, longest_kept_s);
 }
 
-std::string end_session(std::string_view path) { return *cookie_line(session_cookie, {}, path, "Strict", 0); }
+std::string end_session(std::string_view path) { return *session_cookie_lines({}, path, {}); }
 
 std::optional<std::string> attempt_cookie_line(std::string_view text, std::string_view path, std::int64_t lifetime_s) {
   return cookie_line(attempt_cookie, text, std::string(path) + "/session/callback", "Lax", lifetime_s);

@@ -30,11 +30,17 @@ inline constexpr std::string_view session_cookie = "crema-session", attempt_cook
 /// The size limit for a cookie's name and value together. Browsers silently drop larger cookies.
 inline constexpr std::size_t cookie_bytes_max = 4096;
 
+/// A longer token continues in the cookies crema-session-2, -3 and -4. Entra ID issues tokens of about 11 KB.
+inline constexpr std::size_t session_cookies_max = 4;
+
 inline constexpr std::string_view too_long_for_a_cookie =
-    "the token exceeds a browser's cookie limit (4 KiB). Request a token with fewer claims; programs can send it unchanged.";
+    "the token does not fit into the session's cookies (16 KB). Request a token with fewer claims; programs can send it unchanged.";
 
 /// Returns the value of the request's cookie `name`, or an empty string if the request has no such cookie.
 std::string_view cookie_value(const request& r, std::string_view name) noexcept;
+
+/// Appends the continuations of the session cookie to that cookie, so that it has the whole token.
+void join_session_cookies(request& r);
 
 /// The request's token: from the Authorization header, or else from the session cookie. Empty if there is none.
 std::string_view token_of(const request& r) noexcept;
@@ -43,12 +49,12 @@ std::string_view bearer_token(const request& r) noexcept;
 /// Whether the request carries credentials, or is part of a sign-in (a request for /session or /session/callback).
 bool presents_credentials(const request& r) noexcept;
 
-/// Returns the Set-Cookie line that starts a session, or nullopt if the token is too long for a cookie. `path` is the cookie's Path.
+/// Returns the Set-Cookie lines that start a session, or nullopt if the token is too long for them. `path` is the cookie's Path.
 std::optional<std::string> begin_session(std::string_view token, std::string_view path);
-/// Returns the Set-Cookie line that starts a sign-in session whose state is stored in an aggregate (see session_store.hpp). The cookie is
+/// Returns the Set-Cookie lines that start a sign-in session whose state is stored in an aggregate (see session_store.hpp). The cookie is
 /// persistent: it survives a restart of the browser.
 std::string begin_persistent_session(std::string_view token, std::string_view path);
-/// Returns the Set-Cookie line that deletes the session cookie.
+/// Returns the Set-Cookie lines that delete the session cookies.
 std::string end_session(std::string_view path);
 /// Returns the Set-Cookie line that stores a sign-in attempt in the browser while the user is at the issuer's page. A lifetime of 0 deletes
 /// the cookie. Returns nullopt if `text` is too long for a cookie.

@@ -142,7 +142,6 @@ class engine : public std::enable_shared_from_this<engine> {
   void listen(std::optional<int> inherited_socket);
   void accept();
   void start_session(io_loop& loop, tcp_socket socket);
-  void reject(tcp_socket socket);
   void close_listener();
   void finish_drain();
   void tick_shares(const std::shared_ptr<timer>& next);
@@ -161,7 +160,6 @@ class engine : public std::enable_shared_from_this<engine> {
   bool stopped_ GUARDED_BY(mutex_) = false;  // set by stop()
   bool stopping_ = false;                    // used only on the first loop
   std::atomic<std::uint64_t> seed_;
-  std::atomic<std::size_t> rejecting_{0};
 
   std::once_flag remote_quota_pool_created_;
   std::optional<query_pool> remote_quota_pool_;
@@ -175,6 +173,7 @@ class engine : public std::enable_shared_from_this<engine> {
 
   mutex mutex_;
   std::unordered_map<session*, std::weak_ptr<session>> sessions_ GUARDED_BY(mutex_);
+  std::vector<session*> spare_sessions_ GUARDED_BY(mutex_);  // those of sessions_ that exceed the limit, oldest first
   std::function<void()> drained_ GUARDED_BY(mutex_);
 };
 

@@ -4,6 +4,7 @@
 #include <boost/beast/http/error.hpp>
 #include <utility>
 
+#include <crema/external/url.hpp>
 #include "core/base/text/text.hpp"
 #include "core/import/import_line.hpp"
 #include "http/message/forwarded.hpp"
@@ -108,16 +109,11 @@ std::optional<problem> check_host(const request& r) {
 
 // Converts a target in absolute form, such as "http://app.example:81/orders?page=1", to its path and query. Stores the authority in `host`.
 std::optional<problem> extract_authority(request& r) {
-  const auto scheme_end = r.target.find("://");
-  const auto scheme = std::string_view(r.target).substr(0, scheme_end);
-  if (scheme_end == std::string::npos || !(equal_ignoring_case(scheme, "http") || equal_ignoring_case(scheme, "https")))
-    return invalid_target();
-  const auto begin = scheme_end + 3;
-  const auto end = std::min(r.target.find_first_of("/?#", begin), r.target.size());
-  const auto authority = r.target.substr(begin, end - begin);
-  if (!is_authority(authority)) return bad_request("The request target has no valid host.");
-  r.host = authority;
-  r.target.erase(0, end);
+  auto url = parse_url(r.target);
+  if (!url || (url->scheme != "http" && url->scheme != "https")) return invalid_target();
+  if (url->has_user || !is_authority(url->authority)) return bad_request("The request target has no valid host.");
+  r.host = std::move(url->authority);
+  r.target = std::move(url->rest);
   if (!r.target.starts_with('/')) r.target.insert(0, 1, '/');
   return std::nullopt;
 }
@@ -151,7 +147,7 @@ void decode_unreserved(std::string& target) {
 
 request_parser::request_parser(request& into, const server_settings& limits) : r_(into), limits_(limits) {
   r_.clear();
-  header_limit(limits.header_bytes_max);
+  header_limit(limits.header_bytes_max + server_settings::credential_bytes_max);
 }
 
 std::uint64_t request_parser::body_bytes_max() const noexcept {

@@ -85,18 +85,16 @@ void session::apply_quota() {
   if (next && client->is_anonymous()) note_untrusted_proxy();
   // Behind a proxy, respond with 429 instead of evicting the connection. The proxy might treat a closed connection as a failure of this
   // node.
-  if (next && request_.trusted_peer && next != payer_)
+  if (next && request_.trusted_peer && next != payer_ && !is_probe())
     if (const auto scarce = next.shares->scarce_quota(*client, connection_bytes(request_.over_tls))) return write(over_quota(*scarce, 0));
   set_payer(next);
   const processor_meter meter(payer_);
   if (try_enter_turn({})) return dispatch();
-  const auto path = request_.path().substr(at_ != nullptr ? at_->prefix.size() : 0);
-  const bool is_probe = path == "/actuator/health/liveness" || path == "/actuator/health/readiness";
   // A health probe without keep-alive skips the queue. Queueing it would save little processor time, because accepting its connection has
   // already cost more than answering the probe will.
-  if (is_probe && !keep_alive_) return dispatch();
+  if (is_probe() && !keep_alive_) return dispatch();
   await_turn(
-      {.wait_ms = is_probe ? std::nullopt : std::optional<std::int64_t>(engine_->settings.request_time_limit_ms)},
+      {.wait_ms = is_probe() ? std::nullopt : std::optional<std::int64_t>(engine_->settings.request_time_limit_ms)},
       [this](const fair_shares::retry_delay& rejected) { rejected ? write(over_quota(quota::processor_ms, *rejected)) : dispatch(); });
 }
 

@@ -78,12 +78,13 @@ response reject_unknown_outcome(const system_facade& facade, request& r) {
 
 }  // namespace
 
-session::session(std::shared_ptr<engine> e, io_loop& loop, tcp_socket socket)
-    : engine_(std::move(e)),
+session::session(std::shared_ptr<engine> e, io_loop& loop, tcp_socket socket, bool is_spare)
+    : is_spare_(is_spare),
+      engine_(std::move(e)),
       loop_(loop),
       socket_(std::move(socket)),
       timer_(socket_.get_executor()),
-      buffer_(engine_->settings.header_bytes_max + 16384),
+      buffer_(engine_->settings.header_bytes_max + server_settings::credential_bytes_max + 16384),
       id_state_(engine_->next_seed()) {
   engine_->connections.fetch_add(1, std::memory_order_relaxed);
   engine_->recorder.connections.add(1);
@@ -246,7 +247,7 @@ bool session::parse_step() {
   if (!in_body) {
     message_bytes_ += used;
     if (parser_->is_header_done() && !header_complete()) return false;
-    if (!parser_->is_header_done() && message_bytes_ + buffer_.size() > limits.header_bytes_max) {
+    if (!parser_->is_header_done() && message_bytes_ + buffer_.size() > limits.header_bytes_max + server_settings::credential_bytes_max) {
       on_parse_error(beast::http::error::header_limit);
       return false;
     }
@@ -275,7 +276,9 @@ bool session::parse_step() {
 
 bool session::header_complete() {
   const auto& limits = engine_->settings;
-  if (message_bytes_ > limits.header_bytes_max) {
+  const auto credential_bytes =
+      std::min<std::size_t>(request_.authorization.size() + request_.cookie.size(), server_settings::credential_bytes_max);
+  if (message_bytes_ > limits.header_bytes_max + credential_bytes) {
     on_parse_error(beast::http::error::header_limit);
     return false;
   }
@@ -352,14 +355,29 @@ std::optional<problem> session::check_source() const {
   return reject_foreign_request(request_, engine_->settings, is_for_page);
 }
 
+bool session::is_probe() const {
+  const auto path = request_.path().substr(at_ != nullptr ? at_->prefix.size() : 0);
+  return path == "/actuator/health/liveness" || path == "/actuator/health/readiness";
+}
+
+void session::reject_spare() {
+  engine_->recorder.rejected_connections.add();
+  write(render(
+      problem{
+          problem_code::overloaded, "The node has reached its limit of open connections (http.connectionsMax). Try again later.", {}, 1000},
+      request_));
+}
+
 void session::handle() {
   begin_request();
-  keep_alive_ = parser_->keep_alive();
+  keep_alive_ = parser_->keep_alive() && !is_spare_;
   if (redirects_to_https_) {
     response there{308, {}, {}, {}, true};
     return write(std::move(there.header("Location", base_url(request_, {}) + request_.target)));
   }
   at_ = engine_->systems.find(request_.target);
+  if (is_spare_ && !is_probe()) return reject_spare();
+  if (!request_.cookie.empty()) join_session_cookies(request_);
   if (const auto rejected = check_source()) return write(render(*rejected, request_));
   if (at_ != nullptr && at_->is_anonymous(request_)) request_.network = client_at(client_address(request_, engine_->trusted));
   if (const auto key = at_ != nullptr ? at_->stored_session_in(request_) : std::nullopt) return look_up_session(*key);
@@ -706,7 +724,7 @@ void session::write(response r, framing f) {
   leave_turn();
   if (payer_ && is_reading(request_.verb) && r.body.size() > payer_.shares->response_bytes_max()) {
     report(quota::memory_bytes);
-    r = render(bad_parameter("size", "the response would take more than half of http.quota.memoryBytes; ask for fewer rows."), request_);
+    r = render(bad_parameter("size", "the response would take too much memory; ask for fewer rows."), request_);
   }
   if (f == framing::length) {
     const auto bytes_min = engine_->settings.compress_bytes_min;

@@ -41,7 +41,8 @@ namespace crema::http {
 
 class session : public std::enable_shared_from_this<session> {
  public:
-  session(std::shared_ptr<engine> e, io_loop& loop, tcp_socket socket);
+  /// A spare session exceeds http.connectionsMax. It answers one request, and rejects it unless it is a health probe.
+  session(std::shared_ptr<engine> e, io_loop& loop, tcp_socket socket, bool is_spare);
   ~session();
   void start();
   /// Lets the connection finish its current request, and then closes it. drain() and close() may be called on any thread.
@@ -70,6 +71,8 @@ class session : public std::enable_shared_from_this<session> {
 
   // Executing the request.
   void begin_request();
+  bool is_probe() const;
+  void reject_spare();
   void handle();
   std::optional<problem> check_source() const;
   void await_sign_outs();
@@ -236,6 +239,7 @@ class session : public std::enable_shared_from_this<session> {
   void watch_peer();
   void wake();
 
+  const bool is_spare_;
   std::shared_ptr<engine> engine_;  // declared first, so that it outlives the socket
   io_loop& loop_;
   transport socket_;

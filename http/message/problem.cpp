@@ -90,7 +90,8 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "the application's code.",
      "Wait as long as Retry-After says. Operators: see docs/quotas.md."},
     {headers_too_large, "headers-too-large", 431, "Headers too large",
-     "Request line and headers together are larger than the limit (8 KiB).", "Send fewer or shorter headers."},
+     "Request line and headers together are larger than the limit (8 KiB, and another 16 KiB for `Authorization` and `Cookie`).",
+     "Send fewer or shorter headers."},
     {internal, "internal", 500, "Internal error",
      "The server has a bug, or damaged data. The request may have been executed, or may be executed later. The log has the details under "
      "the trace id.",

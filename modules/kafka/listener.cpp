@@ -113,7 +113,7 @@ class connection : public std::enable_shared_from_this<connection> {
   bool become_consumer() {
     if (payer_) std::exchange(payer_, {}).shares->remove(holder_, http::steady_ms());
     if (owner_.consumer_count >= owner_.shared.settings.connections_max) {
-      reject("The node has too many Kafka connections: the limit kafka.connectionsMax is reached.");
+      reject("The node has too many Kafka connections; use fewer clients, or more nodes.");
       return false;
     }
     ++owner_.consumer_count;
@@ -178,9 +178,11 @@ class connection : public std::enable_shared_from_this<connection> {
   // An unauthenticated client needs to send only a token, so its requests get the same small size limit as HTTP headers.
   void read_request() {
     const auto size = read_big_endian(bytes_);
-    if (size > (is_authenticated_ ? owner_.shared.settings.request_bytes_max : limits().header_bytes_max))
-      return reject(std::string("The request is longer than ") + (is_authenticated_ ? "kafka.requestBytesMax" : "http.headerBytesMax") +
-                    " allows, or the client uses another protocol, such as TLS or HTTP.");
+    const std::size_t bytes_max = is_authenticated_ ? owner_.shared.settings.request_bytes_max
+                                                    : limits().header_bytes_max + http::server_settings::credential_bytes_max;
+    if (size > bytes_max)
+      return reject("The request is longer than " + std::to_string(bytes_max) +
+                    " bytes, or the client uses another protocol, such as TLS or HTTP.");
     if (is_authenticated_) close_after(limits().request_read_timeout_ms);
     if (payer_) charge_quota_of(payer_.client, size);
     bytes_.resize(size);

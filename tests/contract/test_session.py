@@ -25,7 +25,7 @@ def test_the_cookie_is_as_good_as_the_token(serve, token):
     browser = Browser(node.base)
     assert browser.who() == NOBODY and browser.get("/orders/1").status_code == 401
     entered = browser.post("/session", json={"token": f" {kim}\n"})
-    assert entered.headers["Set-Cookie"] == f"crema-session={kim}; Path=/; Secure; HttpOnly; SameSite=Strict"
+    assert entered.raw.headers.getlist("Set-Cookie")[0] == f"crema-session={kim}; Path=/; Secure; HttpOnly; SameSite=Strict"
     assert entered.headers["Cache-Control"] == "no-store"
     who = entered.json()
     assert who == browser.who() and who.pop("until").endswith("Z")
@@ -34,6 +34,18 @@ def test_the_cookie_is_as_good_as_the_token(serve, token):
     assert browser.get("/orders/1").status_code == 200 and browser.get("/orders").status_code == 403
     # Another node with the same keys accepts the cookie too.
     assert requests.get(serve().base + "/orders/1", cookies={"crema-session": kim}, timeout=DEADLINE_S).status_code == 404
+
+
+@pytest.mark.every_layout
+def test_a_token_with_200_groups_works_for_programs_and_browsers(serve, token):
+    node, groups = serve(), ",".join(f" {number:036}  " for number in range(200))
+    long = token("manager", sub="kim", groups=groups)
+    assert len(long) > 10_000 and requests.get(node.base + "/orders", headers={"Authorization": f"Bearer {long}"}, timeout=DEADLINE_S).ok
+    browser = sign_in(node, long)
+    assert browser.who()["name"] == "kim" and browser.post("/orders", json=order_body(MINE)).status_code == 201
+    assert browser.post("/session", json={"token": token("manager", sub="lee", groups=groups[:4000])}).ok
+    assert browser.who()["name"] == "lee"
+    assert browser.request("DELETE", "/session").ok and not browser.session.cookies
 
 
 def test_numbers_stay_numbers(serve, token):
@@ -50,13 +62,13 @@ def test_a_node_that_asks_nobody_says_so(node):
 
 
 def test_what_is_no_token_signs_nobody_in(serve, token):
-    browser = Browser(serve(**{"http.headerBytesMax": 16384}).base)
+    browser = Browser(serve().base)
     for body, status in (({"token": "x"}, 401), ({"token": token("customer", iss="theirs")}, 401), ({"token": ""}, 422), ({"token": "a b"}, 422), ({"token": "ñ"}, 422), ({"token": 1}, 422), ({}, 422)):
         assert browser.post("/session", json=body).status_code == status, body
     assert browser.post("/session", data="token=x", headers={"Content-Type": "application/x-www-form-urlencoded"}).status_code == 415
-    long = token("customer", much="a" * 4096)
+    long = token("customer", much="a" * 12_300)
     too_long = browser.post("/session", json={"token": long})
-    assert too_long.status_code == 422 and "4 KiB" in too_long.json()["detail"]
+    assert too_long.status_code == 422 and "16 KB" in too_long.json()["detail"]
     assert browser.get("/orders/1", headers={"Authorization": f"Bearer {long}"}).status_code == 404
     assert browser.cookie() is None
 

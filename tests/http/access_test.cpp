@@ -1,5 +1,6 @@
 // Cookies, cross-origin pages, and per-client limits.
 #include <catch2/catch.hpp>
+#include <sstream>
 
 #include "http/access/authenticator.hpp"
 
@@ -42,13 +43,25 @@ TEST_CASE("cookies: a token in Authorization takes precedence") {
   CHECK(token_of(r) == "theirs");
 }
 
-TEST_CASE("cookies: a cookie is set only if a browser would store it") {
-  const std::string longest(cookie_bytes_max - session_cookie.size() - 1, 'a');
-  const auto line = begin_session(longest, "");
-  REQUIRE(line);
-  CHECK(line->ends_with("; Path=/; Secure; HttpOnly; SameSite=Strict\r\n"));
-  CHECK_FALSE(begin_session(longest + 'a', ""));
-  CHECK(end_session("/cafe") == "Set-Cookie: crema-session=; Path=/cafe; Secure; HttpOnly; SameSite=Strict; Max-Age=0\r\n");
+TEST_CASE("cookies: a long token is split into cookies that a browser stores, and is joined again") {
+  for (const std::size_t size : {1U, 4082U, 4083U, 8162U, 11'000U, 16'322U}) {
+    CAPTURE(size);
+    std::string token;
+    while (token.size() < size) token += static_cast<char>('a' + token.size() % 23);
+    std::string sent = "other=1";
+    std::istringstream lines(begin_session(token, "").value());
+    for (std::string line; std::getline(lines, line);) {
+      const auto pair = line.substr(12, line.find(';') - 12);
+      CHECK(pair.size() <= cookie_bytes_max);
+      CHECK(pair.ends_with('=') == line.ends_with("; Path=/; Secure; HttpOnly; SameSite=Strict; Max-Age=0\r"));
+      if (!pair.ends_with('=')) sent.insert(0, pair + "; ");
+    }
+    auto r = with_cookie(sent);
+    join_session_cookies(r);
+    CHECK(token_of(r) == token);
+  }
+  CHECK_FALSE(begin_session(std::string(16'323, 'a'), ""));
+  CHECK(end_session("/cafe").starts_with("Set-Cookie: crema-session=; Path=/cafe; Secure; HttpOnly; SameSite=Strict; Max-Age=0\r\n"));
 }
 
 TEST_CASE("pages: a change authenticated by cookie must pass the CSRF check") {

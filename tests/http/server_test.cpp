@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <list>
 
 #include <array>
 #include <catch2/catch.hpp>
@@ -485,8 +486,24 @@ TEST_CASE("server: one connection too many gets 503") {
   first.send(get("/cups"));
   REQUIRE(first.until("200 OK"));
   client second(port);
+  second.send(get("/cups"));
   CHECK(second.until("503 Service Unavailable"));
   CHECK(second.until_closed());
+}
+
+TEST_CASE("server: at the connection limit, the probes are answered, however many connections are silent") {
+  running s;
+  s.settings.connections_max = 1;
+  const auto port = s.start();
+  std::list<client> silent;
+  while (silent.size() < 100) silent.emplace_back(port);
+  for (const auto* const path : {"/actuator/health/liveness", "/actuator/health/readiness"}) {
+    client probe(port);
+    probe.send(get(path));
+    CHECK(probe.until("200 OK"));
+    CHECK(probe.until_closed());
+  }
+  CHECK(std::next(silent.begin())->until_closed());
 }
 
 TEST_CASE("server: near the connection limit, the idle timeout is shorter, and is announced to the client") {

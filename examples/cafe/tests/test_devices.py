@@ -61,7 +61,7 @@ def test_a_link_works_once_for_its_role_and_no_key_is_stored(make_node):
     tablet = Browser(node.base)
     assert use(owner, link).status_code == 409
     assert tablet.post("/session", json={"link": link}, headers={"Origin": "https://evil.example"}).status_code == 403
-    assert use(tablet, link).headers["Set-Cookie"].endswith("Secure; HttpOnly; SameSite=Strict; Max-Age=34560000")
+    assert use(tablet, link).raw.headers.getlist("Set-Cookie")[0].endswith("Secure; HttpOnly; SameSite=Strict; Max-Age=34560000")
     for wrong in (link, owner_link(node), "", "999." + "0" * 32, tablet.cookie().removeprefix("device.")):
         assert use(Browser(node.base), wrong).status_code == 401
     assert node.get("/drinks", headers={"Cookie": f"crema-session=device.{link}"}).status_code == 401
