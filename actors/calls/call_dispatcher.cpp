@@ -556,8 +556,7 @@ class call_dispatcher : public base_actor {
       c.state->move_to(call_phase::ready);
       return ready_.push_front(std::move(c));
     }
-    if (v.is == result_kind::follow)
-      v = call_result::unknown("the lookup of the call needs more requests than are allowed by " + context_.name + ".lookupRequestsMax");
+    if (v.is == result_kind::follow) v = call_result::unknown("the lookup of the call needs too many requests");
     conclude(c, std::move(v), report.retry_after);
   }
 
@@ -579,7 +578,7 @@ class call_dispatcher : public base_actor {
       if (tries < tries_before_unknown || age_of(c) < repeatable_for(c) + settings_.unknown_after) return std::nullopt;
       return "the call had no result within the time set by " + context_.name + ".unknownAfterMs";
     }
-    if (tries >= shared_.settings.notify_tries_max) return "tried " + std::to_string(tries) + " times (notify.attemptsMax)";
+    if (tries >= shared_.settings.notify_tries_max) return "tried " + std::to_string(tries) + " times";
     if (age_of(c) >= shared_.settings.notify_age_max) return "older than notify.ageMaxMs";
     return std::nullopt;
   }

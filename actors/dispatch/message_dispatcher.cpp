@@ -144,8 +144,7 @@ bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
   if (!d->is_durable()) {
     if (const auto hit = shared_.faults.at_mailbox(d->to.context, d->to.id, shared_.time.steady_ms())) {
       shared_.spans.mark(mark_kind::fault, *d, note_of(*hit));
-      reject(*d, rejection::overloaded("Too many requests wait for " + shared_.system.contexts[d->to.context].name +
-                                       " (runtime.mailboxMax). Try again later."));
+      reject(*d, rejection::overloaded("Too many requests wait for " + shared_.system.contexts[d->to.context].name + ". Try again later."));
       return true;
     }
   }

@@ -292,15 +292,14 @@ class active_entities {
   std::optional<rejection> overload_rejection(slot& s, const delivery& d) const {
     const auto unfinished = s.unfinished();
     if (unfinished == 0 || s.deliveries.continues_newest_transaction(d)) return std::nullopt;
-    const auto too_many = [&](const char* limit) {
-      return rejection::overloaded("Too many requests wait for " + context_.name + " " + std::to_string(s.id) + limit +
-                                   ". Try again later.");
+    const auto too_many = [&] {
+      return rejection::overloaded("Too many requests wait for " + context_.name + " " + std::to_string(s.id) + ". Try again later.");
     };
-    if (unfinished > shared_.settings.mailbox_max) return too_many(" (runtime.mailboxMax)");
+    if (unfinished > shared_.settings.mailbox_max) return too_many();
     if (s.state == slot_state::restarting || d.deadline_ms == 0) return std::nullopt;
     auto& gauge = *s.by.gauge;
     const mailbox::progress seen{unfinished, gauge.step_began_us.load(), gauge.last_step_us.exchange(-1)};
-    return s.deliveries.has_room(seen, shared_.time.steady_us(), d.deadline_ms * 1000) ? std::nullopt : std::optional(too_many(""));
+    return s.deliveries.has_room(seen, shared_.time.steady_us(), d.deadline_ms * 1000) ? std::nullopt : std::optional(too_many());
   }
 
   actor_survey::actor describe(const slot& s, std::size_t messages_max) const {
@@ -578,7 +577,7 @@ class partition_supervisor : public base_actor {
     if (intercept_by_open_item(d, id)) return;
     const auto limit = static_cast<std::int64_t>(shared_.settings.active_max);
     if (d->is<delivery::request>() && shared_.active.load() > limit + limit / 2 && !entities_.contains(id))
-      return shared_.dispatcher.reject(*d, rejection::overloaded("Too many aggregates are active (runtime.activeMax). Try again later."));
+      return shared_.dispatcher.reject(*d, rejection::overloaded("Too many aggregates are active. Try again later."));
     d->to.id = id;
     d->epoch = guard_.epoch;
     // `returns` counts how often the delivery has come back unhandled, and the dispatcher sets the delivery aside if the count gets too

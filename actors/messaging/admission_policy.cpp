@@ -19,8 +19,8 @@ std::optional<rejection> admission_policy::rejection_for(change_source from) con
 // Returns a sentence that tells the client which resource is exhausted, or null if none is.
 const char* admission_policy::exhausted_resource(change_source from) const {
   if (from == change_source::client && std::cmp_greater_equal(shared_.requests.in_flight.load(), shared_.settings.in_flight_max))
-    return "Too many requests are being handled (runtime.inFlightMax).";
-  if (shared_.journal.depth() >= shared_.settings.journal_queue_max) return "The disk cannot keep up with writes (journal.queueMax).";
+    return "Too many requests are being handled. Try again later.";
+  if (shared_.journal.depth() >= shared_.settings.journal_queue_max) return "The disk cannot keep up with writes. Try again later.";
   switch (shared_.store.current_shortage()) {
     case storage::shortage::none: break;
     case storage::shortage::disk: return "The disk is full (data.reserveBytes). An operator must free disk space.";

@@ -15,7 +15,7 @@ using nlohmann::json;
 
 rejection rejection_of(group_error why) {
   switch (why) {
-    case group_error::policy_violation: return rejection::conflict("The limit feed.groupsMax is reached; delete an unused group.");
+    case group_error::policy_violation: return rejection::conflict("There are too many consumer groups; delete an unused group.");
     case group_error::group_id_not_found: return rejection::no_such("group");
     case group_error::non_empty_group:
       return rejection::conflict("This group has members that are still consuming events; stop those consumers first.");

@@ -126,7 +126,7 @@ rejection cursor_mismatch() {
 
 rejection offset_too_high(std::uint64_t sort_rows_max) {
   return rejection::invalid("page", "page: no index serves this list, so a page number can skip at most " + std::to_string(sort_rows_max) +
-                                        " rows (runtime.sortRowsMax). Follow the link 'next', or narrow the filters.");
+                                        " rows. Follow the link 'next', or narrow the filters.");
 }
 
 // The first byte is the variant index.

@@ -168,8 +168,8 @@ result<std::vector<partial_group>> read_groups(const query_port& port, const tot
     if (!found) return found.why();
     for (const auto& group : found->groups) all.merge(group);
     if (all.size() > source.groups_max)
-      return rejection::invalid({}, "The result has more than " + std::to_string(source.groups_max) +
-                                        " groups (runtime.sortRowsMax). Narrow the filters, or group by fewer fields.");
+      return rejection::invalid(
+          {}, "The result has more than " + std::to_string(source.groups_max) + " groups. Narrow the filters, or group by fewer fields.");
     if (all.memory_bytes() > groups_bytes_max)
       return rejection::invalid({}, "The groups of the result need more than " + std::to_string(groups_bytes_max >> 20U) +
                                         " MiB. Narrow the filters, or ask for fewer totals or shorter texts.");

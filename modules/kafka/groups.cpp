@@ -51,13 +51,13 @@ named_group open_group(const request& r) {
   auto g = find_group(r, name, group_error::none);
   if (g.why == group_error::none) g.is = r.at.events.groups().open(name, r.at.events.now_ms(), g.why);
   if (g.why == group_error::policy_violation)
-    r.warn("No consumer group can be created, because the limit feed.groupsMax is reached. Delete an unused group.");
+    r.warn("No consumer group can be created, because there are too many. Delete an unused group.");
   return g;
 }
 
 void warn_of_limit(const request& r, group_error why) {
   if (why == group_error::policy_violation)
-    r.warn("The consumer group member exceeds kafka.memberBytesMax or kafka.groupsBytesMax, or offers more than 16 assignors.");
+    r.warn("The consumer group member needs too much memory for its subscription or assignment, or offers more than 16 assignors.");
 }
 
 feed::member_identity claim_in(const tree& body, const char* generation = "generation_id") {

@@ -114,7 +114,7 @@ TEST_CASE("notifications: a notification that exceeds its attempts becomes a dea
   const auto letter = only_dead_letter(n);
   CHECK(letter["attempts"] == 3);
   CHECK(letter["message"] == "notification");
-  CHECK(letter["error"] == "tried 3 times (notify.attemptsMax); last error: not now");
+  CHECK(letter["error"] == "tried 3 times; last error: not now");
   check_at_rest(n);
   n.crash();
   n.run_until_idle();

@@ -131,7 +131,7 @@ def test_places_and_receipts_outlive_a_kill_and_a_deleted_group_begins_anew(make
     node.kill9()
     node.start()
     assert acknowledge(node, "billing", receipt) == 204 and take(node, "billing") == ([], None)
-    assert "feed.groupsMax" in node.get("/events?group=another").json()["detail"]
+    assert "too many consumer groups" in node.get("/events?group=another").json()["detail"]
     assert [node.delete("/actuator/groups/billing", headers=node.as_manager).status_code for _ in range(2)] == [204, 404]
     node.restart()
     assert ids(read_to_the_end(node, "billing")) == [1, 2]

@@ -43,7 +43,7 @@ def test_a_sum_has_any_number_of_rows_and_a_limited_number_of_groups(make_node):
     for indexed in ("status=PaymentFailed", "refund=Failed", "day=2021-01-01"):
         assert node.get(f"/orders?{indexed}").json()["page"]["totalElements"] == 0
     assert sums(node, "sumByDay?day[lt]=2021-01-01") == []
-    assert "runtime.sortRowsMax" in node.get(f"{SUMS}/sumByProduct").text
+    assert "Narrow the filters" in node.get(f"{SUMS}/sumByProduct").text
 
 
 def test_sums_cover_a_range_over_the_end_of_a_month(make_node):

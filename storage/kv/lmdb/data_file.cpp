@@ -73,11 +73,11 @@ bool can_reserve(int file) { return fallocate(file, FALLOC_FL_KEEP_SIZE, 0, 1) =
 void require_space(int file, std::uint64_t bytes, const fs::path& directory, const copy_limits& limits) {
   const auto free = disk_bytes_free(file);
   if (free >= bytes + limits.free_bytes_min) return;
-  throw storage_error(storage_errc::full,
-                      "The copy takes about " + std::to_string(limits.bytes_expected >> 20U) + " MiB, and the disk of " +
-                          directory.string() + " has " + std::to_string(free >> 20U) + " MiB free, of which " +
-                          std::to_string(limits.free_bytes_min >> 20U) +
-                          " MiB are reserved (data.reserveBytes and data.preallocateBytes); free disk space, or choose another disk.");
+  throw storage_error(
+      storage_errc::full,
+      "The copy takes about " + std::to_string(limits.bytes_expected >> 20U) + " MiB, and the disk of " + directory.string() + " has " +
+          std::to_string(free >> 20U) + " MiB free, of which " + std::to_string(limits.free_bytes_min >> 20U) +
+          " MiB are reserved (data.reserveBytes, and space that is allocated in advance); free disk space, or choose another disk.");
 }
 
 // Reads from the pipe until the buffer is full. Only the last chunk is short, so the sizes of the writes do not depend on the timing of the

@@ -361,7 +361,7 @@ TEST_CASE("queries: a page sorted by a field, and the limit of its offset") {
   q.sort = {{0, true}};  // no index has this order
   const auto rejected = list_rows(*now, r, q, 4);
   REQUIRE_FALSE(rejected);
-  CHECK(rejected.why().detail.find("4 rows (runtime.sortRowsMax)") != std::string::npos);
+  CHECK(rejected.why().detail.find("4 rows.") != std::string::npos);
 }
 
 TEST_CASE("queries: a finder by equality, from either end") {
