@@ -5,12 +5,14 @@ import hashlib
 import http.server
 import json
 import os
+import subprocess
 import threading
+import time
 import urllib.parse
 
 import pytest
 
-from crema import run, wait_until
+from crema import BINARY, run, wait_until
 
 ROLE = {"AccessKeyId": "role", "SecretAccessKey": "not-a-secret", "Token": "session"}
 FROM_STS = """<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>role</AccessKeyId>
@@ -41,7 +43,10 @@ class Amazon(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         self.send_header("Content-Length", len(text))
         self.end_headers()
-        self.wfile.write(text.encode())
+        pause_s = self.server.takes_s.pop() / len(text) if self.server.takes_s else 0
+        for piece in text if pause_s else [text]:
+            self.wfile.write(piece.encode())
+            time.sleep(pause_s)
 
     do_GET = do_PUT = do_POST = serve
 
@@ -53,6 +58,7 @@ class Amazon(http.server.BaseHTTPRequestHandler):
 def amazon():
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Amazon) as server:
         server.to_bucket, server.failures, server.from_sts, server.url = [], [], [], f"http://127.0.0.1:{server.server_port}"
+        server.takes_s = []  # how long the next responses take, at a steady rate
         threading.Thread(target=server.serve_forever, args=(0.01,)).start()
         yield server
         server.shutdown()
@@ -91,6 +97,13 @@ def test_a_restore_outlasts_a_temporary_error(amazon, failure):
     amazon.failures = [failure]
     said = dry_run(amazon, AWS_ACCESS_KEY_ID="role", AWS_SECRET_ACCESS_KEY="not-a-secret")
     assert f"failed ({failure[0]}" in said and "Trying again" in said and "there is no backup at this location" in said
+
+
+def test_a_slow_download_is_not_cut_off(amazon):
+    amazon.takes_s, amazon.failures = [130], [(200, f"<ListBucketResult>{' ' * 1000}</ListBucketResult>")]
+    variables = {"AWS_ENDPOINT_URL": amazon.url, "AWS_ACCESS_KEY_ID": "role", "AWS_SECRET_ACCESS_KEY": "not-a-secret"}
+    said = subprocess.run([BINARY, "restore", "s3://bucket/shop", "--dry-run"], env=variables, capture_output=True, text=True).stderr
+    assert "Trying again" not in said and "there is no backup at this location" in said
 
 
 def test_a_final_error_is_not_repeated(amazon):
