@@ -40,11 +40,11 @@ view_copier::view_copier(const system_declaration& system, const storage::store&
       in_(storage::read_shard_position(*from.read())),
       metrics_(metrics),
       time_(time) {
-  for (const auto& v : system.views)
-    if (!storage::spans_shards(v, in_))
-      views_.push_back({&v});
-    else if (storage::follows_all_shards(v, in_))
-      global_views_.push_back({&v});
+  for (const auto* const v : to.views())
+    if (!storage::spans_shards(*v, in_))
+      views_.push_back({v});
+    else if (storage::follows_all_shards(*v, in_))
+      global_views_.push_back({v});
   refresh_ = metrics.add_refresh([this, lag = std::shared_ptr<const telemetry::gauge>()]() mutable {
     if (position_ == 0) return;
     if (!lag) lag = metrics_.make_scoped_gauge("crema_view_copy_behind", "Events that are not in the copy of the views yet");

@@ -63,19 +63,13 @@ std::string sql_type_of(const flat_table::column& c) {
   return c.is == flat_table::role::id ? "UBIGINT" : "BIGINT";
 }
 
-// A key column has the same name in every table, so that tables can be joined with JOIN … USING.
-std::string sql_name_of(const flat_table::column& c) {
-  if (c.is_key()) return snake_case(c.prefix + c.name);
-  return snake_case(c.is == flat_table::role::amount ? c.name.substr(0, c.name.rfind('.')) : c.name);
-}
-
 class sql_table {
  public:
   sql_table(std::string name, flat_table table) : name_(std::move(name)), table_(std::move(table)) {
     std::erase_if(table_.columns, [&](const auto& c) { return table_.repeats(c) && !c.is_key(); });
     std::set<std::string> taken;
     for (const auto& c : table_.columns) {
-      const auto column = enclosed(distinct_name(sql_name_of(c), taken), '"');
+      const auto column = enclosed(distinct_name(c.sql_name(), taken), '"');
       definitions_.append(definitions_.empty() ? "\n  " : ",\n  ").append(column).append(" ").append(sql_type_of(c));
       unwritten_.append(column).append(",");
     }

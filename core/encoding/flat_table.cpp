@@ -1,6 +1,7 @@
 #include "core/encoding/flat_table.hpp"
 
 #include <crema/money.hpp>
+#include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
 
 namespace crema {
@@ -70,6 +71,11 @@ void visit_lines(const flat_table& table, flat_table::line& at, const std::funct
 }
 
 }  // namespace
+
+std::string flat_table::column::sql_name() const {
+  if (is_key()) return snake_case(prefix + name);
+  return snake_case(is == role::amount ? name.substr(0, name.rfind('.')) : name);
+}
 
 scalar flat_table::line::get(const column& c) const { return value_at(c.path, levels[c.depth].object); }
 

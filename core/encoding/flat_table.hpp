@@ -37,6 +37,8 @@ struct flat_table {
     field_path path{};     ///< empty for a key column (an id or an index)
 
     bool is_key() const noexcept { return path.empty(); }
+    /// The name in SQL. A key column has the same name in every table, so that tables can be joined with JOIN … USING.
+    std::string sql_name() const;
     bool holds(field_kind kind) const noexcept { return is == role::plain && path.back()->kind == kind; }
   };
 

@@ -24,6 +24,9 @@ class view_copy {
  public:
   virtual ~view_copy() = default;
 
+  /// The views that this shard copies. A copy may add views that the system does not declare. They live as long as this object.
+  virtual std::vector<const view_declaration*> views() const = 0;
+
   /// Connects to the SQL database that holds a copy of the views. Returns the checkpoint of the last commit, or "" if a new copy must be
   /// built. A new copy is needed after a restore (another `timeline`) or a change of the declaration; the old copy stays readable until the
   /// new one has caught up. After a stop is requested through `stop`, blocking calls fail promptly until close() is called.

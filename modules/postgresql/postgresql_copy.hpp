@@ -1,4 +1,4 @@
-// Copies a system's views and events to PostgreSQL tables. See docs/postgresql.md.
+// Copies a system's aggregates, views and events to PostgreSQL tables. See docs/postgresql.md.
 //
 // Users read SQL views in a schema named after the system, such as "cafeteria". The tables are in a separate schema, "cafeteria_copy_1".
 // After a restore or a change of the columns, new tables are built in "cafeteria_copy_2", and the SQL views switch to them once they have
@@ -7,8 +7,6 @@
 
 #include <cstddef>
 #include <memory>
-#include <optional>
-#include <set>
 #include <string>
 
 #include "core/ports/view_copy.hpp"
@@ -21,10 +19,8 @@ struct copy_settings {
   std::size_t cached_bytes_max = std::size_t{128} << 20U;  ///< for the rows of each view that stay cached in memory
 };
 
-/// Returns the connection options that a URL sets, such as "host", or nullopt if libpq cannot read the URL.
-std::optional<std::set<std::string>> options_in(const std::string& url);
-
-/// Returns the copy for the shard `in`, or null if the settings name no database. `system` must outlive the copy.
+/// Returns the copy for the shard `in`, or null if the settings name no database or the shard belongs to no microservice. `system` must
+/// outlive the copy. Throws std::invalid_argument if the system cannot be copied.
 std::shared_ptr<view_copy> make_postgresql_copy(const system_declaration& system, const copy_settings& settings, shard_position in);
 
 }  // namespace crema::postgresql

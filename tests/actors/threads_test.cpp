@@ -92,12 +92,13 @@ class unsteady_copy final : public view_copy {
 
   explicit unsteady_copy(const system_declaration& system) {
     contents empty;
-    for (const auto& v : system.views) empty.views.emplace_back(v.resource);
+    for (const auto& v : system.views) empty.views.emplace_back(views_.emplace_back(&v)->resource);
     committed_ = std::make_unique<contents>(std::move(empty));
   }
   /// Call this only after the node has stopped.
   const contents& committed() const { return *committed_; }
 
+  std::vector<const view_declaration*> views() const override { return views_; }
   std::string open(std::string_view, const std::stop_token&) override {
     now_ = std::make_unique<contents>(*committed_);
     return committed_->checkpoint;
@@ -113,6 +114,7 @@ class unsteady_copy final : public view_copy {
   }
 
  private:
+  std::vector<const view_declaration*> views_;
   std::unique_ptr<const contents> committed_;
   std::unique_ptr<contents> now_;
   int commits_ = 0;

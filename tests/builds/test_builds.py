@@ -135,7 +135,7 @@ def test_totals_are_whole_on_every_node_and_in_postgresql_while_another_view_fai
             assert answered(lambda: node.get("/tiers/2500")).json().items() >= whole.items()
             assert [row["total"] for row in answered(lambda: node.get("/tiers?total[gt]=7")).json()["_embedded"]["tiers"]] == [8]
 
-        assert database.ask("SELECT price, total, income FROM boxoffice.tiers") == [whole]
+        assert database.ask("SELECT total, income::text, income_currency FROM boxoffice.tiers") == [{"total": 8, "income": "200.00", "income_currency": "EUR"}]
         with pytest.raises(AssertionError, match="the view sales is incomplete"):
             database.ask("SELECT count(*) FROM boxoffice.sales")
 

@@ -54,7 +54,7 @@ void add_export(command_line& line, data_arguments& args) {
   c.add_option("DIR", args.directory, "A new or empty directory")->required();
   c.add_option("--token", line.common().token, "A manager's token")->envname("CREMA_TOKEN");
   c.footer(
-      "Each list field becomes a separate table. An export is not a snapshot: rows may change while it is written. See docs/sql.md.\n"
+      "Each list field becomes a separate table. All tables show one state. See docs/sql.md.\n"
       "Examples:\n"
       "  crema export tables\n"
       "  duckdb -cmd \"IMPORT DATABASE 'tables'\"");

@@ -93,5 +93,5 @@ def test_every_way_out_gives_the_same_figures(paying_node, sandbox, database, vi
     assert [(rate, gross, tax) for _, rate, gross, tax in answers["Tax by month and rate"]] == [(5, 3 * BOOK, 300), (10, 2 * LATTE, 800)]
     assert answers["Products that are bought together"] == [("book", "latte", 5)]
 
-    copied = "SELECT sum((amt->>'amount')::int)::int AS sales, sum((tax->>'amount')::int)::int AS tax FROM cafe.receipts"
+    copied = "SELECT sum(amt)::int AS sales, sum(tax)::int AS tax FROM cafe.receipts"
     assert database.ask(copied) == [{"sales": SALES, "tax": TAX}]

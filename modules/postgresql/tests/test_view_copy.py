@@ -4,6 +4,7 @@ import pathlib
 import re
 import shutil
 import socket
+import subprocess
 import threading
 import time
 
@@ -35,18 +36,17 @@ def test_each_view_has_the_rows_that_the_node_answers(make_node, database, syste
     node = make_node({**SETTINGS, **SYSTEMS[system].settings, "postgresql.url": database.url}, system=system)
     sample = Sample(node)
     barrier(node)
-    views = [name for name in sample.collections if not any(method in sample.document["paths"][f"/{name}"] for method in ("post",)) and
-             database.ask(f"SELECT 1 AS is_there FROM pg_views WHERE schemaname = '{system}' AND viewname = '{column(name)}'")]
-    assert views or system == "preorder"
 
     def differences(name):
         stored = {row["id"]: row for row in database.ask(f'SELECT * FROM "{system}"."{column(name)}"')}
+        assert len(stored) == total(node, name), name
         for row_id, row in all_rows(node, name):
-            told = {field: comparable(value, value) for field, value in row.items() if field not in ("_links", "id")}
+            told = {field: comparable(value, value) for field, value in row.items()
+                    if field != "id" and not isinstance(value, (dict, list))}
             if row_id not in stored or {field: comparable(stored[row_id][column(field)], row[field]) for field in told} != told:
                 yield stored.get(row_id), told
 
-    for name in views:
+    for name in sample.collections:
         assert list(differences(name)) == [], name
     assert len(database.ask(f"SELECT * FROM {system}.events")) == len(all_events(node))
 
@@ -238,6 +238,47 @@ def test_the_second_host_is_tried_if_the_first_is_silent(make_node):
         second.settimeout(DEADLINE_S)
         with second.accept()[0] as connection:
             assert connection.recv(8)
+
+
+def test_aggregates_have_numeric_money_and_tables_for_their_lists(make_node, database):
+    node = make_node({"postgresql.url": database.url}, system="cafe")
+    price = {"amount": 350, "currency": "EUR"}
+    assert node.post("/shops", json={"name": "Test", "currency": "EUR"}).ok
+    assert node.post("/products", json={"productName": "latte", "price": price}).ok
+    assert node.post("/orders", json={"lines": [{"productId": 1, "qty": 2}], "amt": {**price, "amount": 700}, "paymentMethod": "Cash"}).ok
+    barrier(node)
+    assert database.ask("SELECT amt::text, amt_currency, product_name, qty FROM cafe.orders JOIN (SELECT id, product_name, qty FROM cafe.orders_lines) l"
+                        " USING (id)") == [{"amt": "7.00", "amt_currency": "EUR", "product_name": "latte", "qty": 2}]
+    assert database.ask("SELECT DISTINCT pg_typeof(amt)::text AS type FROM cafe.receipts") == [{"type": "numeric"}]
+
+
+def test_an_aggregate_is_changed_after_a_restart_and_leaves_its_table_when_it_is_archived(make_node, database):
+    node = make_node({"postgresql.url": database.url}, system="hotel")
+    for room in (1, 2):
+        assert node.post("/books", json={"roomId": room, "price": 1000, "startDate": 20990505, "endDate": 20990508}).ok
+    barrier(node)
+    node.restart()
+    assert node.delete("/books/1").ok
+    barrier(node)
+    assert [row["status"] for row in database.ask("SELECT status FROM hotel.books ORDER BY id")] == [row["status"] for _, row in all_rows(node, "books")]
+    assert database.ask("SELECT id FROM hotel.payments") == [{"id": 2}]
+
+
+def test_each_microservice_can_have_a_database_of_its_own(tmp_path, database):
+    def tables(url):
+        return set(subprocess.check_output(["psql", "-qAt", url, "-c", "SELECT viewname FROM pg_views WHERE schemaname = 'cafeteria'"], text=True).split())
+
+    database.do("CREATE DATABASE payments")
+    own = database.url.removesuffix("postgres") + "payments"
+    assert "no microservice 'payment'" in run("serve", "--data", tmp_path / "one", "--set", f"payment.postgresql.url={own}").stderr
+    settings = {"postgresql.url": database.url, "payment.postgresql.url": own}
+    with Microservices(tmp_path, settings=settings, groups=[["drink", "sale", "customercenter"]]).start() as system:
+        place_with_key(system.gateway)
+        barrier(system.gateway)
+        assert tables(own) == {"payments", "events"}
+        assert tables(database.url) == {"orders", "drinks", "sales", "mypages", "orderinfos", "sale_pages", "events"}
+        assert {row["context"] for row in database.ask("SELECT context FROM cafeteria.events")} == {"order", "drink", "sale"}
+        assert subprocess.check_output(["psql", "-qAt", own, "-c", "SELECT amt FROM cafeteria.payments"], text=True) == "1000\n"
 
 
 def test_a_url_with_a_password_is_rejected(tmp_path):
