@@ -19,7 +19,7 @@ result<outcome> decide(const order& s, const cancel_order&, const given& g) {
   if (!g.exists) return rejection::no_such("order");
   if (s.status == delivery_status::canceled) return nothing();
   if (!g.reply<delivery_canceled>()) return ask<cancel_delivery>();
-  return record_event<order_canceled>(s, reported_status{delivery_status::canceled});
+  return record_event<order_canceled>(s, cancellation{cancellation_status::canceled});
 }
 
 result<outcome> decide(const order& s, const note_delivery& c, const given& g) {

@@ -17,13 +17,31 @@ struct reported_status {
   static field_list fields() { return {field<&reported_status::status>("status").described_as("The latest delivery status.")}; }
 };
 
+/// The original's event of a cancellation has a status of its own. The event was first stored with the order's status, hence the other
+/// values.
+enum class cancellation_status : std::uint8_t { canceled };
+constexpr auto texts(cancellation_status) {
+  return one_of(literal("Order Canceled")
+                    .stored_as("Cancelled-delivery")
+                    .replaces("Ordered")
+                    .replaces("Delivery Start")
+                    .replaces("Delivery Completed"));
+}
+
+struct cancellation {
+  std::optional<cancellation_status> status{};
+  static field_list fields() { return {field<&cancellation::status>("status")}; }
+};
+
 using order_facts = facts<qty, catalog_id, customer_id, reported_status>;
 
 struct ordered : event<"Ordered", order_facts> {};
-struct order_canceled : event<"OrderCancelled", order_facts> {};
+struct order_canceled : event<"OrderCancelled", qty, catalog_id, customer_id, cancellation> {};
 struct order_status_changed : event<"OrderStatusChanged", order_facts> {};
 
 struct order : state<"order", order_facts> {};
+
+inline void evolve(order& s, const order_canceled&) { s.status = delivery_status::canceled; }
 
 struct place_order : command<"place_order", qty, catalog_id, customer_id> {};
 struct cancel_order : command<"cancel_order"> {};

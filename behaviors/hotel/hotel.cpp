@@ -65,6 +65,7 @@ system_declaration hotel() {
       .permits_own("host", &book::host_id, {"read", "change", "remove"});
 
   s.context<payment>("pay", "payment", "payments")
+      .version(2)
       .handles<approve_payment, cancel_payment>()
       .records<payment_approved, payment_canceled>()
       .finder("findByBookId", &payment::book_id)

@@ -1,5 +1,5 @@
-// The payment of one booking. It has the same id as its booking. It is a participant in the booking's transaction, and is reversed when the
-// booking is canceled.
+// The payment of one booking. It has the same id as its booking. It is a participant in the booking's transaction, and is reversed and
+// archived when the booking is canceled.
 //
 // Pure; called by the payment's entity, one message at a time.
 #pragma once
@@ -18,6 +18,8 @@ struct payment_approved : event<"PaymentApproved", pay_facts> {};
 struct payment_canceled : event<"PaymentCanceled", pay_facts> {};
 
 struct payment : state<"payment", pay_facts> {};
+
+inline bool archived(const payment& s) { return s.status == pay_status::canceled; }
 
 struct approve_payment : command<"approve_payment", paid_stay> {};
 struct cancel_payment : command<"cancel_payment"> {};

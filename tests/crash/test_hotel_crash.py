@@ -55,9 +55,10 @@ class Hotel(Story):
             assert books[booking]["status"] == "BookCanceled"
 
         # A payment is in effect if and only if its booking is.
-        assert books.keys() == payments.keys() and {b["bookId"]: i for i, b in books.items()} == {p["bookId"]: i for i, p in payments.items()}
-        for i, b in books.items():
-            assert payments[i]["status"] == STATES[b["status"]], (i, b, payments[i])
+        valid = {i: b for i, b in books.items() if b["status"] == "Booked"}
+        assert valid.keys() == payments.keys() and {b["bookId"]: i for i, b in valid.items()} == {p["bookId"]: i for i, p in payments.items()}
+        for i, b in valid.items():
+            assert payments[i]["status"] == "PayApproved", (i, b, payments[i])
             assert all(payments[i][k] == b[k] for k in ("roomId", "guestId", "hostId", "price", "startDate", "endDate"))
 
         # No stay overlaps another.
@@ -79,7 +80,7 @@ class Hotel(Story):
         rows = dict(all_rows(node, "mypages"))
         assert rows.keys() == books.keys()
         for i, r in rows.items():
-            assert (r["bookStatus"], r["payStatus"], r["guestId"]) == (books[i]["status"], payments[i]["status"], books[i]["guestId"])
+            assert (r["bookStatus"], r["payStatus"], r["guestId"]) == (books[i]["status"], STATES[books[i]["status"]], books[i]["guestId"])
         assert node.get("/actuator/deadletters").json() == []
 
 

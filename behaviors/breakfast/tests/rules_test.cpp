@@ -42,7 +42,7 @@ const stock_changed was_taken{{"toast", 80, 2.5_dec, -20, 11}};
 
 const place_order twenty{20, 1, 2};
 const ordered was_ordered{{20, 1, 2, std::nullopt}};
-const order_canceled was_canceled{{20, 1, 2, delivery_status::canceled}};
+const order_canceled was_canceled{{20, 1, 2, cancellation_status::canceled}};
 
 const approve_pay to_pay{20, 50_dec, 1};
 const paid was_paid{{11, 20, 50_dec, pay_status::paid, 1}};

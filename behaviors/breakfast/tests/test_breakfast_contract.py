@@ -384,6 +384,7 @@ def test_canceling_twice_gives_the_stock_back_once(manual):
     assert stock(manual, catalog) == 10
     counts = collections.Counter(e["eventType"] for e in all_events(manual, id=order_id) if e["context"] in ("order", "pay", "delivery"))
     assert counts["OrderCancelled"] == counts["DeliveryCanceled"] == counts["Cancelled"] == 1
+    assert [e["status"] for e in all_events(manual, id=order_id, type="OrderCancelled")] == ["Order Canceled"]
 
 
 def test_many_cancels_at_once_give_the_stock_back_once(node):

@@ -294,11 +294,11 @@ TEST_CASE("hotel pay: given PayCanceled, when approval is requested, then it is 
   payments::of(was_paid, was_refunded).when(to_pay).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("hotel pay: given PayApproved, when canceled, then it is PayCanceled and still there") {
+TEST_CASE("hotel pay: given PayApproved, when canceled, then it is PayCanceled and archived") {
   const auto past = payments::of(was_paid);
   const auto canceled = only<payment_canceled>(past.when(cancel_payment{}));
   CHECK(same(canceled, was_refunded));
-  CHECK(past.followed_by(canceled).exists());
+  CHECK(archived(past.followed_by(canceled).state));
   CHECK(past.followed_by(canceled).state.status == pay_status::canceled);
 }
 

@@ -251,7 +251,7 @@ def test_a_cancel_takes_the_payment_back_and_tells_the_guest(node, number):
     assert answer.status_code == 204 and answer.content == b""
     assert node.get(f"/books/{booking}").json()["status"] == "BookCanceled"
     barrier(node)
-    assert node.get(f"/payments/{booking}").json()["status"] == "PayCanceled"
+    assert node.get(f"/payments/{booking}").status_code == 404 and booking not in dict(all_rows(node, "payments"))
     assert is_canceled(node, booking)
     after = told(node, booking, 6)
     further = [line for line in after if line not in before]
@@ -267,7 +267,7 @@ def test_a_cancel_by_its_booking_finds_the_payment_of_that_booking(node, number)
     first, second = book(node, bookId=number), book(node, bookId=number)
     assert node.delete(f"/books/{second}").status_code == 204
     assert is_canceled(node, second)
-    assert [p["status"] for p in find(node, "payments", "findByBookId", bookId=number).values()] == ["PayApproved", "PayCanceled"]
+    assert [p["status"] for p in find(node, "payments", "findByBookId", bookId=number).values()] == ["PayApproved"]
     assert page(node, first)["payStatus"] == "PayApproved" and node.get(f"/books/{first}").json()["status"] == "Booked"
 
 

@@ -52,15 +52,16 @@ client_operation next(rng& random, const client_knowledge& known) {
 void check_booking(std::uint64_t id, const book& s, const final_state& end, violations& found) {
   const auto payed = end.facade.get({false, end.system.context_named("pay").index}, id);
   const auto shown = end.facade.get({true, 0}, id);
-  found.expect(payed && shown, "booking ", id, " lacks its payment or its page");
-  if (!payed || !shown) return;
-  const auto& p = *payed->row.as<payment>();
-  const auto& page = *shown->row.as<mypage>();
   const bool canceled = s.status == book_status::canceled;
-  found.expect(p.status == (canceled ? pay_status::canceled : pay_status::approved), "booking ", id, " and its payment disagree");
-  found.expect(p.book_id == s.book_id && p.price == s.price, "booking ", id, " and its payment are of different stays");
+  found.expect(payed.has_value() != canceled && shown, "booking ", id, " and its payment disagree, or it lacks its page");
+  if (!shown) return;
+  const auto* const p = payed ? payed->row.as<payment>() : nullptr;
+  const auto& page = *shown->row.as<mypage>();
+  found.expect(p == nullptr || (p->book_id == s.book_id && p->price == s.price), "booking ", id, " and its payment are of different stays");
   found.expect(s.in_calendar == std::get<bool>(end.settings.at("rejectOverlaps")), "booking ", id, " ignores the setting rejectOverlaps");
-  const mypage expected{s.book_id, s.room_id, s.guest_id, s.host_id, s.price, s.start_date, s.end_date, s.status, p.status};
+  const mypage expected{s.book_id,  s.room_id, s.guest_id,
+                        s.host_id,  s.price,   s.start_date,
+                        s.end_date, s.status,  canceled ? pay_status::canceled : pay_status::approved};
   found.expect(testing::same(page, expected), "mypage ", id, " does not show its booking");
 }
 
@@ -129,13 +130,13 @@ void check_no_overlaps(const final_state& end, violations& found) {
 void check(const final_state& end, violations& found) {
   const auto books = end.rows<book>("book");
   for (const auto& [id, s] : books) check_booking(id, s, end, found);
-  found.expect(end.rows<payment>("pay").size() == books.size(), "there are payments of no booking");
   found.expect(end.view<mypage>("mypage").size() == books.size(), "there are ", books.size(), " bookings, and another number is shown");
   check_alarms(end, books, found);
   check_calendars(end, books, found);
   check_no_overlaps(end, found);
   std::size_t canceled = 0;
   for (const auto& [id, s] : books) canceled += s.status == book_status::canceled ? 1 : 0;
+  found.expect(end.rows<payment>("pay").size() + canceled == books.size(), "there are payments of no booking");
   found.expect(end.recorded<book_canceled>().size() == canceled, "a booking was canceled twice");
   for (const auto* a : end.granted(method::remove, "books")) {
     const auto gone = books.find(id_at_end(a->path));
