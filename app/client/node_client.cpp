@@ -140,6 +140,26 @@ subscription_handle node_client::subscribe(std::string name, std::vector<const r
   return handle;
 }
 
+subscription_handle node_client::watch(detail::client_request read, result_handler handler) {
+  const auto made = std::make_shared<row_watch>(std::move(read), std::move(handler));
+  subscription_handle handle(made.get(), [made, self = shared_from_this()](void*) { made->stop(!self->callbacks_.is_called_from_task()); });
+  read_watched(made);
+  return handle;
+}
+
+void node_client::read_watched(const std::shared_ptr<row_watch>& watched) {
+  submit(watched->read, [weak = weak_from_this(), watched](const result<rows>& found) {
+    const auto self = weak.lock();
+    const bool has_node_stopped = !found && found.why().detail == node_has_stopped().detail;
+    if (!self || !watched->on_read(found, has_node_stopped)) return;
+    self->deadlines_.post(
+        [weak, watched] {
+          if (const auto later = weak.lock()) later->read_watched(watched);
+        },
+        row_watch::interval);
+  });
+}
+
 void node_client::submit(detail::client_request request, result_handler done) {
   const bool is_command = static_cast<bool>(request.command);
   const auto deadline_ms = link_->now_ms() + std::clamp(request.options.timeout, {}, request_timeout_max).count();

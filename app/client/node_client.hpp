@@ -16,6 +16,7 @@
 #include <crema/system_client.hpp>
 #include "app/client/group_subscription.hpp"
 #include "app/client/node_link.hpp"
+#include "app/client/row_watch.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/queries/current_reads.hpp"
 #include "http/connection/request_telemetry.hpp"
@@ -39,6 +40,7 @@ class node_client final : public detail::client_port, public std::enable_shared_
 
   void submit(detail::client_request request, result_handler done) override;
   subscription_handle subscribe(std::string name, std::vector<const record_type*> events, event_receiver handler) override;
+  subscription_handle watch(detail::client_request read, result_handler handler) override;
 
  private:
   struct pending_request {
@@ -70,6 +72,7 @@ class node_client final : public detail::client_port, public std::enable_shared_
   void finish(std::uint64_t number, result<rows> outcome);
   void expire(std::int64_t until_ms, const char* cause);
   void watch_deadlines();
+  void read_watched(const std::shared_ptr<row_watch>& watched);
   std::vector<std::shared_ptr<group_subscription>> subscriptions() const;
 
   const std::shared_ptr<node_link> link_;

@@ -297,7 +297,7 @@ action handle_batch(const site& s, const call_ptr& c) {
   // A HEAD request returns no events, so it must not claim a batch of events for the consumer group.
   if (c->r.verb == method::head) return response{200, content::ndjson};
   wanted.append = [&facade = s.facade, with_principals](std::string& body, const stored_event& e) {
-    append_feed_entry(body, facade, e, false, with_principals);
+    append_batch_entry(body, facade.system(), e, with_principals);
   };
   auto taking = at_coordinator(s, passed_on, [&from = *s.topics, &facade = s.facade, wanted](const feed_answer_ptr& answer) {
     feed::take_batch(from, wanted, [&facade, answer](result<feed::batch> taken) {

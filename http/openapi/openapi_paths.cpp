@@ -467,6 +467,7 @@ json event_schema(const system_declaration& system) {
                    {"context", context_names(system)}});
   schema["properties"]["principal"] = schema_ref("recordedPrincipal");
   schema["properties"]["_next"] = described(text, "In NDJSON with `Prefer: partial`: the `from` that resumes after this event.");
+  schema["properties"]["_traceparent"] = described(text, "In a consumer group's batch: the W3C trace context of the event.");
   schema["required"] = {"eventType", "timestamp", "id", "offset", "traceId", "context"};
   return described(schema, "An event, with the aggregate's fields at that time.");
 }

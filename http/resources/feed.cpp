@@ -70,6 +70,12 @@ void append_feed_entry(std::string& out, const query_port& facade, const stored_
   out.append(sse ? "\n\n" : "\n");
 }
 
+void append_batch_entry(std::string& out, const system_declaration& system, const stored_event& e, bool shows_principal) {
+  append_event(out, system, e, shows_principal);
+  out.back() = ',';
+  out.append("\"_traceparent\":\"").append(traceparent_text(e.trace).whole()).append("\"}\n");
+}
+
 void append_partial_entry(std::string& out, const query_port& facade, const stored_event& e, const event_position& next, bool sse,
                           bool shows_principal) {
   if (sse) out.append("id: ").append(event_id_before(facade, next)).append("\ndata: ");

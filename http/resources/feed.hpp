@@ -19,6 +19,8 @@ void append_event(std::string& out, const system_declaration& system, const stor
 /// Appends an event as a line of NDJSON, or as an SSE event whose id is the timeline and the offset. The SSE event has no "event:" line, so
 /// that one onmessage handler sees every type.
 void append_feed_entry(std::string& out, const query_port& facade, const stored_event& e, bool sse, bool shows_principal = false);
+/// Appends a line of a consumer group's batch. It also has the trace context, so that the consumer can continue the trace.
+void append_batch_entry(std::string& out, const system_declaration& system, const stored_event& e, bool shows_principal);
 /// Appends an event of a partial stream (a stream that skips unavailable shards), as NDJSON or SSE. `next` is the position at which to
 /// resume after the event. It becomes the id in SSE, and the member `_next` in NDJSON.
 void append_partial_entry(std::string& out, const query_port& facade, const stored_event& e, const event_position& next, bool sse,

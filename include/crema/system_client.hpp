@@ -95,6 +95,7 @@ class client_port {
   virtual ~client_port() = default;
   virtual void submit(client_request request, result_handler done) = 0;
   virtual subscription_handle subscribe(std::string name, std::vector<const record_type*> events, event_receiver handler) = 0;
+  virtual subscription_handle watch(client_request read, result_handler handler) = 0;
 };
 
 }  // namespace detail
@@ -136,6 +137,17 @@ class system_client {
   template <record Row>
   void read(row_address at, request_options options, callback<versioned_row<Row>> done) const {
     call({&type_of<Row>(), std::move(at), std::move(options)}, std::move(done));
+  }
+
+  /// Calls `changed` with the row as read() returns it, and again after it has changed, until the handle is destroyed. The row is read five
+  /// times a second, so quick changes may be merged. Temporary rejections are skipped. Any other rejection, such as `not_found`, is the
+  /// last call.
+  template <record Row>
+  [[nodiscard]] subscription_handle watch(row_address at, request_options options, callback<versioned_row<Row>> changed) const {
+    return port_->watch({.row = &type_of<Row>(), .to = std::move(at), .options = std::move(options), .has_callback = true},
+                        [changed = std::move(changed)](const result<detail::client_port::rows>& found) {
+                          found ? convert(*found, changed) : changed(found.why());
+                        });
   }
 
   /// Runs a declared search (finder) or sum, and reads all resulting rows into memory, without paging: find<order>("findByStatus",

@@ -15,7 +15,9 @@ def take(node, group, **parameters):
     answer = answered(lambda: node.get("/events", params={"group": group, "context": "order", **parameters}))
     assert answer.ok, answer.text
     assert answer.headers["Cache-Control"] == "no-store" and answer.headers["Content-Type"] == "application/x-ndjson"
-    return [json.loads(line) for line in answer.text.splitlines()], answer.headers.get("Crema-Receipt")
+    events = [json.loads(line) for line in answer.text.splitlines()]
+    assert all(event.pop("_traceparent").startswith(f"00-{event['traceId']}-") for event in events)
+    return events, answer.headers.get("Crema-Receipt")
 
 
 def acknowledge(node, group, receipt):

@@ -45,6 +45,7 @@ TEST_CASE("client: a row that may be stale says so after its conversion to the c
       done(rows{{.row = value::of(stock{}), .may_be_stale = true}});
     }
     subscription_handle subscribe(std::string, std::vector<const record_type*>, event_receiver) override { return nullptr; }
+    subscription_handle watch(crema::detail::client_request, result_handler) override { return nullptr; }
   };
   const system_client client(std::make_shared<stale_port>());
   CHECK(client.read<stock>(1).get()->may_be_stale);
@@ -113,6 +114,23 @@ TEST_CASE("client: an idempotency key holds over a restart, and for HTTP too") {
   CHECK(node.request({"POST", "/stocks", {{"Content-Type", "application/json"}, {"Idempotency-Key", "k"}}, R"({"sku": "a", "qty": 5})"})
             .header("Idempotency-Replayed"));
   CHECK(node.row<stock>(1).left == 5);
+}
+
+TEST_CASE("client: a watch gets the row and each change of it, until its handle is destroyed") {
+  test_node node(declare_split(GENERATE(false, true)), {.shards = GENERATE(shard_id{1}, shard_id{3})});
+  const auto client = node.client();
+  std::vector<std::int64_t> seen;
+  const auto note = [&](const result<versioned_row<stock>>& now) { seen.push_back(now ? now->row.left : -1); };
+  const auto missing = client.watch<stock>("a", {}, note);
+  CHECK(client.send<stock>(goods("a", 5)).get());
+  auto watch = client.watch<stock>("a", {}, note);
+  node.advance(1s);
+  CHECK(client.send<stock>(goods("a", 2)).get());
+  node.advance(1s);
+  watch.reset();
+  CHECK(client.send<stock>(goods("a", 1)).get());
+  node.advance(1s);
+  CHECK(seen == std::vector<std::int64_t>{-1, 5, 7});
 }
 
 TEST_CASE("client: it outlives its node") {
