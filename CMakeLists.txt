@@ -114,6 +114,11 @@ add_subdirectory(tools/sandbox)
 include(tools/cmake/package.cmake)
 include(tools/cmake/check.cmake)
 
+find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin)
+if(GRPC_CPP_PLUGIN AND NOT CREMA_SANITIZE)
+  add_subdirectory(examples/polyglot EXCLUDE_FROM_ALL)
+endif()
+
 if(CREMA_TESTS)
   add_subdirectory(examples/bank)
   crema_compile_together(bank_domain 0 common_headers)

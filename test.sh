@@ -66,8 +66,9 @@ if [[ -n $soak ]]; then "$source_dir/tools/install-deps.sh" soak; else "$source_
 [[ ${#selection[@]} -gt 0 ]] || "$source_dir/tools/with-progress.sh" "Linting the new files" "$source_dir/tools/lint.sh"
 "$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh" &
 installing=$!
-"$source_dir/tools/build.sh" release all bench || failed=yes  # the benchmarks only have to compile
+"$source_dir/tools/build.sh" release all bench polyglot || failed=yes  # the benchmarks only have to compile
 wait "$installing"
+"$source_dir/examples/polyglot/install.sh"
 [[ -z $failed ]] || exit 1
 
 # The test binaries for each sanitizer (tests/CMakeLists.txt): those that use threads, sockets, or memory allocated by C libraries.

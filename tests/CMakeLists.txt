@@ -312,6 +312,7 @@ crema_pytest(crash:everyday 300 --rounds 4 EXCEPT ${default_crash})
 crema_pytest(payments 300)
 crema_pytest(subscriptions 120 ONLY examples/subscriptions/tests)
 crema_pytest(scanner 120 ONLY examples/scanner/tests)
+crema_pytest(polyglot 120 ONLY examples/polyglot/tests)
 crema_pytest(cafe 600 -k "not _pages.py and not test_proof" ONLY examples/cafe/tests)
 crema_pytest(cafe:proof 1500 NIGHTLY --orders 2000 ONLY examples/cafe/tests/test_proof.py)
 # The web UI: browser tests of all pages. web:console also checks the types and the style, and runs the unit tests.

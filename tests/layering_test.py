@@ -42,6 +42,7 @@ LIBRARIES = {
     "jemalloc/": "jemalloc",
     "absl/debugging/": "Abseil",
     "postgresql/": "libpq",
+    "grpcpp/": "gRPC",
 }
 SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
 SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "app/backup/settings.hpp", "storage/settings.hpp",
@@ -85,6 +86,7 @@ RULES = {
     # A system may use only the public headers and its own files, like a system in another repository.
     "behaviors": Rule([], posix=False, beside=True),
     "examples": Rule([], posix=False, beside=True, only={"CAF": lambda path: path.startswith("examples/scanner/")}),
+    "examples/polyglot": Rule(["behaviors/cafeteria"], ["gRPC"], posix=False, beside=True),
     "core/base/text": Rule(["core/base/text"], posix=False, public=False, only={"ICU": lambda path: path.endswith(".cpp")}),
     "core/base/calendar": Rule(["core/base/calendar"], ["cctz"], posix=False, public=False),
     "core/base/process": Rule(["core/base/process"], ["Abseil", "jemalloc", "libsystemd"], public=False),

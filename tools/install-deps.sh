@@ -8,6 +8,7 @@
 #   tools/install-deps.sh bench   also those for the benchmarks
 #   tools/install-deps.sh package also those for building a Debian package
 #   tools/install-deps.sh site    also those for building the documentation site
+#   tools/install-deps.sh polyglot  also those for examples/polyglot
 # With CREMA_INSTALL=no it installs nothing: you provide the dependencies.
 set -euo pipefail
 
@@ -58,6 +59,7 @@ bench_packages=(
   wrk valgrind postgresql
 )
 
+polyglot_packages=(libgrpc++-dev protobuf-compiler-grpc python3 python3-venv)
 package_packages=(dpkg-dev file git python3)
 site_packages=(doxygen doxygen-awesome-css git python3 python3-venv)
 
@@ -65,6 +67,7 @@ wanted=("${build_packages[@]}")
 [[ "${1:-}" =~ ^(test|all|soak)$ ]] && wanted+=("${test_packages[@]}")
 [[ "${1:-}" =~ ^(lint|all|soak)$ ]] && wanted+=("${lint_packages[@]}")
 [[ "${1:-}" =~ ^(all|soak)$ ]] && wanted+=("${all_packages[@]}" "${package_packages[@]}")
+[[ "${1:-}" =~ ^(polyglot|lint|all|soak)$ ]] && wanted+=("${polyglot_packages[@]}")
 [[ "${1:-}" == soak ]] && wanted+=("${soak_packages[@]}")
 [[ "${1:-}" =~ ^(site|soak)$ ]] && wanted+=("${site_packages[@]}")
 [[ "${1:-}" =~ ^(bench|soak)$ ]] && wanted+=("${bench_packages[@]}")

@@ -52,9 +52,11 @@ check_shellcheck() { "$tools/python/bin/shellcheck" "$@"; }
 
 # One run for each file, because scripts in different folders may have the same module name.
 check_mypy() {
-  local file status=0
+  local file libraries status=0
   for file; do
-    "$tools/python/bin/mypy" --strict --follow-imports=silent --no-error-summary --cache-dir="$tools/mypy" "$file" || status=1
+    libraries=$tools/python
+    [[ $file != examples/polyglot/* ]] || { examples/polyglot/install.sh && libraries=$source_dir/build/polyglot; }
+    "$tools/python/bin/mypy" --python-executable="$libraries/bin/python" --strict --follow-imports=silent --no-error-summary --cache-dir="$tools/mypy" "$file" || status=1
   done
   return "$status"
 }

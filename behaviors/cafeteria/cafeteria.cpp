@@ -25,8 +25,7 @@ auto status_message(const char* new_status, const char* text) {
 
 }  // namespace
 
-system_declaration cafeteria() {
-  system_builder s("cafeteria");
+void declare(system_builder& s) {
   s.staff_roles({"barista"});
   s.spring_compatible();
 
@@ -129,7 +128,11 @@ system_declaration cafeteria() {
   s.invariant("drinks", "Each valid order has a drink.")
       .left("orders", adds<ordered, order_cancel_reverted>, subtracts<order_canceled>)
       .right("drinks", adds<drink_ordered>, subtracts<drink_canceled>(&was_known::was_known));
+}
 
+system_declaration cafeteria() {
+  system_builder s("cafeteria");
+  declare(s);
   return std::move(s).build();
 }
 

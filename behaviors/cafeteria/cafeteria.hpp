@@ -4,8 +4,14 @@
 
 #include <crema/declaration.hpp>
 
+namespace crema {
+class system_builder;
+}
+
 namespace crema::cafeteria {
 
 system_declaration cafeteria();
+/// Adds the cafeteria to a declaration that has further contexts.
+void declare(system_builder& s);
 
 }  // namespace crema::cafeteria

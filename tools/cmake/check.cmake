@@ -9,7 +9,7 @@ if(NOT CLANG_FORMAT OR NOT CLANG_TIDY)
 endif()
 
 set(check_patterns)
-foreach(folder actors app behaviors bench cluster config core examples/bank examples/cafe examples/scanner examples/subscriptions examples/tpcc examples/wholesale http include kernel modules recovery storage testkit tests tools/sandbox)
+foreach(folder actors app behaviors bench cluster config core examples/bank examples/cafe examples/polyglot examples/scanner examples/subscriptions examples/tpcc examples/wholesale http include kernel modules recovery storage testkit tests tools/sandbox)
   list(APPEND check_patterns ${CMAKE_SOURCE_DIR}/${folder}/*.cpp ${CMAKE_SOURCE_DIR}/${folder}/*.hpp)
 endforeach()
 file(GLOB_RECURSE check_files CONFIGURE_DEPENDS ${check_patterns})

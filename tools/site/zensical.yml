@@ -61,6 +61,7 @@ nav:
           - docs/sql.md
           - docs/kafka.md
           - docs/postgresql.md
+          - docs/other-languages.md
       - Operate:
           - docs/operate/README.md
           - docs/operate/install.md
