@@ -76,7 +76,8 @@ std::string with_names(std::string text, const example_names& names) {
 std::string heading_of(std::string_view command) {
   const auto is_one_of = [&](std::initializer_list<std::string_view> names) { return std::ranges::count(names, command) > 0; };
   if (is_one_of({"serve", "launch", "ps", "restart", "scale", "config", "cluster", "new", "version"})) return "Setup commands";
-  if (is_one_of({"health", "supervisors", "actors", "locks", "schedules", "invariants", "events", "trace"})) return "Inspection commands";
+  if (is_one_of({"health", "supervisors", "actors", "locks", "schedules", "invariants", "events", "trace", "board"}))
+    return "Inspection commands";
   if (is_one_of({"context", "outbox", "calls", "deadletters", "losses", "senders"})) return "Repair commands";
   if (is_one_of({"import", "export", "verify", "backup", "restore", "recover", "check-upgrade", "forget"})) return "Data commands";
   if (is_one_of({"certs", "token", "key", "audit"})) return "Security commands";

@@ -1,5 +1,6 @@
-// The commands that a program and its modules declare, and the command `version`.
+// The commands that a program and its modules declare, and the commands `board` and `version`.
 #include "app/cli/command_line/commands.hpp"
+#include "core/declaration/board.hpp"
 
 namespace crema::cli {
 
@@ -31,11 +32,26 @@ void add_module_command(command_line& line, const module_command& added) {
   c.footer(added.footer);
 }
 
+void add_board(command_line& line) {
+  auto& c = line.add_command(line.root(), "board", "Print a system's event-storming board, as a Mermaid diagram", [&] {
+    for (const auto& system : line.callbacks().declarations())
+      if (system.name == line.common().system) line.out() << mermaid_board(system);
+    return ok;
+  });
+  line.add_system_option(c, "SYSTEM");
+  c.footer(
+      "Commands are blue, aggregates yellow, events orange, policies lilac, views green and external systems pink. GitHub and GitLab draw\n"
+      "the diagram in a Markdown code block of the language mermaid.\n"
+      "Example:\n"
+      "  crema board > board.mmd");
+}
+
 }  // namespace
 
 void add_program_commands(command_line& line) {
   for (const auto& command : line.callbacks().module_commands) add_module_command(line, command);
   for (const auto& command : line.callbacks().own_commands) add_program_command(line, command);
+  add_board(line);
   line.add_command(line.root(), "version", "Print the version", [&] {
     line.out() << line.callbacks().version << '\n';
     return ok;
