@@ -73,7 +73,8 @@ result<page> stored_queries::list(collection_ref from, const page_request& reque
   return query([&](const auto& now) -> result<page> {
     if (auto why = derived_.rejection_for(now, resource_of(system_, from).id)) return std::move(*why);
     const auto unfinished = [&](const auto& index) { return derived_.rejection_for(now, resource_of(system_, from).id, &index); };
-    return storage::list_rows(now, resource_of(system_, from), request, sort_rows_max_, {&system_.formats, std::cref(unfinished)});
+    return storage::list_rows(now, resource_of(system_, from), request, sort_rows_max_,
+                              {&system_.formats, std::cref(unfinished), last_sort_.get()});
   });
 }
 
@@ -85,7 +86,7 @@ result<page> stored_queries::find(collection_ref from, const finder_declaration&
     const auto unfinished = [&](const auto& index) { return derived_.rejection_for(now, resource_of(system_, from).id, &index); };
     if (auto why = unfinished(finder)) return std::move(*why);
     return storage::find_rows(now, resource_of(system_, from), finder, arguments, request, sort_rows_max_,
-                              {&system_.formats, std::cref(unfinished)});
+                              {&system_.formats, std::cref(unfinished), last_sort_.get()});
   });
 }
 

@@ -26,13 +26,15 @@ class stored_queries {
         store_(store),
         sort_rows_max_(settings.sort_rows_max),
         rebuild_on_read_max_(settings.rebuild_on_read_max) {}
-  /// Reads another store of the same shard, such as a pinned snapshot. This constructor is cheap.
+  /// Reads another store of the same shard, which must be a pinned snapshot: its rows must not change between two lists, and
+  /// only one thread may use it at a time. This constructor is cheap.
   stored_queries(const stored_queries& like, const storage::store& store)
       : system_(like.system_),
         catalogs_(like.catalogs_),
         store_(store),
         sort_rows_max_(like.sort_rows_max_),
-        rebuild_on_read_max_(like.rebuild_on_read_max_) {}
+        rebuild_on_read_max_(like.rebuild_on_read_max_),
+        last_sort_(std::make_shared<storage::sorted_ids>()) {}
 
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
   /// Like get(), but reads from the snapshot `now`, and returns the row without decoding it.
@@ -75,6 +77,7 @@ class stored_queries {
   const storage::store& store_;
   const std::uint64_t sort_rows_max_;
   const std::uint32_t rebuild_on_read_max_;
+  const std::shared_ptr<storage::sorted_ids> last_sort_;  // null unless the store is a pinned snapshot
 };
 
 }  // namespace crema::actors

@@ -22,8 +22,9 @@ namespace {
 // Counting the matches of a filter means reading each of them. So a filtered list reports no total if it has more matches than the limit.
 // The lower limit applies to a request with a cursor.
 constexpr std::uint64_t counted_matches_max = 1000, counted_with_cursor_max = 100;
-// If no index gives the requested order, each chunk of a CSV export reads and sorts all rows again. So such an export uses larger chunks.
-constexpr std::uint32_t csv_rows_per_full_sort = 10'000;
+// If no index gives the order of a CSV export, the first chunk sorts up to this many rows, and the next chunks continue that sort. A chunk
+// ends at page_bytes_max.
+constexpr std::uint32_t csv_rows_per_sort = 1'000'000;
 
 problem as_parameter(const rejection& why) { return {problem_code::bad_parameter, why.detail, why.field}; }
 
@@ -165,6 +166,7 @@ action rows_as_csv(list_call l) {
     wanted.limit = l.is_sum() ? l.s.settings.sum_rows_max : l.s.settings.page_size_max;
     if (l.is_sum()) wanted.bytes_max = groups_bytes_max;  // each further chunk would compute all sums again
     if (std::exchange(l.paged.newest_page_first, false) || wanted.sort.empty()) wanted.sort = {{{}, false}};
+    if (!l.is_sum() && wanted.sort.front().field && !l.c->r.has_quota) wanted.limit = csv_rows_per_sort;
   }
   return in_one_state(l.entry, {}, [l, format, wanted, one_page](const state_ptr& state) -> action {
     auto next = [l, format, one_page, state, rest = wanted, is_first = true](std::string& out) mutable -> result<bool> {
@@ -175,7 +177,6 @@ action rows_as_csv(list_call l) {
       if (std::exchange(is_first, false)) format->append_names(out);
       for (const auto& row : found.rows) format->append_row(out, row);
       rest.after = found.end;
-      if (found.needed_full_sort && !l.c->r.has_quota) rest.limit = std::max(rest.limit, csv_rows_per_full_sort);
       return !one_page && found.has_more;
     };
     return chunked_plan{csv_head(l.entry.declared->collection), std::move(next)};

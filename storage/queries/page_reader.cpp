@@ -10,6 +10,8 @@
 #include <functional>
 #include <limits>
 #include <set>
+#include <span>
+#include <utility>
 
 #include "core/queries/group_table.hpp"
 #include "core/queries/row_order.hpp"
@@ -199,7 +201,7 @@ class page_reader {
   std::uint64_t row_count() const { return read_number(s_, table::meta, row_count_key(resource_.id)).value_or(0); }
 
   // Reads the rows with these ids onto the page, until the page has reached its limit in bytes.
-  void fill(page& found, const std::vector<std::uint64_t>& ids) const {
+  void fill(page& found, std::span<const std::uint64_t> ids) const {
     page_budget budget(request_);
     for (auto i = request_.offset; i < ids.size(); ++i) {
       if (budget.is_spent()) {
@@ -222,9 +224,14 @@ class page_reader {
     if (narrowest == nullptr) return std::nullopt;
     auto end = request_.offset + request_.limit;
     page found;
-    std::vector<page_position> first;  // a heap of the first `end` rows seen so far, with the last of them on top
+    std::vector<page_position> first;  // the first `end` rows seen so far. Once a row must go, a heap with the last of them on top
     std::uint64_t held_bytes = 0;
+    bool is_heap = false;
+    const auto make_heap = [&] {
+      if (!std::exchange(is_heap, true)) std::make_heap(first.begin(), first.end(), std::cref(order_));
+    };
     const auto drop_last = [&] {
+      make_heap();
       std::pop_heap(first.begin(), first.end(), std::cref(order_));
       held_bytes -= text_bytes_of(first.back());
       first.pop_back();
@@ -240,11 +247,12 @@ class page_reader {
       if (!is_ahead(row)) return true;
       if (first.size() == end) {
         found.has_more = true;
+        make_heap();
         if (first.empty() || order_(first.front(), row)) return true;
         drop_last();
       }
       held_bytes += text_bytes_of(first.emplace_back(page_position{id, order_.behind(row).values}));
-      std::push_heap(first.begin(), first.end(), std::cref(order_));
+      if (is_heap) std::push_heap(first.begin(), first.end(), std::cref(order_));
       for (; held_bytes > sort_bytes_max && first.size() > request_.offset + 1; end = first.size()) drop_last();
       return held_bytes <= sort_bytes_max || request_.offset == 0;
     };
@@ -252,10 +260,33 @@ class page_reader {
     // grow with the ids.
     for (const auto& range : narrowest->ranges())
       if (!scan(*narrowest, range, order_.keys().front().descending, visit)) return std::nullopt;
-    std::sort_heap(first.begin(), first.end(), std::cref(order_));
+    std::sort(first.begin(), first.end(), std::cref(order_));
     std::vector<std::uint64_t> ids(first.size());
     std::ranges::transform(first, ids.begin(), &page_position::id);
+    if (context_.last_sort != nullptr && ids.size() > first_row_budget)
+      *context_.last_sort = {
+          &resource_, finder_,     conditions_,   order_.keys(), after() != nullptr ? std::optional(*after()) : std::nullopt,
+          ids,        found.total, found.has_more};
     fill(found, ids);
+    return found;
+  }
+
+  // Returns the page from the snapshot's last sort, if that was a sort of the same list and has rows after the request's cursor.
+  std::optional<page> continue_last_sort() const {
+    const auto* const last = context_.last_sort;
+    const auto is_same = [](const row_filter& a, const row_filter& b) {
+      return a.is_on(b.ref()) && a.is == b.is && a.operand.view() == b.operand.view() &&
+             std::ranges::equal(a.choices, b.choices, {}, &owned_scalar::view, &owned_scalar::view);
+    };
+    if (last == nullptr || after() == nullptr || request_.offset > 0 || last->of != &resource_ || last->finder != finder_ ||
+        last->order != order_.keys() || !std::ranges::equal(last->conditions, conditions_, is_same) ||
+        (last->after && order_(*after(), *last->after)))
+      return std::nullopt;
+    const auto is_behind = [&](std::uint64_t id) { return !is_ahead(read_row(s_, *resource_.row, resource_.id, id).value()); };
+    const std::span rest(std::ranges::partition_point(last->ids, is_behind), last->ids.end());
+    if (rest.empty() && last->has_more) return std::nullopt;
+    page found{.rows = {}, .total = last->total, .has_more = last->has_more || rest.size() > request_.limit};
+    fill(found, rest.first(std::min<std::size_t>(rest.size(), request_.limit)));
     return found;
   }
 
@@ -285,7 +316,7 @@ class page_reader {
       return ++found.total <= entries_max && first.size() <= request_.limit + sort_rows_max_;
     });
     if (found.total > entries_max || first.size() > request_.limit + sort_rows_max_) return std::nullopt;
-    fill(found, {first.begin(), first.end()});
+    fill(found, std::vector(first.begin(), first.end()));
     return found;
   }
 
@@ -390,6 +421,7 @@ class page_reader {
   }
 
   std::optional<page> read_in_order() {
+    if (auto found = continue_last_sort()) return found;
     gather_paths();
     const auto ordered = std::ranges::find_if(paths_, [&](const auto& path) { return is_ordered(path); });
     const bool can_walk = ordered != paths_.end(), walks_only_matches = can_walk && is_exact(*ordered);

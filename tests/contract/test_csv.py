@@ -2,12 +2,13 @@
 
 import csv
 import io
+import json
 from datetime import datetime
 from zoneinfo import ZoneInfo
 
 import pytest
 
-from crema import barrier, place
+from crema import barrier, order_body, place, run_ok
 
 CSV = {"Accept": "text/csv"}
 
@@ -35,6 +36,16 @@ def test_all_rows_of_a_collection_come_however_long_it_is(make_node, phone, page
     assert len(rows_in(fresh.get(f"/mypages/search/findByPhoneNumber?phoneNumber={phone}", headers=CSV))) == 5
     assert fresh.request("HEAD", "/orders", headers=CSV).status_code == 200
     assert fresh.get("/orders", headers={"Accept": "application/json"}).json()["page"]["totalElements"] == 10
+
+
+@pytest.mark.parametrize("shards", [1, 3])
+def test_a_file_that_is_sorted_without_an_index_has_each_row_in_order_across_its_chunks(make_node, rng, tmp_path, shards):
+    node = make_node({"cluster.shards": shards, "log.level": "warn"})
+    orders = [order_body(f"010{n:08}", product="차" * 100, qty=rng.randrange(1, 500)) for n in range(12_000)]
+    (tmp_path / "orders.jsonl").write_text("".join(json.dumps({"command": "place_order", "fields": order}) + "\n" for order in orders))
+    run_ok("import", tmp_path / "orders.jsonl", "--url", node.base)
+    rows = [(int(row["qty"]), int(row["id"])) for row in rows_in(node.get("/orders?sort=qty,desc&qty[gt]=1", headers=CSV))]
+    assert rows == sorted(set(rows), reverse=True) and len(rows) == sum(order["qty"] > 1 for order in orders)
 
 
 def test_a_page_that_is_asked_for_is_what_comes(node, phone):
