@@ -3,7 +3,7 @@
 namespace crema::hotel {
 
 result<outcome> decide(const payment& s, const approve_payment& c, const given& g) {
-  if (g.exists && s.status == pay_status::canceled) return rejection::conflict("The payment of this booking has been canceled.");
+  if (archived(s)) return rejection::conflict("The payment of this booking has been canceled.");
   if (g.exists) return nothing().answering<payment_approved>(s);
   return record_event<payment_approved>(c, status{pay_status::approved});
 }

@@ -546,9 +546,9 @@ TEST_CASE("hotel: by default any room can be booked, its nights are sold once, a
   }
 }
 
-TEST_CASE("hotel: no aggregate is ever archived") {
+TEST_CASE("hotel: only a payment is ever archived") {
   const auto system = hotel::hotel();
-  for (const auto& c : system.contexts) CHECK_FALSE(static_cast<bool>(c.archived));
+  for (const auto& c : system.contexts) CHECK(static_cast<bool>(c.archived) == (c.name == "pay"));
 }
 
 TEST_CASE("hotel mypage: a booking's row follows booking and payment, in either order of the transaction's events") {
