@@ -169,7 +169,7 @@ bool view_copier::copy_some(const std::stop_token& stop) {
     if (!v.has_failed) from = std::min(from, v.records.position());
   storage::journal_follower log(types_, from);
   // The snapshot is released before waiting for the database, because it could expire during that wait.
-  const auto some = log.read(*from_.read(), records_per_commit, [this](const storage::raw_record& raw) {
+  const auto some = log.read_transactions(*from_.read(), records_per_commit, [this](const storage::raw_record& raw) {
     if (raw.sequence >= next_event_) last_ = {raw.sequence, raw.checksum};
   });
   bool has_changed = !some->records.empty(), has_more = log.is_behind();

@@ -68,6 +68,9 @@ class binder {
                              " is bound to two members that have different defaults; give both members the same default");
   }
 
+  /// Whether a setting can be bound. A restore loads the settings before it knows the system, so those of that system may be missing.
+  bool can_bind(std::string_view name) const { return registry_ != nullptr || values_->declared().find(name) != nullptr; }
+
   /// Adds a check of a combination of settings, which runs after all values are loaded.
   void require(check c) const {
     if (registry_ != nullptr) registry_->require(std::move(c));

@@ -55,12 +55,12 @@ connection_ptr connect_in_background(const std::string& url, const std::string& 
 
 }  // namespace
 
-std::optional<std::set<std::string>> options_in(const std::string& url) {
+std::optional<std::map<std::string, std::string>> options_in(const std::string& url) {
   const std::unique_ptr<PQconninfoOption, decltype(&::PQconninfoFree)> all(::PQconninfoParse(url.c_str(), nullptr), ::PQconninfoFree);
   if (!all || !(url.starts_with("postgresql://") || url.starts_with("postgres://"))) return std::nullopt;
-  std::set<std::string> given;
+  std::map<std::string, std::string> given;
   for (const auto* option = all.get(); option->keyword != nullptr; ++option)
-    if (option->val != nullptr) given.insert(option->keyword);
+    if (option->val != nullptr) given.emplace(option->keyword, option->val);
   return given;
 }
 

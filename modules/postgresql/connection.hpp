@@ -1,8 +1,8 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
-#include <set>
 #include <stop_token>
 #include <string>
 #include <unordered_map>
@@ -15,7 +15,7 @@ struct pg_conn;
 namespace crema::postgresql {
 
 /// Returns the connection options that a URL sets, such as "host", or nullopt if libpq cannot read the URL.
-std::optional<std::set<std::string>> options_in(const std::string& url);
+std::optional<std::map<std::string, std::string>> options_in(const std::string& url);
 
 /// A libpq connection for one thread. Calls block until they finish or a stop is requested. Every failure throws copy_failed.
 class connection {

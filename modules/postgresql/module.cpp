@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <map>
 
 #include "app/module/node_module.hpp"
@@ -17,7 +18,11 @@ void bind_database(const config::binder& bind, const std::string& section, copy_
   bind(to.password, section + ".password", config::secret(), "Password for " + section + ".url.");
   bind.require([section](const config::values& v) -> std::optional<std::string> {
     const auto options = options_in(v.get_text(section + ".url"));
-    if (!options || !options->contains("password")) return std::nullopt;
+    // libpq reads a password with a slash as a port, and the rest up to the real host as a part of the database's name.
+    const auto has_password = [](const auto& o) {
+      return o.first == "password" || (o.first == "dbname" && o.second.find('@') != std::string::npos);
+    };
+    if (!options || std::ranges::none_of(*options, has_password)) return std::nullopt;
     return section + ".url contains a password, which would be displayed: move the password to a file and set " + section + ".passwordFile";
   });
 }
@@ -32,7 +37,7 @@ class postgresql_module final : public node_module {
     of_microservices_.clear();
     for (const auto& system : systems)
       for (const auto& c : system.contexts)
-        if (!c.service && !c.is_removed && !of_microservices_.contains(c.name))
+        if (!c.service && !c.is_removed && !of_microservices_.contains(c.name) && bind.can_bind(c.name + ".postgresql.url"))
           bind_database(bind, c.name + ".postgresql", of_microservices_[c.name],
                         "PostgreSQL database of the microservice " + c.name + ", in place of postgresql.url.");
   }

@@ -55,6 +55,24 @@ committed_batch_ptr journal_follower::read(const snapshot& now, std::size_t limi
   return batch;
 }
 
+committed_batch_ptr journal_follower::read_transactions(const snapshot& now, std::size_t limit,
+                                                        const std::function<void(const raw_record&)>& on_read) {
+  auto batch = *read(now, limit, on_read);
+  const auto continues = [](const journal_record& last, const journal_record& next) {
+    return next.coordinator && (last.coordinator ? last.coordinator == next.coordinator : next.coordinator->sequence == last.sequence);
+  };
+  if (is_behind_ && !batch.records.empty())
+    scan(now, [&](const raw_record& raw) {
+      auto next = decode_body(raw.sequence, raw.partition, raw.body, types_);
+      if (!continues(*batch.records.back(), next)) return false;
+      on_read(raw);
+      batch.next = position_ = next.sequence + next.width();
+      batch.records.push_back(std::make_shared<journal_record>(std::move(next)));
+      return true;
+    });
+  return std::make_shared<committed_batch>(std::move(batch));
+}
+
 void journal_follower::for_each(const snapshot& now, const std::function<void(const record_ptr&)>& visit) {
   scan(now, [&](const raw_record& raw) {
     visit(std::make_shared<journal_record>(decode_body(raw.sequence, raw.partition, raw.body, types_)));

@@ -60,6 +60,8 @@ class journal_follower {
   bool scan(const snapshot& now, const std::function<bool(const raw_record&)>& visit);
   /// Decodes and returns up to `limit` records. `on_read` is called with the stored form of each record.
   committed_batch_ptr read(const snapshot& now, std::size_t limit, const std::function<void(const raw_record&)>& on_read = {});
+  /// Like read(), but exceeds `limit` to include the remaining steps that the last transaction has in this shard.
+  committed_batch_ptr read_transactions(const snapshot& now, std::size_t limit, const std::function<void(const raw_record&)>& on_read);
   /// Decodes all remaining records, one at a time.
   void for_each(const snapshot& now, const std::function<void(const record_ptr&)>& visit);
 

@@ -1,5 +1,6 @@
 """The copy of views and events in PostgreSQL matches the node without duplicates, survives kills, and never delays an order."""
 
+import json
 import pathlib
 import re
 import shutil
@@ -11,7 +12,7 @@ import time
 import pytest
 
 from cluster import Cluster, leader_of_three_shards, place_with_key
-from crema import DEADLINE_S, all_events, all_rows, await_log, barrier, is_privileged, place, run, run_ok, set_status, total, wait_until
+from crema import DEADLINE_S, all_events, all_rows, await_log, barrier, is_privileged, order_body, place, run, run_ok, set_status, total, wait_until
 from erasure import files_with, forget
 from lost_changes import losing_changes
 from microservices import Microservices
@@ -279,6 +280,22 @@ def test_each_microservice_can_have_a_database_of_its_own(tmp_path, database):
         assert tables(database.url) == {"orders", "drinks", "sales", "mypages", "orderinfos", "sale_pages", "events"}
         assert {row["context"] for row in database.ask("SELECT context FROM cafeteria.events")} == {"order", "drink", "sale"}
         assert subprocess.check_output(["psql", "-qAt", own, "-c", "SELECT amt FROM cafeteria.payments"], text=True) == "1000\n"
+
+
+def test_no_commit_of_a_copy_that_catches_up_has_half_a_transaction(make_node, database):
+    node = make_node({"postgresql.url": database.url})
+    barrier(node)
+    database.do("""CREATE TABLE halves (difference bigint);
+        CREATE FUNCTION note_half() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+          INSERT INTO halves SELECT (SELECT count(*) FROM cafeteria.orders) - (SELECT count(*) FROM cafeteria.payments); RETURN NULL; END $$;
+        CREATE TRIGGER each_commit AFTER UPDATE ON cafeteria.copies FOR EACH ROW EXECUTE FUNCTION note_half()""")
+    assert node.post("/actuator/contexts/drink/stop").ok  # so that nearly all records are steps of a transaction
+    database.kill9()
+    urls = f"url={node.base}/orders\n" * 6000
+    subprocess.run(["curl", "-sfZ", "--noproxy", "*", "-K-", "--json", json.dumps(order_body())], input=urls, text=True, capture_output=True, check=True)
+    database.start()
+    barrier(node, may_be_blocked=True)
+    assert database.ask("SELECT count(*) > 3 AS several, max(abs(difference)) AS most FROM halves") == [{"several": True, "most": 0}]
 
 
 def test_a_url_with_a_password_is_rejected(tmp_path):
