@@ -68,8 +68,8 @@ class board {
 };
 
 void draw_context(board& to, const context_declaration& c) {
-  if (c.service)
-    for (const auto& call : c.service->calls) to.arrow(to.note(c.index, "command", call.type->name), to.note(c.index, "external", c.name));
+  for (const auto& call : c.service ? c.service->calls : std::vector<call_declaration>())
+    if (call.type != &type_of<notification>()) to.arrow(to.note(c.index, "command", call.type->name), to.note(c.index, "external", c.name));
   if (!c.resource) return;
   const auto aggregate = to.note(c.index, "aggregate", c.resource->singular);
   for (const auto& command : c.commands) to.arrow(to.note(c.index, "command", command.type->name), aggregate);
@@ -86,7 +86,12 @@ std::string mermaid_board(const system_declaration& system) {
   for (const auto& f : system.fan_outs)
     if (!f.finder.empty())
       drawn.policy(*f.event, f.receiver, drawn.note(f.receiver, "command", f.command->name), ", to all of " + f.finder);
-  for (const auto& n : system.notifications) drawn.policy(*n.event, n.context, drawn.note(n.context, "external", "notification"));
+  for (const auto& n : system.notifications) {
+    const auto notify = drawn.note(n.context, "command", "notify");
+    drawn.policy(*n.event, n.context, notify);
+    for (const auto& c : system.contexts)
+      if (c.service && c.service->call_of(type_of<notification>()) != nullptr) drawn.arrow(notify, drawn.note(c.index, "external", c.name));
+  }
   for (const auto& s : system.schedules)
     drawn.arrow(drawn.note(system.receiver_of(*s.command)->index, "policy", "schedule " + s.name), drawn.command(*s.command));
   for (const auto& v : system.views) {

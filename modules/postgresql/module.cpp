@@ -50,12 +50,17 @@ class postgresql_module final : public node_module {
       const auto is_named = [&, &wanted = name](const auto& contexts) { return system.contexts[contexts.front()].name == wanted; };
       const auto found = std::ranges::find_if(system.microservices, is_named);
       if (found == system.microservices.end())
-        throw config::config_error(name + ".postgresql.url is set, but this system has no microservice '" + name + "'; set postgresql.url");
+        throw config::config_error(name + ".postgresql.url is set, but this system has no microservice '" + name +
+                                   "'; set postgresql.url, or launch it with --services");
       by_microservice[static_cast<std::size_t>(found - system.microservices.begin())] = {own.url, own.password, settings_.cached_bytes_max};
     }
     adapters.make_copy = [&system, by_microservice, settings = settings_](shard_position in) {
       const auto own = microservice_of(system, in);
-      return make_postgresql_copy(system, own ? by_microservice[*own] : settings, in);
+      auto chosen = own ? by_microservice[*own] : settings;
+      for (shard_id shard = 0; shard < in.shards; ++shard)
+        if (const auto other = microservice_of(system, {shard, in.shards}); other && by_microservice[*other].url != chosen.url)
+          chosen.elsewhere.push_back(shard);
+      return make_postgresql_copy(system, chosen, in);
     };
   }
 

@@ -91,7 +91,7 @@ class postgresql_copy final : public view_copy {
 
     const auto stored = server_.query("SELECT checkpoint, ids, published FROM " + copies_ + " WHERE schema = $1", {schema_}).front();
     const auto ids = json_or_throw(stored[1].value_or("{}"));
-    is_published_ = stored[2] == "t";
+    is_published_ = stored[2] == "t" && !has_moved_shards();
     for (const auto& layout : layouts_)
       tables_.try_emplace(layout.view, server_, layout, sql_name(schema_), in_,
                           ids.value(layout.view->resource.collection, std::uint64_t{0}), settings_.cached_bytes_max);
@@ -129,7 +129,10 @@ class postgresql_copy final : public view_copy {
                       " ids = $5::jsonb, incomplete = $6::jsonb WHERE schema = $1",
                   {schema_, std::to_string(p.position * in_.shards + in_.shard), up_to, bytea_text(p.checkpoint), dump_json(ids),
                    dump_json(nlohmann::json(p.incomplete))});
-    if (p.caught_up && !is_published_) publisher_.publish(schema_);
+    if (p.caught_up && !is_published_) {
+      forget_moved_shards();
+      publisher_.publish(schema_);
+    }
     server_.query("COMMIT");
     in_transaction_ = false;
     is_published_ = is_published_ || p.caught_up;
@@ -182,6 +185,19 @@ class postgresql_copy final : public view_copy {
     server_.query(
         "INSERT INTO " + copies_ + " (schema, published, position, timeline, made_by, shard, shards) VALUES ($1, false, 0, $2, $3, $4, $5)",
         {schema_, timeline, made_by(), shard, shards});
+  }
+
+  bool has_moved_shards() {
+    return std::ranges::any_of(server_.texts("SELECT shard FROM " + copies_ + " WHERE shards = $1", {std::to_string(in_.shards)}),
+                               [this](const std::string& shard) { return std::ranges::count(settings_.elsewhere, std::stoul(shard)) > 0; });
+  }
+
+  // A microservice that has moved to another database must not leave rows here, which would be outdated and escape erasures. If its shard's
+  // lock is taken, its URL is only another name of this database.
+  void forget_moved_shards() {
+    for (const auto shard : settings_.elsewhere)
+      server_.query("DELETE FROM " + copies_ + " WHERE shard = $1 AND (SELECT pg_try_advisory_xact_lock(hashtext('crema'), hashtext($2)))",
+                    {std::to_string(shard), system_.name + shard_prefix({shard, in_.shards})});
   }
 
   void begin() {

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/ports/view_copy.hpp"
 
@@ -17,6 +18,7 @@ struct copy_settings {
   std::string url;  ///< the database's URL; if empty, nothing is copied
   std::string password;
   std::size_t cached_bytes_max = std::size_t{128} << 20U;  ///< for the rows of each view that stay cached in memory
+  std::vector<shard_id> elsewhere{};                       ///< the shards that the settings give another database, or none
 };
 
 /// Returns the copy for the shard `in`, or null if the settings name no database or the shard belongs to no microservice. `system` must

@@ -248,8 +248,8 @@ def test_aggregates_have_numeric_money_and_tables_for_their_lists(make_node, dat
     assert node.post("/products", json={"productName": "latte", "price": price}).ok
     assert node.post("/orders", json={"lines": [{"productId": 1, "qty": 2}], "amt": {**price, "amount": 700}, "paymentMethod": "Cash"}).ok
     barrier(node)
-    assert database.ask("SELECT amt::text, amt_currency, product_name, qty FROM cafe.orders JOIN (SELECT id, product_name, qty FROM cafe.orders_lines) l"
-                        " USING (id)") == [{"amt": "7.00", "amt_currency": "EUR", "product_name": "latte", "qty": 2}]
+    assert database.ask("SELECT o.amt::text, o.amt_currency, l.product_name, l.qty FROM cafe.orders o"
+                        " JOIN cafe.orders_lines l USING (id)") == [{"amt": "7.00", "amt_currency": "EUR", "product_name": "latte", "qty": 2}]
     assert database.ask("SELECT DISTINCT pg_typeof(amt)::text AS type FROM cafe.receipts") == [{"type": "numeric"}]
 
 
@@ -272,12 +272,21 @@ def test_each_microservice_can_have_a_database_of_its_own(tmp_path, database):
     database.do("CREATE DATABASE payments")
     own = database.url.removesuffix("postgres") + "payments"
     assert "no microservice 'payment'" in run("serve", "--data", tmp_path / "one", "--set", f"payment.postgresql.url={own}").stderr
-    settings = {"postgresql.url": database.url, "payment.postgresql.url": own}
-    with Microservices(tmp_path, settings=settings, groups=[["drink", "sale", "customercenter"]]).start() as system:
+    with Microservices(tmp_path, settings={"postgresql.url": database.url}, groups=[["drink", "sale", "customercenter"]]).start() as system:
         place_with_key(system.gateway)
         barrier(system.gateway)
+        assert database.ask("SELECT id FROM cafeteria.payments") == [{"id": all_rows(system.gateway, "payments")[0][0]}]
+        for node in system.running():
+            node.stop()
+        for node in system.nodes.values():
+            node.settings["payment.postgresql.url"] = own
+            node.launch()
+        system.wait_until_whole()
+        barrier(system.gateway)
+        with pytest.raises(AssertionError, match="the view payments is incomplete"):
+            database.ask("SELECT * FROM cafeteria.payments")
         assert tables(own) == {"payments", "events"}
-        assert tables(database.url) == {"orders", "drinks", "sales", "mypages", "orderinfos", "sale_pages", "events"}
+        assert tables(database.url) == {"orders", "payments", "drinks", "sales", "mypages", "orderinfos", "sale_pages", "events"}
         assert {row["context"] for row in database.ask("SELECT context FROM cafeteria.events")} == {"order", "drink", "sale"}
         assert subprocess.check_output(["psql", "-qAt", own, "-c", "SELECT amt FROM cafeteria.payments"], text=True) == "1000\n"
 
