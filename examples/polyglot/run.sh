@@ -21,7 +21,8 @@ case ${1:-} in
     exec "$root/build/release/polyglot" serve --listen "127.0.0.1:$port" --set "inventory.url=http://127.0.0.1:$((port + 12))" \
       --set "inventory.apiKeyFile=$data/inventory.key" "${@:2}"
     ;;
-  *) exec sed -n '2,/^[^#]/s/^# //p' "${BASH_SOURCE[0]}" ;;
+  -h | --help) exec sed -n '2,/^[^#]/s/^# //p' "${BASH_SOURCE[0]}" ;;
+  *) echo "There is no process '$1'; see --help." >&2 && exit 2 ;;
 esac
 
 (umask 022 && "$here/install.sh" && "$root/tools/build.sh" release polyglot)
@@ -31,11 +32,13 @@ mkdir -p "$data"
 trap 'trap - EXIT; jobs -p | xargs -r kill 2>/dev/null; wait' EXIT
 trap 'exit 0' INT TERM
 declare -A process
+answers() { curl --silent --fail --noproxy '*' --output /dev/null "$1"; }
 # start NAME URL: starts a process, and waits until it answers.
 start() {
+  ! answers "$2" || { echo "Another process answers at $2. Stop it, or set PORT." >&2 && exit 1; }
   "${BASH_SOURCE[0]}" "$1" &
   process[$1]=$!
-  until curl --silent --fail --noproxy '*' --output /dev/null "$2"; do
+  until answers "$2"; do
     kill -0 "${process[$1]}" 2>/dev/null || exit 1
     sleep 0.1
   done

@@ -24,7 +24,10 @@ def read_options() -> argparse.Namespace:
         place.add_argument(name, type=kind)
     for name in ("cancel", "get", "watch"):
         calls.add_parser(name).add_argument("id", type=int)
-    return parser.parse_args()
+    options = parser.parse_args()
+    if options.key and not (options.key.isascii() and options.key.isprintable()):
+        parser.error("--key: printable ASCII characters are expected")
+    return options
 
 
 def call(options: argparse.Namespace) -> None:

@@ -15,9 +15,10 @@ from pathlib import Path
 from typing import Any
 
 import flask
+import phonenumbers
 import requests
 from opentelemetry.trace import SpanKind
-from plumbing import Database, serve, span, start_tracing
+from plumbing import Database, listen, span, start_tracing
 
 GROUP = "customer-center"
 SCHEMA = """
@@ -78,6 +79,16 @@ def consume(node: str, database: Database) -> None:
                 time.sleep(1)
 
 
+def as_stored(phone_number: str) -> str:
+    """The node's form of a number: national in Korea, and international elsewhere."""
+    try:
+        number = phonenumbers.parse(phone_number, "KR")
+    except phonenumbers.NumberParseException:
+        flask.abort(400, "phoneNumber: a phone number is expected.")
+    form = phonenumbers.PhoneNumberFormat.NATIONAL if number.country_code == 82 else phonenumbers.PhoneNumberFormat.E164
+    return re.sub(r"[^\d+]", "", phonenumbers.format_number(number, form))
+
+
 def make_app(database: Database) -> flask.Flask:
     app = flask.Flask(__name__)
 
@@ -87,9 +98,6 @@ def make_app(database: Database) -> flask.Flask:
 
     def one(sql: str, value: object) -> dict[str, Any]:
         return next(iter(rows(sql, value)), None) or flask.abort(404)
-
-    def digits(phone_number: str) -> str:
-        return re.sub(r"[^\d+]", "", phone_number)
 
     @app.get("/mypages")
     def pages() -> list[dict[str, Any]]:
@@ -104,11 +112,11 @@ def make_app(database: Database) -> flask.Flask:
 
     @app.get("/mypages/search/findByPhoneNumber")
     def pages_of_customer() -> list[dict[str, Any]]:
-        return rows(f"{PAGES} AND phoneNumber = ? ORDER BY orderId", digits(flask.request.args["phoneNumber"]))
+        return rows(f"{PAGES} AND phoneNumber = ? ORDER BY orderId", as_stored(flask.request.args["phoneNumber"]))
 
     @app.get("/customers/<phone_number>")
     def customer(phone_number: str) -> dict[str, Any]:
-        return one("SELECT * FROM customers WHERE phoneNumber = ?", digits(phone_number))
+        return one("SELECT * FROM customers WHERE phoneNumber = ?", as_stored(phone_number))
 
     return app
 
@@ -121,7 +129,7 @@ def main() -> None:
     options = parser.parse_args()
     start_tracing("customer-center")
     database = Database(options.database, SCHEMA)
-    threading.Thread(target=serve, args=(make_app(database), options.port), daemon=True).start()
+    threading.Thread(target=listen(make_app(database), options.port), daemon=True).start()
     consume(options.node, database)
 
 

@@ -11,7 +11,7 @@ from typing import Any
 
 import flask
 from opentelemetry.trace import SpanKind
-from plumbing import Database, serve, span, start_tracing
+from plumbing import Database, listen, span, start_tracing
 
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS stock (productName TEXT PRIMARY KEY, qty INTEGER CHECK (qty >= 0));
@@ -66,7 +66,8 @@ def main() -> None:
     parser.add_argument("--key-file", type=Path, default=Path("data/polyglot/inventory.key"))
     options = parser.parse_args()
     start_tracing("inventory")
-    serve(make_app(Database(options.database, SCHEMA), options.key_file.read_text().strip()), options.port)
+    app = make_app(Database(options.database, SCHEMA), options.key_file.read_text().strip())
+    listen(app, options.port)()
 
 
 if __name__ == "__main__":

@@ -3,16 +3,19 @@
 import contextlib
 import os
 import sqlite3
-from collections.abc import Iterator
+import sys
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import flask
-import waitress
+from flask.json.provider import DefaultJSONProvider
 from opentelemetry import propagate, trace
 from opentelemetry.exporter.otlp.proto.http.trace_exporter import OTLPSpanExporter
 from opentelemetry.sdk.resources import Resource
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import BatchSpanProcessor
+from waitress.server import create_server
+from werkzeug.exceptions import HTTPException
 
 
 def start_tracing(service: str) -> None:
@@ -50,6 +53,13 @@ class Database:
             yield db
 
 
-def serve(app: flask.Flask, port: int) -> None:
+def listen(app: flask.Flask, port: int) -> Callable[[], None]:
+    """Opens the port, and returns the function that serves it."""
     app.config["TRUSTED_HOSTS"] = ["127.0.0.1", "localhost"]  # so that no web page can reach it under another name
-    waitress.serve(app, host="127.0.0.1", port=port)
+    app.register_error_handler(HTTPException, lambda error: ({"detail": error.description}, error.code))
+    if isinstance(app.json, DefaultJSONProvider):
+        app.json.ensure_ascii = False
+    try:
+        return create_server(app, host="127.0.0.1", port=port).run
+    except OSError as error:
+        sys.exit(f"Cannot listen on port {port}: {error.strerror}")

@@ -124,6 +124,8 @@ def test_one_command_starts_all_and_one_trace_shows_the_call_the_actors_and_the_
 
     for name in ("PUT /reservations", "process Ordered", "process PaymentApproved"):
         wait_until(lambda name=name: root_of(name) == "cafeteria.v1.Orders/Place", f"the parents of {name}")
+    assert example.get("/customers/+82 10 1234 5678", 11)["spent"] == 1000
+    assert example.spawn().wait(DEADLINE_S) == example.spawn("customer_center").wait(DEADLINE_S) == 1
     everything.terminate()
     assert everything.wait(DEADLINE_S) == 0 and example.get("/stock", 12) is None and example.get("/orders") is None
 
