@@ -674,7 +674,7 @@ json shard::inspect(std::string_view report) const {
   if (report == "circuitbreakers") return circuit_breakers_report(*shared_);
   if (report == "supervisors") return supervisors_report(*shared_);
   if (report == "invariants") return invariants_report(*shared_);
-  if (report == "contexts") return contexts_report(*shared_);
+  if (report == "contexts") return contexts_report(*shared_, dead_letter_counts_);
   if (report == "erasures") return queries_.query([&](const auto& now) { return erasures_report(*shared_, now); });
   if (constexpr std::string_view imports = "imports/"; report.starts_with(imports))
     return queries_.query([&](const auto& now) { return import_report(now, report.substr(imports.size())); });

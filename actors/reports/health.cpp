@@ -91,7 +91,12 @@ void add_context_health(health_report& to, const services& shared, const context
     to.details["outbox"]["full"].push_back(c.name);
     to.conditions.push_back({condition_type::outbox_full, c.name, "Requests that would send more messages to this context are rejected."});
   }
-  if (s.bulkhead.state != circuit_state::closed)
+  const circuit_state circuit = s.bulkhead.state;
+  if (circuit == circuit_state::half_open) {
+    auto& trying = to.conditions.emplace_back(condition{condition_type::circuit_half_open, c.name, {}, outages});
+    trying.causes.push_back({condition_type::circuit_open, c.name});  // in another shard
+  }
+  if (circuit == circuit_state::open)
     to.conditions.push_back({condition_type::circuit_open, c.name,
                              c.service ? "Calls to this service are delayed until the circuit closes."
                                        : "Requests that need this context are rejected with 503.",

@@ -90,7 +90,7 @@ nlohmann::json circuit_breakers_report(const services& shared);
 nlohmann::json supervisors_report(const services& shared);
 /// Implements shard_operations::survey_actors(). `owner` identifies this shard's steps to the watchdog.
 void survey_actors(services& shared, const void* owner, const actor_filter& filter, std::function<void(nlohmann::json)> done);
-nlohmann::json contexts_report(const services& shared);
+nlohmann::json contexts_report(const services& shared, dead_letter_counts& letters);
 nlohmann::json invariants_report(services& shared);
 /// Returns the function to call before each scrape. It sets the metrics that are cheaper to sample than to maintain.
 std::function<void()> metrics_sampler(services& shared, const guarded_clock& time,

@@ -29,7 +29,8 @@ void add_conditions(health_report& to, const reports::external_service& service)
   auto& waiting = to.conditions.emplace_back(
       condition{condition_type::calls_waiting, name, "The oldest call has been waiting for more than 15 minutes."});
   waiting.waiting.messages = static_cast<std::uint64_t>(service.waiting);
-  for (const auto cause : {condition_type::calls_blocked, condition_type::calls_paused, condition_type::circuit_open})
+  for (const auto cause :
+       {condition_type::calls_blocked, condition_type::calls_paused, condition_type::circuit_open, condition_type::circuit_half_open})
     waiting.causes.push_back({cause, name});
   waiting.causes.push_back({condition_type::context_stopped, name});
 }

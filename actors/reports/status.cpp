@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/reports/dead_letter_counts.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/base/text/text.hpp"
@@ -216,6 +217,13 @@ std::vector<reports::context::link> links_of(const services& shared, const conte
   return all;
 }
 
+// Counts the dead letters that are stored now, by context. Read errors are ignored, because the background scrub reports unreadable data.
+std::map<std::uint16_t, std::uint64_t> stored_dead_letters(const services& shared, dead_letter_counts& letters) try {
+  std::map<std::uint16_t, std::uint64_t> by_context;
+  for (const auto& [of, count] : letters.update(*shared.store.read(), shared.types)) by_context[of.context] += count.letters;
+  return by_context;
+} catch (const std::exception&) { return {}; }
+
 }  // namespace
 
 std::vector<storage::build_state> readable_builds(const storage::store& of) try {
@@ -337,13 +345,14 @@ json supervisors_report(const services& shared) {
   return reports::write(root);
 }
 
-json contexts_report(const services& shared) {
+json contexts_report(const services& shared, dead_letter_counts& letters) {
+  auto dead_letters = stored_dead_letters(shared, letters);
   std::vector<reports::context> all;
   const auto builds = readable_builds(shared.store);
   const storage::derived_catalog declared(shared.system);
   const auto traffic = sample_traffic(shared);
   for (const auto& c : shared.system.contexts) {
-    if (!is_shown(shared, c)) continue;
+    if (!is_shown(shared, c) && !dead_letters.contains(c.index)) continue;
     const auto& s = shared.contexts[c.index];
     auto& shown = all.emplace_back();
     shown.name = c.name;
@@ -354,7 +363,7 @@ json contexts_report(const services& shared) {
     shown.timers = s.timers.load();
     shown.mailbox = s.mailbox.load();
     shown.restarts = s.restarts.load();
-    shown.dead_letters = s.dead_letters.load();
+    shown.dead_letters = dead_letters[c.index];
     shown.links = links_of(shared, c, traffic);
     for (const auto& b : builds)
       if (const auto* const of = declared.find(b.of); of != nullptr && of->context == c.index)

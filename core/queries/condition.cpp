@@ -49,6 +49,8 @@ constexpr auto all = std::to_array<condition_kind>({
     {calls_rejected, "CallsRejected", "services", critical, system, "{} keeps rejecting calls", "Check your account with the service. To see the calls, run: crema calls list"},
     {circuit_open, "CircuitOpen", "circuits", warning, system, "The circuit of {} is open",
      "The circuit breaker rejects calls because too many have failed or were slow. Remove the cause; the circuit closes when the next calls succeed."},
+    {circuit_half_open, "CircuitHalfOpen", "circuits", warning, system, "The circuit of {} is half open",
+     "The circuit was open, and now lets trial calls through. It closes if they succeed, and opens again if they fail."},
     {calls_waiting, "CallsWaiting", "services", warning, system, "Calls to {} have no result", "The calls are retried automatically. To see why they are waiting, run: crema calls list"},
     {notifications_failing, "NotificationsFailing", "notifications", warning, system, "{} cannot deliver notifications",
      "The notifications are retried automatically. To see the receivers' errors, run: crema outbox"},

@@ -41,6 +41,7 @@ enum class condition_type : std::uint8_t {
   calls_paused,
   calls_rejected,
   circuit_open,
+  circuit_half_open,
   calls_waiting,
   notifications_failing,
   dead_letters,

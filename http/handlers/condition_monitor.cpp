@@ -32,11 +32,11 @@ constexpr std::string_view outbox_depth = "crema_outbox_depth", free_bytes = "cr
                            file_bytes = "crema_disk_data_file_bytes", file_limit = "crema_disk_data_file_limit_bytes",
                            duplicate_names = "crema_cluster_duplicate_names";
 
-const std::vector<condition_key> causes_of_failing_requests{{condition_type::microservice_down},  {condition_type::no_leader},
-                                                            {condition_type::journal_blocked},    {condition_type::disk_full},
-                                                            {condition_type::recovering},         {condition_type::context_stopped},
-                                                            {condition_type::shard_unresponsive}, {condition_type::calls_blocked},
-                                                            {condition_type::circuit_open},       {condition_type::outbox_full}};
+const std::vector<condition_key> causes_of_failing_requests{
+    {condition_type::microservice_down},  {condition_type::no_leader},        {condition_type::journal_blocked},
+    {condition_type::disk_full},          {condition_type::recovering},       {condition_type::context_stopped},
+    {condition_type::shard_unresponsive}, {condition_type::calls_blocked},    {condition_type::circuit_open},
+    {condition_type::outbox_full},        {condition_type::circuit_half_open}};
 
 std::string whole(double number) { return std::to_string(std::llround(number)); }
 
@@ -120,7 +120,7 @@ std::vector<condition> condition_monitor::from_metrics() const {
       auto& growing = all.emplace_back(condition{condition_type::outbox_growing, subject});
       growing.causes = outages_of(system_, system_.find_context(subject)->index);
       for (const auto cause : {condition_type::calls_blocked, condition_type::calls_paused, condition_type::circuit_open,
-                               condition_type::notifications_failing, condition_type::outbox_full})
+                               condition_type::circuit_half_open, condition_type::notifications_failing, condition_type::outbox_full})
         growing.causes.push_back({cause, subject});
     }
     if (metric == free_bytes && value < std::max(free_bytes_few, gauge(file_bytes)))

@@ -87,6 +87,7 @@ response describe_problems(const request& r, const std::string* slug);
 action handle_health(const site& s, const call_ptr& c);
 action handle_conditions(const site& s, const call_ptr& c);
 action handle_time_series(const site& s, const call_ptr& c);
+action handle_settings(const site& s, const call_ptr& c);
 /// The worst status of the process's health components.
 std::string health_status(const site& s, const request& r);
 /// Updates the metric that exports this node's health conditions (current problems).

@@ -145,6 +145,14 @@ time_series::window read_time_series(const json& shown, std::int64_t to_ms) {
   return h;
 }
 
+// The response to a request for the report of a node that has sent none. `what` names the report.
+response without_report_of(const site& s, const std::string& node, const std::string& what, const std::map<std::string, json>& reports,
+                           const request& r) {
+  return unresponsive_nodes(s, reports).contains(node)
+             ? render(rejection::stopped("The node '" + node + "' does not answer, and no other node stores its " + what + "."), r)
+             : not_found(r, "There is no node '" + node + "'. /actuator/cluster lists the nodes.");
+}
+
 }  // namespace
 
 action gather_from_nodes(const site& s, const request& r, std::function<json()> own,
@@ -199,6 +207,16 @@ action handle_conditions(const site& s, const call_ptr& c) {
   return gather_from_nodes(s, c->r, own, std::bind_front(show_conditions, std::cref(s)));
 }
 
+action handle_settings(const site& s, const call_ptr& c) {
+  const auto* const named = c->target.parameter("node");
+  if (named != nullptr && named->empty()) return render(bad_parameter("node", "the name of a node is expected."), c->r);
+  if (named == nullptr || (*named == s.settings.node && !c->r.from_node)) return json_response(200, s.settings.explained);
+  const auto own = [&s, only = *named] { return only == s.settings.node ? json_or_discarded(s.settings.explained) : json(); };
+  return gather_from_nodes(s, c->r, own, [&s, only = *named](const std::map<std::string, json>& reports, const request& r) {
+    return reports.contains(only) ? json_document(reports.at(only)) : without_report_of(s, only, "settings", reports, r);
+  });
+}
+
 action handle_time_series(const site& s, const call_ptr& c) {
   auto last = std::optional<std::uint64_t>(time_series::points_max);
   if (const auto* const text = c->target.parameter("last")) last = parse_id(*text);
@@ -211,10 +229,7 @@ action handle_time_series(const site& s, const call_ptr& c) {
     return only.empty() || only == s.settings.node ? show_time_series(s.recent_metrics->last(n)) : json();
   };
   return gather_from_nodes(s, c->r, own, [&s, only](const std::map<std::string, json>& reports, const request& r) {
-    if (!only.empty() && !reports.contains(only))
-      return unresponsive_nodes(s, reports).contains(only)
-                 ? render(rejection::stopped("The node '" + only + "' does not answer, and no other node stores its time series."), r)
-                 : not_found(r, "There is no node '" + only + "'. /actuator/cluster lists the nodes.");
+    if (!only.empty() && !reports.contains(only)) return without_report_of(s, only, "time series", reports, r);
     time_series::window all{s.recent_metrics->last(1).to_ms, {}};
     auto nodes = json::array();
     for (const auto& [node, report] : reports) {

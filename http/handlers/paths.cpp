@@ -78,8 +78,6 @@ action handle_metrics(const site& s, const call_ptr& c) {
   return response{200, content::metrics, s.facade.metrics()};
 }
 
-action handle_settings(const site& s, const call_ptr&) { return json_response(200, s.settings.explained); }
-
 action handle_permissions(const site& s, const call_ptr&) {
   return json_document(json{{"asked", s.auth.requires_credentials()}, {"collections", permissions_of(s.facade.system())}});
 }
@@ -245,7 +243,7 @@ constexpr std::array all{
     fixed_path{"/actuator/info", is_operation | for_managers, read_only, handle_info, "Version and system", "info"},
     fixed_path{"/actuator/prometheus", is_operation | server_wide, read_only, handle_metrics},
     fixed_path{"/actuator/history", is_operation, read_only, handle_time_series, "Time series of the system's metrics for the last hour", "history"},
-    fixed_path{"/actuator/settings", management, read_only, handle_settings, "This node's settings, with secrets masked", "setting[]"},
+    fixed_path{"/actuator/settings", management, read_only, handle_settings, "A node's settings, with secrets masked", "setting[]"},
     fixed_path{"/actuator/permissions", is_operation, read_only, handle_permissions, "The permissions of each role", "permissions"},
     fixed_path{"/actuator/circuitbreakers", asked_of_leader, read_only, inspect, "The bulkhead and the circuit breaker of each context", "circuitBreakers"},
     fixed_path{"/actuator/supervisors", asked_of_leader, read_only, inspect, "The supervision tree", "supervisionTree"},

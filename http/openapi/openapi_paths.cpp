@@ -746,7 +746,7 @@ void add_operations(json& document, std::span<const fixed_path> rows, const serv
     if (has(row.traits, path_trait::by_leader))
       paths[std::string(row.path)]["get"]["responses"]["200"]["headers"]["Crema-Missing-Shards"] = header_ref("Crema-Missing-Shards");
   }
-  for (const auto* path : {"/actuator/cluster", "/actuator/history", "/actuator/traces/{id}"})
+  for (const auto* path : {"/actuator/cluster", "/actuator/history", "/actuator/settings", "/actuator/traces/{id}"})
     paths[path]["get"]["responses"]["404"] = problem_ref(404);
   paths["/actuator/health"]["get"] = health_probe("The health of this process, with components", "health");
   paths["/actuator/health/liveness"]["get"] = health_probe("Whether the node has to be restarted", "status");
@@ -767,6 +767,7 @@ void add_parameters(json& paths, const system_declaration& system) {
       {"/actuator/history",
        query("last", with(positive, "default", telemetry::time_series::points_max), "The number of most recent values to return.")},
       {"/actuator/history", query("node", not_empty, "Only this node of a cluster.")},
+      {"/actuator/settings", query("node", not_empty, "The node of a cluster. Default: the node that answers.")},
       {"/actuator/locks", context},
       {"/actuator/actors", context},
       {"/actuator/actors", query("aggregate", aggregate_names(system), "Only this aggregate, with the messages in its mailbox.")},

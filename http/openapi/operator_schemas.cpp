@@ -147,7 +147,8 @@ void add_actor_schemas(json& all) {
 void add_context_schemas(json& all) {
   all["context"] = object({{"name", text},
                            {"state", one_of({"running", "starting", "stopped", "unavailable"})},
-                           {{"active", "outbox", "mailbox", "restarts", "deadLetters"}, number},
+                           {{"active", "outbox", "mailbox", "restarts"}, number},
+                           {"deadLetters", described(number, "How many dead letters are stored now.")},
                            {"timers", described(number, "How many of the messages in `outbox` are timers that are not due yet.")},
                            {"links", several("contextLink")}},
                           {{"builds", several("build")}, {"kind", one_of({"service"})}});

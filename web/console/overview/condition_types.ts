@@ -28,6 +28,7 @@ const types: Readonly<Record<Condition["type"], readonly [About, korean: string]
   CallsPaused: ["context", "복원 후 {} 호출이 일시 중지되었습니다"],
   CallsRejected: ["context", "{} 호출이 계속 거부됩니다"],
   CircuitOpen: ["context", "{}의 서킷이 열렸습니다"],
+  CircuitHalfOpen: ["context", "{}의 서킷이 반쯤 열려 있습니다"],
   CallsWaiting: ["context", "{} 호출의 결과가 없습니다"],
   NotificationsFailing: ["context", "{} 컨텍스트가 알림을 전달하지 못합니다"],
   DeadLetters: ["context", "{} 컨텍스트가 메시지를 처리하지 못했습니다"],
