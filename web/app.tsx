@@ -18,6 +18,7 @@ import {
   useStorefront,
 } from "./pages";
 import { Frame } from "./parts/frame";
+import { isForCustomers } from "./parts/notices";
 import { Empty, Loading, Redirect } from "./parts/shown";
 import { say } from "./parts/texts";
 import { SignIn } from "./welcome/sign_in";
@@ -52,6 +53,9 @@ function Present({ page, rest, brand }: { page: Page; rest: string; brand: strin
   useEffect(() => {
     document.title = title;
   }, [title]);
+  useEffect(() => {
+    isForCustomers.value = page.isForCustomers === true;
+  }, [page]);
   useEffect(() => {
     let wanted = true;
     page

@@ -21,6 +21,8 @@ export interface Page {
   readonly roles?: readonly string[];
   /** If true, the page is not in the menu, and is reached by links on other pages. */
   readonly unlisted?: boolean;
+  /** The page's users are customers. They read why a request failed in plain words, and never the node's own message. */
+  readonly isForCustomers?: boolean;
   /** Whether the page is shown without a sign-in. */
   readonly isPublic?: () => boolean;
   /** "compact": a header of one line. "none": the page has the whole screen. By default, see Storefront. */

@@ -20,11 +20,11 @@ def open_as_manager(visit, node, path, **options):
     return page
 
 
-def with_dead_letters(node, phone, count=3):
+def with_dead_letters(node, phone, count=3, before=0):
     inject(node, target="drink", kind="throw")
     orders = [place(node, phone) for _ in range(count)]
     barrier(node)
-    assert len(dead_letters(node)) == count
+    assert len(dead_letters(node)) == before + count
     assert node.delete("/actuator/faults", headers=node.as_manager).status_code == 200
     return orders
 
@@ -77,6 +77,48 @@ def test_dead_letters_are_sent_again_or_dropped(make_node, visit, phone):
     assert len([order_id for order_id in orders if node.get(f"/drinks/{order_id}").status_code == 200]) == 2
 
 
+def test_a_confirmation_changes_only_the_entries_that_it_showed(make_node, visit, phone):
+    node = make_node(SETTINGS)
+    shown = with_dead_letters(node, phone, 1)
+    page = open_as_manager(visit, node, "console?context=drink")
+    page.get_by_role("button", name="Drop permanently…").click()
+    expect(page.get_by_text("1 selected")).to_be_visible()
+    with_dead_letters(node, phone, 3, before=1)
+    page.get_by_role("button", name="Confirm (1)").click()
+    expect(page.get_by_text("1 done, 0 skipped.")).to_be_visible()
+    assert len(dead_letters(node)) == 3 and shown[0] not in [letter["aggregate"] for letter in dead_letters(node)]
+
+    page.get_by_role("button", name="Send again…").click()
+    expect(page.get_by_text("3 selected")).to_be_visible()
+    late = with_dead_letters(node, phone, 1, before=3)
+    page.get_by_role("button", name="Confirm (3)").click()
+    expect(page.get_by_text("3 done, 0 skipped.")).to_be_visible()
+    assert [letter["aggregate"] for letter in dead_letters(node)] == late
+
+    node.context("drink").stop()
+    for _ in range(160):  # more ids than one request takes
+        place(node, phone)
+    page.get_by_role("button", name="Move to the dead letters…").click()
+    expect(page.get_by_text("160 selected")).to_be_visible()
+    place(node, phone)
+    page.get_by_role("button", name="Confirm (160)").click()
+    expect(page.get_by_text("160 done, 0 skipped.")).to_be_visible()
+    assert len(dead_letters(node)) == 161
+
+
+def test_the_map_shows_the_dead_letters_that_are_stored_now(make_node, visit, phone):
+    node = make_node(SETTINGS)
+    with_dead_letters(node, phone, 2)
+    node.restart()
+    page = open_as_manager(visit, node, "console?context=drink")
+    drink = page.get_by_role("region", name="Map").get_by_role("listitem", name="drink", exact=True)
+    expect(drink.locator(".bad")).to_contain_text("dead letters: 2")
+    with_dead_letters(node, phone, 1, before=2)
+    expect(drink.locator(".bad")).to_contain_text("dead letters: 3")
+    assert node.post("/actuator/deadletters/replay", json={}, headers=node.as_manager).json()["done"] == 3
+    expect(drink.locator(".bad")).to_have_count(0)
+
+
 def test_dead_letters_of_several_shards_are_sent_again(tmp_path, visit):
     with leader_of_three_shards(tmp_path, SETTINGS) as node:
         for shard in range(3):
@@ -95,7 +137,7 @@ def test_dead_letters_of_several_shards_are_sent_again(tmp_path, visit):
 
 
 def test_open_items_are_written_off_with_a_reason(tmp_path, visit, check_accessibility):
-    with lost_payments(tmp_path, 3) as (system, ids):
+    with lost_payments(tmp_path, 4) as (system, ids):
         page = visit(system.gateway, "console?system")
         first = page.get_by_role("row").filter(has_text=ids[0])
         first.get_by_role("button", name="Resolve").click()
@@ -104,12 +146,23 @@ def test_open_items_are_written_off_with_a_reason(tmp_path, visit, check_accessi
         check_accessibility(page)
         page.get_by_label("Reason").fill("Paid in cash")
         page.get_by_role("button", name=f"Write off {ids[0]}").click()
-        expect(page.get_by_role("heading", name="Open items 2")).to_be_visible()
+        expect(page.get_by_role("heading", name="Open items 3")).to_be_visible()
         assert set(open_items(system.gateway)) == set(ids[1:])
+
+        def hide_the_last(route):
+            report = route.fetch().json()
+            route.fulfill(json={**report, "open": [item for item in report["open"] if item["id"] != ids[-1]]})
+
+        page.route("**/actuator/losses", hide_the_last)  # as if the node found that item only after the operator has chosen
+        expect(page.get_by_role("heading", name="Open items 2")).to_be_visible()
         page.get_by_role("button", name="Write off all…").click()
         page.get_by_label("Reason").fill("A lost disk")
+        page.unroute_all(behavior="wait")
+        expect(page.get_by_role("heading", name="Open items 3")).to_be_visible()
         page.get_by_role("button", name="Confirm (2)").click()
-        expect(page.get_by_role("heading", name="Open items 0")).to_be_visible()
+        expect(page.get_by_role("heading", name="Open items 1")).to_be_visible()
+        expect(page.get_by_label("Reason")).to_have_count(0)
+        assert set(open_items(system.gateway)) == {ids[-1]}
         page.get_by_text("Settled items").click()
         expect(first).to_contain_text("written offPaid in cash")
 

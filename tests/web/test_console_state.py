@@ -5,7 +5,7 @@ import re
 import pytest
 from cluster import Cluster
 from chromium import PHONE, enter_management_token
-from crema import inject, order_body, place
+from crema import inject, order_body, place, wait_until
 from playwright.sync_api import expect
 
 PAGES = {
@@ -154,6 +154,19 @@ def test_an_open_circuit_says_why(make_node, visit):
     expect(bulkhead).to_contain_text("'payment' did not answer in time.")
 
 
+def test_a_half_open_circuit_is_not_called_open(make_node, visit):
+    node = make_node({**DRILL, "payment.bulkhead.windowCallsMin": 3, "payment.bulkhead.openMs": 100})
+    inject(node, target="payment", kind="throw")
+    for _ in range(3):
+        assert node.post("/orders", json=order_body()).status_code == 500
+    assert node.delete("/actuator/faults", headers=node.as_manager).ok
+    wait_until(lambda: node.post("/orders", json=order_body()).ok, "the first trial call")
+    assert node.get("/actuator/circuitbreakers").json()["circuitBreakers"]["payment"]["state"] == "HALF_OPEN"
+    page = visit(node, "console")
+    expect(condition(page, "The circuit of payment")).to_contain_text("is half open")
+    expect(condition(page, "rejected with 503")).to_have_count(0)
+
+
 def test_a_node_that_stands_alone_says_how_to_make_a_cluster(node, visit):
     page = visit(node, "console?system")
     expect(page.get_by_text("./run.sh --cluster 3")).to_be_visible()
@@ -179,6 +192,39 @@ def test_a_lost_node_is_seen_and_the_lead_is_handed_over(tmp_path, visit):
         process(page, goes).get_by_role("button", name=f"Take {goes} out of service").click()
         process(page, goes).get_by_role("button", name="Return to service").click()
         expect(process(page, goes).get_by_role("button", name="Make leader")).to_be_visible()
+
+
+def test_a_drained_node_is_safe_to_stop_only_while_the_others_are_a_majority(tmp_path, visit):
+    with Cluster(tmp_path) as cluster:
+        leader = cluster.start().leader()
+        lost, drained = (cluster.name_of(node) for node in cluster.followers())
+        cluster.nodes[lost].kill9()
+        page = visit(leader, "console?system")
+        expect(process(page, lost)).to_contain_text("unreachable")
+        card = process(page, drained)
+        card.get_by_role("button", name="Take out of service").click()
+        expect(card.get_by_role("group")).not_to_contain_text("can be stopped")
+        card.get_by_role("button", name=f"Take {drained} out of service").click()
+        expect(card).to_contain_text(re.compile(f"Do not stop {drained}\\. .*not a majority. {lost} cannot be reached"))
+        cluster.nodes[lost].start()
+        expect(card).to_contain_text(f"{drained} can be stopped.")
+
+
+def test_the_settings_name_their_node_and_another_can_be_chosen(tmp_path, visit, check_accessibility):
+    with Cluster(tmp_path) as cluster:
+        cluster.nodes["n2"].settings["http.threads"] = 3
+        first = cluster.start().nodes["n1"]
+        page = visit(first, "console/settings?find=http.threads", size=PHONE)
+        choice, changed = page.get_by_label("Settings of the node"), page.get_by_role("region", name="Changed settings")
+        expect(choice).to_have_value("n1")
+        expect(changed).to_have_count(0)
+        choice.select_option("n2")
+        expect(changed.get_by_role("row").filter(has_text="http.threads").locator(".value")).to_have_text("3")
+        check_accessibility(page)
+        assert first.get("/actuator/settings?node=n9").status_code == 404
+        cluster.nodes["n3"].kill9()
+        choice.select_option("n3")
+        expect(page.get_by_role("alert")).to_contain_text("The node 'n3' does not answer")
 
 
 def test_a_table_shows_who_has_which_shard(tmp_path, visit, check_accessibility):

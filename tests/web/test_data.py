@@ -65,6 +65,41 @@ def test_a_row_is_changed_and_tells_what_happened(node, visit, phone, check_acce
     check_accessibility(page)
 
 
+def test_a_row_of_a_view_has_no_events_and_no_trace(node, visit, phone):
+    order_id = place(node, phone)
+    page = visit(node, "console/data")
+    expect(page.get_by_role("listitem").filter(has_text="mypages")).to_contain_text("view, read only")
+    page = visit(node, f"console/data/mypages/{order_id}")
+    expect(page.get_by_role("definition").filter(has_text=phone)).to_be_visible()
+    expect(page.locator("[aria-busy=true]")).to_have_count(0)
+    expect(page.get_by_role("main").get_by_role("link")).to_have_text(["Data", "mypages"])
+
+
+def test_a_long_history_can_be_read_to_its_end(make_node, visit):
+    node = make_node(system="breakfast")
+    food = create(node, "/foodCatalogs", {"name": "toast", "stock": 0, "price": 1})[0]
+    for stock in range(1, 230):
+        assert node.patch(f"/foodCatalogs/{food}", json={"stock": stock}).ok
+    for _ in range(500):  # so that these events are not the recent ones
+        create(node, "/customers", {"name": "Kim"})
+    page = visit(node, f"console/data/foodCatalogs/{food}")
+    history = page.locator(".history li")
+    expect(history).to_have_count(200)
+    newest = page.get_by_role("link", name="Begin with the newest").get_attribute("href")
+    page.get_by_role("button", name="Show later events").click()
+    expect(history).to_have_count(230)
+    expect(page.get_by_role("button", name="Show later events")).to_have_count(0)
+
+    page.goto(node.base + newest)
+    facts = page.locator(".facts-line")
+    for first, count in ((229, 100), (129, 100), (29, 30)):
+        expect(facts.first).to_contain_text(f"stock {first} ")
+        expect(facts).to_have_count(count)
+        if count == 100:
+            page.get_by_role("link", name="Older events").click()
+    expect(page.get_by_text("There are no older events.")).to_be_visible()
+
+
 def test_what_is_rejected_is_shown_at_its_field(node, visit, phone):
     page = visit(node, "console/data/orders/new")
     fill(page, {"phoneNumber": phone, "productName": "coffee", "qty": 2, "amt": 1000})

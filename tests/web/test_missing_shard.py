@@ -26,6 +26,10 @@ def test_the_other_shards_are_listed_and_their_drinks_are_served(tmp_path, visit
         invariants = run("invariants", "--url", node.base)
         assert invariants.returncode == 1 and "orders" in invariants.stdout and "did not answer: 0." in invariants.stderr
 
+        search = visit(node, "console/trace?find=01099999999")  # the lost shard may have it
+        expect(search.get_by_text("could not be searched")).to_be_visible()
+        search.close()
+
         page = visit(node, "barista")
         notice = page.get_by_text("This page is incomplete. Unavailable: shard 0.")
         expect(notice).to_be_visible()

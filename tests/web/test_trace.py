@@ -1,5 +1,7 @@
 """The console's Trace page: an order's steps, found by any of its identifiers."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -23,6 +25,35 @@ def test_from_a_phone_number_to_an_event(node, visit, phone):
     expect(page.get_by_text('"eventType": "DrinkOrdered"')).to_be_visible()
     shared = visit(node, page.url.split("/ui/")[1])
     expect(shared.get_by_text('"eventType": "DrinkOrdered"')).to_be_visible()
+
+
+def test_a_search_with_many_matches_leads_to_all_of_them(node, visit, phone):
+    oldest, *_ = [place(node, phone) for _ in range(7)]
+    page = visit(node, f"console/trace?find={phone}")
+    expect(page.get_by_role("link", name=re.compile(r"^order \d+$"))).to_have_count(5)
+    page.get_by_role("link", name="All orders with this phoneNumber").click()
+    expect(page.get_by_text("7 rows")).to_be_visible()
+    expect(page.get_by_role("link", name=str(oldest), exact=True)).to_be_visible()
+
+
+def test_a_search_finds_no_rows_of_views(node, visit, phone):
+    place(node, phone)
+    expect(visit(node, f"console/trace?find={phone}").get_by_role("main").get_by_role("heading", level=3)).to_have_text(["orders"])
+
+
+def test_a_search_during_an_outage_does_not_deny_the_customer(make_node, visit, phone):
+    node = make_node()
+    order_id = place(node, phone)
+    page = visit(node, "console/trace?find=nobody")
+    expect(page.get_by_text("No results")).to_be_visible()
+    node.kill9()
+    page.get_by_role("searchbox").fill(phone)
+    page.get_by_role("searchbox").press("Enter")
+    expect(page.get_by_text("could not be searched")).to_be_visible()
+    expect(page.get_by_text("No results")).to_have_count(0)
+    node.start()
+    expect(page.get_by_role("link", name=f"order {order_id}", exact=True)).to_be_visible()
+    expect(page.get_by_text("could not be searched")).to_have_count(0)
 
 
 def test_the_recent_requests_leave_out_those_of_the_console(make_node, visit):

@@ -9,6 +9,8 @@ export interface Limits {
   readonly max?: number;
   /** For a number field: "any" allows decimals. */
   readonly step?: number | "any";
+  /** For a number field: "%" or a currency's code. The user may type it, or the currency's sign, beside the number. */
+  readonly unit?: string;
   readonly minLength?: number;
   readonly maxLength?: number;
 }
@@ -317,7 +319,7 @@ function collectionAt(document: Document, path: string): Collection | undefined 
     commands: [...commandsOf("POST", paths[path]?.post), ...commandsOf("PATCH", patch), ...commandsOf("PUT", put)],
     actions,
     canRemove: remove !== undefined,
-    hasHistory: paths[`${path}/{id}/events`]?.get !== undefined,
+    hasHistory: paths[`${path}/{id}/trace`]?.get !== undefined, // a view's row has /events, too, but that sends rows
   };
 }
 

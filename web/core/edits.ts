@@ -8,6 +8,9 @@ export type Value = string | number | boolean | null;
 export const asValue = (value: unknown): Value =>
   typeof value === "object" && value !== null ? JSON.stringify(value) : ((value ?? null) as Value);
 
+/** A form cannot tell an empty text from no value. */
+export const nullIfEmpty = (value: Value): Value => (value === "" ? null : value);
+
 /** An edited field, with its old and new value. */
 export interface Edit {
   readonly name: string;
@@ -45,7 +48,7 @@ export const changesOf = (edits: readonly Edit[]) => Object.fromEntries(edits.ma
 export async function save<R extends object>({ path, method = "PATCH", row, edits, bodyOf }: Saving<R>): Promise<void> {
   let now = row;
   for (let tries = 1; ; ++tries) {
-    const found = edits.map(edit => ({ ...edit, theirs: asValue(now[edit.name as keyof R]) }));
+    const found = edits.map(edit => ({ ...edit, theirs: nullIfEmpty(asValue(now[edit.name as keyof R])) }));
     const both = found.filter(({ before, mine, theirs }) => theirs !== before && theirs !== mine);
     if (both.length > 0) throw new Conflict(both);
     try {

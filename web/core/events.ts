@@ -74,17 +74,44 @@ async function* linesOf({ body }: Response): AsyncGenerator<string[]> {
   }
 }
 
-/** Reads at most `most` past events, oldest first. Example paths: "/events?from=4711", "/orders/1/events". */
-export async function readPastEvents(path: string, most: number, signal: AbortSignal): Promise<NodeEvent[]> {
+/** Yields past events, oldest first. Leaving the loop ends the request. */
+async function* pastEvents(path: string, signal: AbortSignal): AsyncGenerator<NodeEvent> {
   const enough = new AbortController();
   const answer = await askFor(signal, path, { headers: NDJSON, signal: AbortSignal.any([signal, enough.signal]) });
-  const events: NodeEvent[] = [];
-  for await (const lines of linesOf(answer)) {
-    events.push(...lines.filter(isEvent).map(eventIn));
-    if (events.length >= most) break;
+  try {
+    for await (const lines of linesOf(answer)) yield* lines.filter(isEvent).map(eventIn);
+  } finally {
+    enough.abort();
   }
-  enough.abort();
-  return events.slice(0, most);
+}
+
+/** Reads at most `most` past events, oldest first. Example paths: "/events?from=4711", "/orders/1/events". */
+export async function readPastEvents(path: string, most: number, signal: AbortSignal): Promise<NodeEvent[]> {
+  const events: NodeEvent[] = [];
+  for await (const event of pastEvents(path, signal)) if (events.push(event) >= most) break;
+  return events;
+}
+
+/**
+ * Reads the last `most` events before an offset, oldest first. The node reads only forwards, so this reads ever longer ranges of offsets,
+ * each before the previous one.
+ */
+export async function readEventsBefore(
+  path: string,
+  offset: number,
+  most: number,
+  signal: AbortSignal,
+): Promise<NodeEvent[]> {
+  let found: NodeEvent[] = [];
+  for (let end = offset, length = 4 * most; end > 1 && found.length < most; end -= length, length *= 4) {
+    const inRange: NodeEvent[] = [];
+    for await (const event of pastEvents(withQuery(path, `from=${Math.max(1, end - length)}`), signal)) {
+      if (event.offset >= end) break;
+      if (inRange.push(event) > most) inRange.shift();
+    }
+    found = [...inRange, ...found];
+  }
+  return found.slice(-most);
 }
 
 /** Whether the node has rejected the stream permanently, so that reconnecting would not help. */

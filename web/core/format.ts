@@ -8,12 +8,21 @@ const locale = () => (language.value === "ko" ? "ko-KR" : "en-GB");
 export const number = (value: number, digits = 0) =>
   new Intl.NumberFormat(locale(), { maximumFractionDigits: digits }).format(value);
 
-/** "₩4,500", "€3.50"; without a currency, a plain number. */
-export const money = (value: number, currency = "") =>
-  new Intl.NumberFormat(
-    locale(),
-    currency ? { style: "currency", currency, maximumFractionDigits: 4 } : { maximumFractionDigits: 2 },
-  ).format(value);
+/** "₩4,500", "€3.50"; without a currency, a plain number. An amount with a fraction has at least two decimals, and is never rounded. */
+export function money(value: number, currency = ""): string {
+  const format = (more: Intl.NumberFormatOptions) =>
+    new Intl.NumberFormat(locale(), {
+      ...(currency && { style: "currency", currency }),
+      maximumFractionDigits: 6,
+      ...more,
+    });
+  const usual = format({});
+  const isShort = !Number.isInteger(value) && (usual.resolvedOptions().minimumFractionDigits ?? 0) < 2;
+  return (isShort ? format({ minimumFractionDigits: 2 }) : usual).format(value);
+}
+
+/** For a system whose amounts are plain numbers of Korean won, like the five example systems. */
+export const won = (value: number) => money(value, "KRW");
 
 /** Parses a time from the API: ISO, Spring's "…+0000", or an event's "20210119130159". */
 export function parseTime(text: string): Date {

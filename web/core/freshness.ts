@@ -13,6 +13,8 @@ export interface Source {
    * show.
    */
   missingShards?(): readonly number[];
+  /** Whether its data come from a view that lacks the latest changes. */
+  isBehind?(): boolean;
   /** Called several times per heartbeat, to start due work. */
   tick(): void;
 }
@@ -22,6 +24,8 @@ export const CONFIRMED_FOR_MS = 1.5 * heartbeatMs;
 const TICK_MS = Math.min(1000, heartbeatMs / 4);
 
 export const isOutOfDate = signal(false);
+/** A view of this page lacks the latest changes. */
+export const isBehind = signal(false);
 /** The unavailable shards that have data of this page, in ascending order. */
 export const missingShards = signal<readonly number[]>([]);
 
@@ -32,6 +36,7 @@ let ticks: ReturnType<typeof setInterval> | undefined;
 export function updateFreshness(): void {
   const missing = [...new Set([...sources].flatMap(source => source.missingShards?.() ?? []))].sort((a, b) => a - b);
   if (String(missing) !== String(missingShards.peek())) missingShards.value = missing;
+  isBehind.value = [...sources].some(source => source.isBehind?.());
   isOutOfDate.value = [...sources].some(source => !source.isCurrent());
 }
 

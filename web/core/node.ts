@@ -2,7 +2,7 @@
 
 import { signal } from "@preact/signals";
 import { ANSWERED_WITHIN_MS, type Command, execute, resume } from "./pending_requests";
-import { asProblem, Problem } from "./problem";
+import { asProblem, Problem, ViewBehind } from "./problem";
 import { place } from "./router";
 import { prefix } from "./site";
 
@@ -24,6 +24,10 @@ interface Options {
 export const missingShardsOf = ({ headers }: Response, header = "Crema-Missing-Shards"): readonly number[] =>
   headers.get(header)?.split(",").map(Number) ?? [];
 
+// A view whose source microservice is down is not behind: that source has stopped, too.
+const isViewBehind = ({ headers }: Response) =>
+  headers.has("Crema-Stale-Shards") && !headers.has("Crema-Stale-Sources");
+
 // The node reports the outcome "unknown" if it rejects a request before it has looked up the idempotency key, because an earlier request
 // with that key may have succeeded. A page uses each key for one request only, so any earlier copy (sent by a proxy, for example) was
 // identical and was rejected, too. The exception is a body that has not arrived intact.
@@ -31,6 +35,7 @@ const rejectsEveryCopy = (status: number, { outcome, field }: { outcome?: string
   outcome === "unknown" && status < 500 && (field ? field !== "Idempotency-Key" : status !== 400 && status !== 408);
 
 async function problemOf(answer: Response, method = "GET"): Promise<Problem> {
+  if (answer.status === 404 && isViewBehind(answer)) return new ViewBehind();
   const said = (await answer.json().catch(() => undefined)) ?? {};
   const after = Number(answer.headers.get("Retry-After") ?? Number.NaN);
   const retryAfterMs = Number.isNaN(after) ? undefined : after * 1000;
@@ -101,26 +106,36 @@ interface PartialAnswers {
   count: number;
   /** For each shard, the value of `count` after the last response that lacked the shard's data. */
   readonly lacked: Map<number, number>;
+  /** The value of `count` after the last response from a view that was behind. */
+  behindAt: number;
 }
 
 const partialAnswers = new WeakMap<AbortSignal, PartialAnswers>();
 
-/** How many of the reads with this signal lacked the part of an unavailable shard. */
+/** How many of the reads with this signal lacked the part of an unavailable shard, or came from a view that was behind. */
 export const partialAnswersOf = (reader: AbortSignal): number => partialAnswers.get(reader)?.count ?? 0;
 
 /** The shards whose data was missing from the reads with this signal, since partialAnswersOf() returned `before`. */
 export const shardsMissedSince = (reader: AbortSignal, before: number): readonly number[] =>
   [...(partialAnswers.get(reader)?.lacked ?? [])].filter(([, at]) => at > before).map(([shard]) => shard);
 
+/** Whether a read with this signal came from a view that was behind, since partialAnswersOf() returned `before`. */
+export const wasBehindSince = (reader: AbortSignal, before: number): boolean =>
+  (partialAnswers.get(reader)?.behindAt ?? 0) > before;
+
 /** Allows partial responses for reads with this signal. The caller must tell the user when a response is partial. */
 export const acceptPartial = (reader: AbortSignal): void =>
-  void partialAnswers.set(reader, { count: 0, lacked: new Map() });
+  void partialAnswers.set(reader, { count: 0, lacked: new Map(), behindAt: 0 });
 
 /** Like ask(), but accepts a partial response if acceptPartial() was called for `reader`. */
 export async function askFor(reader: AbortSignal | undefined, path: string, init: RequestInit): Promise<Response> {
   const partial = reader && partialAnswers.get(reader);
   if (!partial) return ask(path, init);
-  const answer = await ask(path, { ...init, headers: { ...init.headers, Prefer: "partial" } });
+  const answer = await ask(path, { ...init, headers: { ...init.headers, Prefer: "partial" } }).catch(why => {
+    if (why instanceof ViewBehind) partial.behindAt = ++partial.count;
+    throw why;
+  });
+  if (isViewBehind(answer)) partial.behindAt = ++partial.count;
   // After a read, the pending shards are those whose transactions may be missing.
   const pending = (init.method ?? "GET") === "GET" ? missingShardsOf(answer, "Crema-Pending-Shards") : [];
   const missing = [...missingShardsOf(answer), ...pending];

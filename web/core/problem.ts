@@ -26,5 +26,15 @@ export class Problem extends Error {
   }
 }
 
+/** A view lacks the row, but also lacks the latest changes, for example because its context is stopped. So the row may exist. */
+export class ViewBehind extends Problem {
+  constructor() {
+    super(503, "The view is behind.", undefined, undefined, "view-behind");
+  }
+}
+
+/** Whether a read has found no row. With a view that is behind, the row's aggregate may still exist. */
+export const isMissingRow = (why: unknown): boolean => why instanceof ViewBehind || asProblem(why).status === 404;
+
 /** Converts any error to a Problem. An error of another type counts as a missing response. */
 export const asProblem = (why: unknown): Problem => (why instanceof Problem ? why : new Problem(0, String(why)));

@@ -2,7 +2,7 @@
 
 import type { Signal } from "@preact/signals";
 import { addSource, CONFIRMED_FOR_MS, isHidden, type Source, updateFreshness } from "./freshness";
-import { acceptPartial, partialAnswersOf, shardsMissedSince } from "./node";
+import { acceptPartial, partialAnswersOf, shardsMissedSince, wasBehindSince } from "./node";
 import { asProblem, type Problem } from "./problem";
 import { heartbeatMs } from "./site";
 import { throttled } from "./throttled";
@@ -12,6 +12,8 @@ export interface Loaded<T> {
   readonly problem: Problem | undefined;
   /** The first answer has not come yet. */
   readonly loading: boolean;
+  /** Rows may be missing, because a shard is unavailable or a view is behind. */
+  readonly isPartial?: boolean;
 }
 
 export const LOADING: Loaded<never> = { data: undefined, problem: undefined, loading: true };
@@ -31,6 +33,7 @@ export class Reading<T> implements Source {
   private confirmedAt = Date.now();
   private hasChanged = false; // set by a change, and cleared by the next periodic read, which catches views that lag for longer
   private missing: readonly number[] = [];
+  private wasBehind = false;
   private retry: ReturnType<typeof setTimeout> | undefined;
   private late: ReturnType<typeof setTimeout> | undefined;
 
@@ -79,11 +82,15 @@ export class Reading<T> implements Source {
     return this.missing;
   }
 
+  isBehind(): boolean {
+    return this.wasBehind;
+  }
+
   tick(): void {
     const { problem } = this.shown.peek();
     const isRejected = problem?.status === 401 || problem?.status === 403; // polling stops until a user signs in
     if (this.answered < this.asked || isRejected) return;
-    const isPartial = this.missing.length > 0;
+    const isPartial = this.missing.length > 0 || this.wasBehind;
     const isFollowed = this.isFollowed() && !problem && !isPartial;
     const everyMs = isPartial ? Math.min(PARTIAL_EVERY_MS, heartbeatMs) : heartbeatMs;
     if (isFollowed) this.confirmedAt = Date.now();
@@ -105,7 +112,8 @@ export class Reading<T> implements Source {
     this.answered = turn;
     this.confirmedAt = askedAt;
     this.missing = next.problem?.missingShards ?? shardsMissedSince(this.end, partialBefore);
-    this.shown.value = next;
+    this.wasBehind = wasBehindSince(this.end, partialBefore);
+    this.shown.value = partialAnswersOf(this.end) > partialBefore ? { ...next, isPartial: true } : next;
     updateFreshness();
     clearTimeout(this.retry);
     if (next.problem?.isTransient) this.retry = setTimeout(() => this.again(), next.problem.retryAfterMs ?? 1000);

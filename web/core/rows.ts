@@ -31,6 +31,12 @@ export function rowsOf<T extends WithId>(answer: unknown): readonly T[] {
 export const create = async <T extends object>(path: string, body: object, waitS?: number) =>
   withId(await request<T>("POST", path, { body, waitS }));
 
+/** The id of a recent row that fits, or else of a row that is created from `body`. */
+export async function findOrCreate(path: string, fits: (row: AnyRow) => boolean, body: object): Promise<number> {
+  const rows = rowsOf<AnyRow>(await read(withQuery(path, "sort=created,desc")));
+  return rows.find(fits)?.id ?? (await create(path, body)).id;
+}
+
 export interface Found<T> {
   readonly rows: readonly T[];
   /** The number of matching rows, including those that were not read. If the node gave no count, the number of rows read plus one. */

@@ -100,7 +100,15 @@ export function Sure({ children, question, keep, costs, kind = "danger", onAct, 
   const [asks, setAsks] = useState(false);
   const [wasSeen, setWasSeen] = useState(false);
   const cancel = useRef<HTMLButtonElement>(null);
+  const opener = useRef<HTMLButtonElement>(null);
+  const isDeclined = useRef(false);
+  const decline = () => {
+    isDeclined.current = true;
+    setAsks(false);
+  };
   useEffect(() => {
+    if (isDeclined.current) opener.current?.focus();
+    isDeclined.current = false;
     if (!asks) return;
     cancel.current?.focus(); // the safe answer: pressing Enter twice does no harm
     const seen = setTimeout(setWasSeen, AIMED_MS, true); // a double tap that lands on the confirmation does no harm either
@@ -111,7 +119,7 @@ export function Sure({ children, question, keep, costs, kind = "danger", onAct, 
   }, [asks]);
   if (!asks || disabled)
     return (
-      <button type="button" class={kind} disabled={disabled} onClick={() => setAsks(true)}>
+      <button type="button" ref={opener} class={kind} disabled={disabled} onClick={() => setAsks(true)}>
         {children}
       </button>
     );
@@ -126,7 +134,7 @@ export function Sure({ children, question, keep, costs, kind = "danger", onAct, 
       <Act kind="danger" disabled={!wasSeen} onAct={act} done={done}>
         {question}
       </Act>
-      <button type="button" ref={cancel} onClick={() => setAsks(false)}>
+      <button type="button" ref={cancel} onClick={decline}>
         {keep ?? say("cancel")}
       </button>
     </span>

@@ -6,9 +6,9 @@
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Limits } from "../core/declaration";
-import { type Both, Conflict, type Edit, save, type Value } from "../core/edits";
+import { type Both, Conflict, type Edit, nullIfEmpty, save, type Value } from "../core/edits";
 import { number } from "../core/format";
-import { Problem } from "../core/node";
+import { asProblem, Problem } from "../core/node";
 import { parseNumber } from "../core/typed_number";
 import { useOnce } from "./act";
 import { notify, notifyFailure, reasonOf } from "./notices";
@@ -24,6 +24,8 @@ export interface Field extends Limits {
   /** Texts that the input suggests. The user may type any other text, too. */
   readonly suggestions?: readonly string[];
   readonly hint?: string | undefined;
+  /** Replaces the node's message if it rejects the field's value. */
+  readonly whenRejected?: string;
   /**
    * A component that replaces the usual input. It must contain a hidden input with the field's name, which receives the event "put" when
    * the form sets the value.
@@ -53,9 +55,10 @@ const decimalsOf = ({ step = 1 }: Limits) => (step === "any" ? DECIMALS_MAX : Ma
 export function numberIn(typed: string, limits: Limits): number | string {
   const { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY } = limits;
   const decimals = decimalsOf(limits);
-  const value = parseNumber(typed, decimals);
+  const value = parseNumber(typed, decimals, limits.unit);
   if (value === "tooExact") return decimals === 0 ? say("notWhole") : say("tooExact", { decimals });
   if (value === "unclear") return say("unclear", { whole: typed.replace(",", ""), fraction: typed.replace(",", ".") });
+  if (value === "otherUnit") return say("otherUnit", { unit: limits.unit ?? "" });
   if (value === "notANumber") return say("notANumber");
   if (value < min) return say("atLeast", { min: number(min, decimals) });
   return value > max ? say("atMost", { max: number(max, decimals) }) : value;
@@ -64,16 +67,25 @@ export function numberIn(typed: string, limits: Limits): number | string {
 /** Chooses the touch keyboard. Numeric keypads have no minus sign, so a field that may be negative gets the text keyboard. */
 const keysFor = (field: Field) => ((field.min ?? -1) < 0 ? "text" : decimalsOf(field) > 0 ? "decimal" : "numeric");
 
-/** Reads the values of the form. An invalid number is represented by its error message. */
+/** Reads the values of the form. An invalid number is represented by its error message. Spaces alone are no value. */
 function valuesOf(form: HTMLFormElement, fields: readonly Field[]): Values {
   const values: Values = {};
   for (const field of fields) {
     const { name, kind } = field;
     const input = form.elements.namedItem(name) as HTMLInputElement | HTMLSelectElement;
     if (kind === "yesNo") values[name] = (input as HTMLInputElement).checked;
-    else if (input.value !== "") values[name] = kind === "number" ? numberIn(input.value, field) : input.value;
+    else if (input.value.trim() !== "") values[name] = kind === "number" ? numberIn(input.value, field) : input.value;
   }
   return values;
+}
+
+/** The first field that the form cannot send, and why. A browser takes spaces for the value of a required field. */
+function faultIn(values: Values, fields: readonly Field[]): { field: string; reason: string } | undefined {
+  for (const { name, kind, required, control } of fields) {
+    if (kind === "number" && typeof values[name] === "string") return { field: name, reason: values[name] };
+    if (required && !control && !(name in values)) return { field: name, reason: say("blank") };
+  }
+  return undefined;
 }
 
 const inputTypes: Partial<Record<Field["kind"], string>> = {
@@ -131,7 +143,7 @@ function Input({ field, id, rejected }: { field: Field; id: string; rejected: st
   );
 }
 
-const given = ({ kind, value }: Field): Value => (kind === "yesNo" ? value === true : (value ?? null));
+const given = ({ kind, value }: Field): Value => (kind === "yesNo" ? value === true : nullIfEmpty(value ?? null));
 
 function put(form: HTMLFormElement, { name, required }: Field, value: Value): void {
   const input = form.elements.namedItem(name) as HTMLInputElement | HTMLSelectElement;
@@ -209,10 +221,18 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
   useLayoutEffect(() => {
     edited.form.current?.querySelector(".rejected")?.parentElement?.scrollIntoView({ block: "nearest" });
   }, [rejection, meanwhile]);
+  const showFailure = (why: unknown) => {
+    const at = why instanceof Problem ? fields.find(field => field.name === outermost(why.field)) : undefined;
+    if (why instanceof Conflict) {
+      edited.see(why);
+      setMeanwhile(why.fields);
+    } else if (at) setRejection({ field: at.name, reason: at.whenRejected ?? reasonOf(asProblem(why)) });
+    else notifyFailure(why);
+  };
   const sendOnce = async (form: HTMLFormElement) => {
     const values = valuesOf(form, fields);
-    const wrong = fields.find(({ name, kind }) => kind === "number" && typeof values[name] === "string");
-    setRejection(wrong && { field: wrong.name, reason: String(values[wrong.name]) });
+    const wrong = faultIn(values, fields);
+    setRejection(wrong);
     setMeanwhile([]);
     if (wrong) return;
     try {
@@ -220,12 +240,7 @@ export function Form({ fields, send, onSend, children, clears = false }: Props) 
       edited.accept(values, valuesOf(form, fields));
       if (clears) form.reset();
     } catch (why) {
-      if (why instanceof Conflict) {
-        edited.see(why);
-        setMeanwhile(why.fields);
-      } else if (why instanceof Problem && fields.some(field => field.name === outermost(why.field)))
-        setRejection({ field: outermost(why.field), reason: reasonOf(why) });
-      else notifyFailure(why);
+      showFailure(why);
     }
   };
   const submit = (event: SubmitEvent) => {

@@ -2,13 +2,14 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { isOutOfDate, missingShards } from "../core/freshness";
+import { isBehind, isOutOfDate, missingShards } from "../core/freshness";
 import { useLoaded } from "../core/live";
 import { language, type Theme, theme } from "../core/preferences";
 import { href, place } from "../core/router";
 import { hasRole, loadSession, session, signInNeeded, signOut } from "../core/session";
 import { findPage, hidesSignOut, isListed, type Page } from "../pages";
 import { Act } from "./act";
+import { keepFocus } from "./focus";
 import { Notices, namesOfShards } from "./notices";
 import { say } from "./texts";
 import "./frame.css";
@@ -84,7 +85,8 @@ function OutOfDate({ hasPage }: { hasPage: boolean }) {
   const after = isSignedIn && hasRole("manager") ? { after: { when: () => false } } : {};
   useLoaded(session.value && "/session", { read: loadSession, ...after });
   const names = namesOfShards(missingShards.value);
-  const warning = isOutOfDate.value ? say("lost") : names && say("incomplete", { names });
+  const partly = names ? say("incomplete", { names }) : isBehind.value && say("behind");
+  const warning = isOutOfDate.value ? say("lost") : partly;
   return (
     <div role="status" class="warning-place">
       {warning && hasPage && <p class="lost">{warning}</p>}
@@ -183,6 +185,7 @@ interface Props extends NavigationProps {
 }
 
 export function Frame({ kind, children, ...navigation }: Props) {
+  useEffect(keepFocus, []);
   // The skip link must not change the address, because the URL fragment may hold a key that the page needs.
   const skip = (event: Event) => {
     event.preventDefault();

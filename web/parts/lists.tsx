@@ -9,7 +9,7 @@ import { read, withQuery } from "../core/node";
 import { rowsOf, type WithId } from "../core/rows";
 import { hasRole } from "../core/session";
 import { Act } from "./act";
-import { Empty, Shown } from "./shown";
+import { Empty, NoRows, Shown } from "./shown";
 import { say } from "./texts";
 
 const PAGE_SIZE = 50;
@@ -154,9 +154,13 @@ export function useOwnRows<T extends WithId>(path: string | undefined, follow: F
 }
 
 /** Like useOwnRows(), for a single row such as "/wallets/12". */
-export function useOwnRow<T>(path: string, follow: Follow<T>): [Signal<Loaded<T>>, () => void] {
+export function useOwnRow<T>(
+  path: string,
+  follow: Follow<T>,
+  options: Pick<Options<T>, "read"> = {},
+): [Signal<Loaded<T>>, () => void] {
   const [open, setOpen] = useState<string>();
-  const [loaded, readAgain] = useLoaded<T>(path, optionsOf(follow, open));
+  const [loaded, readAgain] = useLoaded<T>(path, { ...optionsOf(follow, open), ...options });
   const { data } = loaded.value;
   useOpen(follow, data === undefined ? [] : [data], setOpen);
   return [loaded, readAgain];
@@ -179,7 +183,7 @@ export function List<T>({ of, empty, children }: ListProps<T>) {
   );
   return (
     <Shown of={of.newest} onRetry={of.reload}>
-      {() => (of.rows.length === 0 ? empty : list)}
+      {() => (of.rows.length === 0 ? <NoRows of={of.newest.value}>{empty}</NoRows> : list)}
     </Shown>
   );
 }

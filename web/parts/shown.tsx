@@ -8,7 +8,7 @@ import { managementToken, type Problem } from "../core/node";
 import { go } from "../core/router";
 import { session } from "../core/session";
 import { type Field, Form, type Values } from "./form";
-import { reasonOf } from "./notices";
+import { isForCustomers, reasonOf } from "./notices";
 import { say } from "./texts";
 
 /** A node without sign-in may still require the management token. */
@@ -29,9 +29,13 @@ function AskManagementToken() {
 export function Failure({ problem, onRetry }: { problem: Problem; onRetry?: (() => void) | undefined }) {
   if (problem.status === 401 && session.value?.asks === false) return <AskManagementToken />;
   const words: Record<number, string> = { 0: say("nobodyAnswers"), 401: say("notYours"), 404: say("notFound") };
+  const reason = problem.message ? reasonOf(problem) : say("nobodyAnswers");
   return (
     <div class="failure" role="alert">
-      <p>{words[problem.status] ?? (problem.message ? reasonOf(problem) : say("nobodyAnswers"))}</p>
+      <p>
+        {words[problem.status] ??
+          (isForCustomers.value ? say(problem.status === 403 ? "notYours" : "notShown") : reason)}
+      </p>
       {onRetry && (
         <button type="button" onClick={onRetry}>
           {say("tryAgain")}
@@ -44,6 +48,10 @@ export function Failure({ problem, onRetry }: { problem: Problem; onRetry?: (() 
 export function Empty({ children }: { children?: ComponentChildren }) {
   return <p class="empty">{children ?? say("nothing")}</p>;
 }
+
+/** Stands for a list without rows. If the node's answer was partial, the list may not be empty. */
+export const NoRows = ({ of, children }: { of: Loaded<unknown>; children: ComponentChildren }) =>
+  of.isPartial && children ? <Empty>{say("notShown")}</Empty> : children;
 
 export function Loading() {
   return (
@@ -81,7 +89,13 @@ export function Shown<T>({ of, children, onRetry, empty, missing }: Props<T>) {
   if (data === undefined) return failure ?? null;
   return (
     <>
-      {empty && Array.isArray(data) && data.length === 0 ? <Empty>{empty}</Empty> : children(data)}
+      {empty && Array.isArray(data) && data.length === 0 ? (
+        <NoRows of={of.value}>
+          <Empty>{empty}</Empty>
+        </NoRows>
+      ) : (
+        children(data)
+      )}
       {failure && problem.status !== 0 && problem.missingShards.length === 0 && <div class="beside">{failure}</div>}
     </>
   );

@@ -42,6 +42,8 @@ export const say = texts({
   ],
   takeTheirs: ["Leave it at {theirs}", "{theirs} 그대로 두기"],
   notANumber: ["Type a number.", "숫자를 입력하세요."],
+  otherUnit: ["Type a number in {unit}.", "{unit} 단위의 숫자를 입력하세요."],
+  blank: ["Fill this in. Spaces alone do not count.", "내용을 입력하세요. 공백만 입력할 수는 없습니다."],
   notWhole: ["Type a whole number, without a point or a comma.", "소수점이나 쉼표 없이 정수를 입력하세요."],
   tooExact: ["Type at most {decimals} decimal places.", "소수점 아래 {decimals}자리까지만 입력하세요."],
   unclear: [
@@ -70,6 +72,46 @@ export const say = texts({
   incomplete: [
     "This page is incomplete. Unavailable: {names}. It keeps trying.",
     "이 페이지는 불완전합니다. 사용할 수 없는 부분: {names}. 계속 다시 시도합니다.",
+  ],
+  behind: [
+    "This page may lack the latest changes. It keeps trying.",
+    "이 페이지에는 최근 변경 내용이 빠져 있을 수 있습니다. 계속 다시 시도합니다.",
+  ],
+  notShown: [
+    "This cannot be shown right now. Please look again in a moment.",
+    "지금은 내용을 표시할 수 없습니다. 잠시 후 다시 확인해 주세요.",
+  ],
+  plainLater: [
+    "We cannot do this right now. Nothing was changed or charged. Please try again later.",
+    "지금은 처리할 수 없습니다. 변경되거나 청구된 내용은 없습니다. 잠시 후 다시 시도해 주세요.",
+  ],
+  plainInvalid: [
+    "We cannot accept what you entered. Nothing was changed or charged. Please check it.",
+    "입력하신 내용을 사용할 수 없습니다. 변경되거나 청구된 내용은 없습니다. 다시 확인해 주세요.",
+  ],
+  plainChanged: [
+    "This is no longer possible. Nothing was changed or charged. Please reload the page.",
+    "더 이상 처리할 수 없는 요청입니다. 변경되거나 청구된 내용은 없습니다. 페이지를 새로 고쳐 주세요.",
+  ],
+  plainGone: [
+    "This no longer exists. Nothing was changed or charged. Please reload the page.",
+    "더 이상 존재하지 않는 항목입니다. 변경되거나 청구된 내용은 없습니다. 페이지를 새로 고쳐 주세요.",
+  ],
+  plainSignIn: [
+    "You are not signed in. Nothing was changed or charged. Please sign in and try again.",
+    "로그인이 필요합니다. 변경되거나 청구된 내용은 없습니다. 로그인한 뒤 다시 시도해 주세요.",
+  ],
+  plainForbidden: [
+    "Your account may not do this. Nothing was changed or charged. Please ask our staff.",
+    "이 계정으로는 할 수 없습니다. 변경되거나 청구된 내용은 없습니다. 직원에게 문의해 주세요.",
+  ],
+  plainTooMany: [
+    "You have sent too many requests. Nothing was changed or charged. Please wait a moment.",
+    "요청이 너무 많습니다. 변경되거나 청구된 내용은 없습니다. 잠시 기다려 주세요.",
+  ],
+  plainUnknown: [
+    "It is not known whether this was done, or whether you were charged. Check before you try again.",
+    "처리되었는지, 결제되었는지 알 수 없습니다. 다시 요청하기 전에 확인해 주세요.",
   ],
   unavailable: ["Unavailable: {names}.", "사용할 수 없는 부분: {names}."],
   shard: ["shard {number}", "샤드 {number}"],

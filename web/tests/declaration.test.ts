@@ -25,6 +25,7 @@ const ovens: Document = {
       delete: { responses: {} },
     },
     "/ovens/{id}/events": { get: { responses: {} } },
+    "/ovens/{id}/trace": { get: { responses: {} } },
     "/ovens/search": { get: answer("linksOnly") },
     "/ovens/search/findByMaker": {
       get: {
@@ -38,6 +39,7 @@ const ovens: Document = {
     },
     "/heats": { get: answer("heatsPage") },
     "/heats/{id}": { get: answer("heat") },
+    "/heats/{id}/events": { get: { responses: {} } },
     "/actuator/health": { get: answer("health") },
   },
   components: {

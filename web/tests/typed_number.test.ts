@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseNumber } from "../core/typed_number";
 
-function check(decimalsMax: number, expected: Readonly<Record<string, number | string>>): void {
-  const found = Object.keys(expected).map(typed => [typed, parseNumber(typed, decimalsMax)]);
+function check(decimalsMax: number, expected: Readonly<Record<string, number | string>>, unit?: string): void {
+  const found = Object.keys(expected).map(typed => [typed, parseNumber(typed, decimalsMax, unit)]);
   assert.deepEqual(Object.fromEntries(found), expected);
 }
 
@@ -26,4 +26,19 @@ test("what can be read in two ways, or in none, is rejected", () => {
     "1e3": "notANumber",
   });
   check(0, { "3,50": "tooExact", "4.500": "tooExact", ",": "notANumber", "-": "notANumber", "": "notANumber" });
+});
+
+test("a plus sign and the field's own unit change nothing", () => {
+  check(2, { "3,50 €": 3.5, "€3.50": 3.5, "+0,40": 0.4, "+ 0,40 eur": 0.4, "-€1": -1, "€−1": -1, "3 Euro": 3 }, "EUR");
+  check(0, { "₩4,500": 4500, "4,500원": 4500, "￦4500": 4500, "4 500 won": 4500 }, "KRW");
+  check(3, { "19%": 19, "7,5 %": 7.5, "１９％": 19 }, "%");
+});
+
+test("another unit is rejected", () => {
+  check(
+    2,
+    { "$3.50": "otherUnit", "19%": "otherUnit", "3k": "otherUnit", "€3€": "notANumber", "+-3": "notANumber" },
+    "EUR",
+  );
+  check(2, { "3 €": "notANumber", "+3": 3 });
 });

@@ -1,4 +1,5 @@
-// One filter for dead letters and waiting messages. It is part of the page's URL. A change is previewed by a dry run.
+// One filter for dead letters and waiting messages. It is part of the page's URL. A change is previewed by a dry run, and
+// its confirmation names the entries that the dry run has listed.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { number } from "../../core/format";
@@ -67,8 +68,50 @@ interface Change {
   readonly outcome: BacklogOutcome;
 }
 
-function Outcome({ change, run, onClose }: { change: Change; run: Run; onClose: () => void }) {
-  const { action, path, outcome } = change;
+const IDS_AT_ONCE = 150; // their URL must stay below the node's limit
+
+const post = (path: string) => request<BacklogOutcome>("POST", path, { body: {} });
+
+const selectedIn = ({ entries }: BacklogOutcome) =>
+  entries.filter(entry => entry.outcome === "done").map(({ id }) => id);
+
+const joined = (a: BacklogOutcome, b: BacklogOutcome): BacklogOutcome => ({
+  dryRun: false,
+  done: a.done + b.done,
+  skipped: a.skipped + b.skipped,
+  unknown: a.unknown + b.unknown,
+  more: a.more + b.more,
+  entries: [...a.entries, ...b.entries],
+  failedShards: [
+    ...a.failedShards.filter(one => b.failedShards.every(({ shard }) => shard !== one.shard)),
+    ...b.failedShards,
+  ],
+});
+
+/** Changes the entries that a dry run has selected, and no others. Reports the outcome so far after each request. */
+async function confirm(
+  { path, outcome: preview }: Change,
+  onOutcome: (outcome: BacklogOutcome) => void,
+): Promise<void> {
+  const ids = selectedIn(preview);
+  const more = preview.more + preview.done - ids.length;
+  let all: BacklogOutcome = { dryRun: false, done: 0, skipped: 0, unknown: 0, more, entries: [], failedShards: [] };
+  for (let at = 0; at < ids.length; at += IDS_AT_ONCE) {
+    all = joined(all, await post(`${path.split("?")[0]}?id=${ids.slice(at, at + IDS_AT_ONCE)}`));
+    onOutcome(all);
+  }
+}
+
+function Outcome({
+  change,
+  onConfirm,
+  onClose,
+}: {
+  change: Change;
+  onConfirm: () => Promise<void>;
+  onClose: () => void;
+}) {
+  const { action, outcome } = change;
   const { dryRun, done, skipped, unknown, more, entries, failedShards } = outcome;
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => heading.current?.focus(), [change]);
@@ -106,8 +149,8 @@ function Outcome({ change, run, onClose }: { change: Change; run: Run; onClose: 
       ))}
       <p class="row">
         {dryRun && done > 0 && (
-          <Act kind={action === "drop" || action === "move" ? "danger" : "main"} onAct={() => run(action, path, false)}>
-            {say("confirm", { count: number(done) })}
+          <Act kind={action === "drop" || action === "move" ? "danger" : "main"} onAct={onConfirm}>
+            {say("confirm", { count: number(selectedIn(outcome).length) })}
           </Act>
         )}
         <button type="button" onClick={onClose}>
@@ -124,12 +167,16 @@ export function useChange(onChange: () => void) {
   const [change, setChange] = useState<Change>();
   useEffect(() => setChange(undefined), [String(selection())]);
   const run: Run = async (action, path, isDryRun) => {
-    const outcome = await request<BacklogOutcome>("POST", withQuery(path, `dryRun=${isDryRun}`), { body: {} }).finally(
-      onChange,
-    );
+    const outcome = await post(withQuery(path, `dryRun=${isDryRun}`)).finally(onChange);
     setChange({ action, path, outcome });
   };
-  return [run, change && <Outcome change={change} run={run} onClose={() => setChange(undefined)} />] as const;
+  const onConfirm = async () => {
+    if (change) await confirm(change, outcome => setChange({ ...change, outcome })).finally(onChange);
+  };
+  return [
+    run,
+    change && <Outcome change={change} onConfirm={onConfirm} onClose={() => setChange(undefined)} />,
+  ] as const;
 }
 
 /** These apply to all entries that match the filter, including those that are not listed. */

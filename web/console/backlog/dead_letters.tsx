@@ -1,3 +1,5 @@
+import { number } from "../../core/format";
+import { grouped } from "../../core/grouped";
 import { href } from "../../core/router";
 import { Details } from "../../parts/details";
 import type { Column } from "../../parts/table";
@@ -44,7 +46,10 @@ function Report({ text }: { text: string }) {
   );
 }
 
+const LISTED_MAX = 1000; // by each shard
+
 export function DeadLetters({ letters, run }: { letters: readonly DeadLetter[]; run: Run }) {
+  const isCut = [...grouped(letters, ({ shard }) => String(shard)).values()].some(({ length }) => length >= LISTED_MAX);
   const columns: readonly Column<DeadLetter>[] = [
     { title: say("id"), cell: ({ id }) => <IdLink id={id} /> },
     { title: say("message"), cell: Letter },
@@ -59,9 +64,10 @@ export function DeadLetters({ letters, run }: { letters: readonly DeadLetter[]; 
   return (
     <section>
       <h4>
-        {say("letters")} <Badge tone="bad">{letters.length}</Badge>
+        {say("letters")} <Badge tone="bad">{`${number(letters.length)}${isCut ? "+" : ""}`}</Badge>
       </h4>
       <p>{say("lettersAbout")}</p>
+      {isCut && <p class="busy">{say("lettersCut")}</p>}
       <Actions list="deadletters" run={run} />
       <Rows rows={letters} keyOf={({ id }) => String(id)} columns={columns} />
     </section>

@@ -35,15 +35,21 @@ function Settled({ items }: { items: readonly Item[] }) {
 export function OpenItems() {
   const [losses, again] = useLoaded<Losses>("/actuator/losses", { everyMs: 2000 });
   const { open = [], settled = [], complete } = losses.value.data ?? {};
-  const [chosen, choose] = useState<{ id: string } | { all: true }>();
+  const [chosen, choose] = useState<readonly string[]>(); // the items that were open when the operator chose them
   if (open.length + settled.length === 0) return null;
   const settle = (action: string, body: object) =>
     request("POST", `/actuator/losses/${action}`, { body }).finally(again);
-  const writeOff = (values: Values) => settle("write-off", { ...chosen, ...values }).then(() => choose(undefined));
+  const writeOff = async (values: Values) => {
+    // After a failure, the form is left with the items that are still to be written off.
+    for (let [id, ...rest] = chosen ?? []; id !== undefined; [id, ...rest] = rest) {
+      await settle("write-off", { id, ...values });
+      choose(rest.length > 0 ? rest : undefined);
+    }
+  };
   const actions = ({ id }: Item) => (
     <span class="row">
       <Act onAct={() => settle("resolve", { id })}>{say("resolve")}</Act>
-      <button type="button" onClick={() => choose({ id })}>
+      <button type="button" onClick={() => choose([id])}>
         {say("writeOff")}…
       </button>
     </span>
@@ -76,13 +82,17 @@ export function OpenItems() {
       {open.length > 0 && (
         <>
           <p>{say("lossesAbout")}</p>
-          <button type="button" onClick={() => choose({ all: true })}>
+          <button type="button" onClick={() => choose(open.map(({ id }) => id))}>
             {say("writeOffAll")}…
           </button>
           {chosen && (
             <Form
               fields={[{ name: "reason", label: say("reason"), kind: "text", required: true }]}
-              send={"id" in chosen ? say("writeOffOne", chosen) : say("confirm", { count: open.length })}
+              send={
+                chosen.length > 1
+                  ? say("confirm", { count: chosen.length })
+                  : say("writeOffOne", { id: String(chosen) })
+              }
               onSend={writeOff}
             />
           )}

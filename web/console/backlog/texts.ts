@@ -3,6 +3,10 @@ import { texts } from "../../core/texts";
 export const say = texts({
   fine: ["Nothing is stuck.", "막힌 것이 없습니다."],
   letters: ["Dead letters", "데드 레터"],
+  lettersCut: [
+    "Only the oldest dead letters are listed. Use the filter to find the others.",
+    "가장 오래된 데드 레터만 표시됩니다. 나머지는 필터로 찾아 주세요.",
+  ],
   lettersAbout: [
     "These messages could not be handled: a rule rejected them, their handler failed too often, or an operator moved them here. Fix the cause, then send them again. Dropping a dead letter is permanent.",
     "규칙이 거부했거나 처리에 너무 여러 번 실패했거나 운영자가 옮긴 메시지입니다. 원인을 고친 뒤 다시 보내세요. 폐기하면 되돌릴 수 없습니다.",

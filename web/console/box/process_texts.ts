@@ -38,8 +38,14 @@ export const say = texts({
   drain: ["Take out of service", "서비스에서 제외"],
   drainIt: ["Take {name} out of service", "{name} 제외"],
   drainCosts: [
-    "{name} transfers leadership and reports readiness DOWN, so that it can be stopped.",
-    "{name} 노드가 리더 역할을 넘기고 준비 상태가 DOWN이 되어 안전하게 중지할 수 있습니다.",
+    "{name} transfers leadership and reports readiness DOWN. This page then says whether it is safe to stop it.",
+    "{name} 노드가 리더 역할을 넘기고 준비 상태가 DOWN이 됩니다. 중지해도 되는지는 그 뒤에 이 페이지에 표시됩니다.",
+  ],
+  safeToStop: ["{name} can be stopped.", "{name} 노드를 중지해도 됩니다."],
+  pendingToStop: ["Do not stop {name} yet.", "{name} 노드를 아직 중지하지 마세요."],
+  unsafeToStop: [
+    "Do not stop {name}. Bring another node into service first.",
+    "{name} 노드를 중지하지 마세요. 먼저 다른 노드를 서비스에 복귀시키세요.",
   ],
   isDrained: ["{name} is out of service.", "{name} 노드를 서비스에서 제외했습니다."],
   add: ["Return to service", "서비스에 복귀"],

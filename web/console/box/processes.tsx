@@ -131,6 +131,24 @@ function Remedy({ of: { command, remedy } }: { of: Condition }) {
   );
 }
 
+const stopTones = { safe: "good", pending: "busy", unsafe: "bad" } as const;
+
+/** The node's answer whether a drained node can be stopped. `crema cluster drain` prints the same answer. */
+function Stopping({ name, of: { state, reasons } }: { name: string; of: NonNullable<ClusterNode["stop"]> }) {
+  return (
+    <div role="status">
+      <p class={stopTones[state]}>
+        <strong>{say(`${state}ToStop`, { name })}</strong>
+      </p>
+      {reasons.map(reason => (
+        <p key={reason} lang="en">
+          {reason}
+        </p>
+      ))}
+    </div>
+  );
+}
+
 export function Process({ node, reports }: { node: ClusterNode; reports: Reports }) {
   const { drained, connection, lastError, microservice } = node;
   const { cluster, conditions, again } = reports;
@@ -155,6 +173,7 @@ export function Process({ node, reports }: { node: ClusterNode; reports: Reports
         {isDown && <small lang="en">{lastError}</small>}
       </div>
       {isDown && cause && <Remedy of={cause} />}
+      {!isDown && node.stop && <Stopping name={node.node} of={node.stop} />}
       <Facts class="facts" of={[[say("contexts"), links], ...factsOf(node)]} />
       <div class="row">
         <Actions node={node} again={again} />

@@ -17,7 +17,7 @@ import { isPrincipal, madeBy } from "../principal";
 import { bodyOfChange, bodyOfNew, inputOf, Value } from "./fields";
 import { say } from "./texts";
 
-const SHOWN = 200;
+const AT_ONCE = 200;
 const ofTheEvent = new Set(["eventType", "timestamp", "offset", "traceId", "context", "id"]);
 
 interface Change {
@@ -42,13 +42,14 @@ const shown = (value: unknown) => String(asValue(value) ?? "–");
 /** The events of a row, each with what it changed. */
 function History({ path, turn }: { path: string; turn: number }) {
   const isOurs = ({ context, id }: NodeEvent): boolean => context === last?.context && id === last.id;
+  const [count, setCount] = useState(AT_ONCE);
   const [history, again] = useLoaded<readonly NodeEvent[]>(`${path}/events`, {
-    read: (from, end) => readPastEvents(from, SHOWN, end),
+    read: (from, end) => readPastEvents(from, count + 1, end), // one more tells whether the list goes on
     after: { when: isOurs },
   });
   useEffect(() => {
-    if (turn > 0) again();
-  }, [turn]);
+    if (turn > 0 || count > AT_ONCE) again();
+  }, [turn, count]);
   const { data, problem, loading } = history.value;
   const last = data?.at(-1);
   if (loading) return <Loading />;
@@ -57,7 +58,7 @@ function History({ path, turn }: { path: string; turn: number }) {
     <section class="card">
       <h2>{say("history")}</h2>
       <ol class="history">
-        {data.map((event, i) => (
+        {data.slice(0, count).map((event, i) => (
           <li key={event.offset}>
             <a href={href(`console/events/${event.offset}`)}>{event.eventType}</a>{" "}
             <small>
@@ -73,11 +74,13 @@ function History({ path, turn }: { path: string; turn: number }) {
           </li>
         ))}
       </ol>
-      {data.length === SHOWN && (
-        <p class="empty">
-          <a href={href(`console/events?context=${last?.context}&id=${last?.id}`)}>
-            {say("historyMore", { count: SHOWN })}
-          </a>
+      {data.length > count && (
+        <p class="row">
+          {say("historyMore", { count })}
+          <button type="button" onClick={() => setCount(count + AT_ONCE)}>
+            {say("laterEvents")}
+          </button>
+          <a href={href(`console/events?context=${last?.context}&id=${last?.id}&before=end`)}>{say("newestEvents")}</a>
         </p>
       )}
     </section>

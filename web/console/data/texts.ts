@@ -53,10 +53,9 @@ export const say = texts({
   removeSure: ["Remove {name} permanently?", "{name} 항목을 완전히 삭제할까요?"],
   removed: ["Removed.", "삭제했습니다."],
   history: ["Recorded events", "일어난 일"],
-  historyMore: [
-    "Only the first {count} events are shown. The Events page has the rest.",
-    "처음 이벤트 {count}개입니다. 나머지는 이벤트 페이지에 있습니다.",
-  ],
+  historyMore: ["These are the first {count} events.", "처음 이벤트 {count}개입니다."],
+  laterEvents: ["Show later events", "다음 이벤트 보기"],
+  newestEvents: ["Begin with the newest", "최신 이벤트부터 보기"],
   gone: [
     "{name} does not exist, or was removed. Any events are listed below.",
     "{name} 항목은 없거나 이미 사라졌습니다. 일어난 일은 아래에 있습니다.",

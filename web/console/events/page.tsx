@@ -1,16 +1,16 @@
 // The live event stream. Filters are stored in the URL, so that links can be shared.
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { type Batch, type NodeEvent, readPastEvents, type StreamState } from "../../core/events";
-import { number, parseTime } from "../../core/format";
+import { type Batch, type NodeEvent, readEventsBefore, readPastEvents, type StreamState } from "../../core/events";
+import { day, number, parseTime } from "../../core/format";
 import { useEvents, useLoaded, usePastEvents } from "../../core/live";
-import { acceptPartial, read } from "../../core/node";
+import { acceptPartial, askFor, read } from "../../core/node";
 import { language } from "../../core/preferences";
 import { href, place, setQuery } from "../../core/router";
 import type { PageProps } from "../../pages";
 import { useDeclaration } from "../../parts/declared";
 import { namesOfShards } from "../../parts/notices";
-import { Empty, Failure, Loading } from "../../parts/shown";
+import { Empty, Failure, Loading, Shown } from "../../parts/shown";
 import { Head } from "../../parts/table";
 import { Badge, Payload } from "../../parts/values";
 import type { Info } from "../answers";
@@ -137,14 +137,23 @@ function OneEvent({ offset }: { offset: string }) {
 const PAST = 100;
 const PAST_FILTERED = 3000; // offsets to scan for past events when a filter is set
 
-// Hours, minutes and seconds. Many events have the same.
+// Hours, minutes and seconds, after the date unless that is today. Many events have the same.
 let lastClock = { of: "", text: "" };
 function clock(timestamp: string): string {
   if (lastClock.of !== timestamp) {
-    const time = parseTime(timestamp).toLocaleTimeString(language.value, { hourCycle: "h23" });
-    lastClock = { of: timestamp, text: time };
+    const at = parseTime(timestamp);
+    const time = at.toLocaleTimeString(language.value, { hourCycle: "h23" });
+    lastClock = { of: timestamp, text: day(at) === day(new Date()) ? time : `${day(at)} ${time}` };
   }
   return lastClock.text;
+}
+
+/** An offset that is higher than that of every event so far. */
+async function endOfEvents(signal: AbortSignal): Promise<number> {
+  const end = new AbortController();
+  const answer = await askFor(signal, "/events?from=end", { signal: AbortSignal.any([signal, end.signal]) });
+  end.abort();
+  return Number(answer.headers.get("Crema-From")?.match(/^(?:[0-9a-f]{16}-)?(\d+)/)?.[1]);
 }
 
 /** Loads recent events. A user who may not read the node's position starts with an empty list. */
@@ -179,6 +188,62 @@ function EventRow({ event, isOpen, onOpen }: { event: NodeEvent; isOpen: boolean
           </td>
         </tr>
       )}
+    </>
+  );
+}
+
+interface TableProps {
+  readonly events: readonly NodeEvent[];
+  readonly opened: number | undefined;
+  readonly onOpen: (offset: number) => void;
+}
+
+const EventTable = ({ events, opened, onOpen }: TableProps) => (
+  <div class="table">
+    <table class="stream">
+      <Head of={[say("time"), say("type"), say("aggregate"), say("facts")]} />
+      <tbody>
+        {events.map(event => (
+          <EventRow key={event.offset} event={event} isOpen={event.offset === opened} onOpen={onOpen} />
+        ))}
+      </tbody>
+    </table>
+  </div>
+);
+
+const OlderLink = ({ filters, before }: { filters: string; before: number | "end" }) => (
+  <a href={href(`console/events?${filters}&before=${before}`.replace("?&", "?"))}>{say("older")}</a>
+);
+
+/** A page of past events, newest first. `before`: an offset, or "end". */
+function OlderEvents({ filters, before }: { filters: string; before: string }) {
+  const readOlder = async (path: string, end: AbortSignal) =>
+    (await readEventsBefore(path, Number(before) || (await endOfEvents(end)), PAST + 1, end)).reverse();
+  const [older, again] = useLoaded(filters ? `/events?${filters}` : "/events", { read: readOlder, isConstant: true });
+  const [opened, setOpened] = useState<number>();
+  return (
+    <>
+      <p>
+        <a href={href(filters ? `console/events?${filters}` : "console/events")}>← {say("toLive")}</a>
+      </p>
+      <Shown of={older} onRetry={again} empty={say("noOlder")}>
+        {events => (
+          <>
+            <EventTable
+              events={events.slice(0, PAST)}
+              opened={opened}
+              onOpen={offset => setOpened(opened === offset ? undefined : offset)}
+            />
+            <p>
+              {events.length > PAST ? (
+                <OlderLink filters={filters} before={events[PAST - 1]?.offset ?? 1} />
+              ) : (
+                say("noOlder")
+              )}
+            </p>
+          </>
+        )}
+      </Shown>
     </>
   );
 }
@@ -249,17 +314,11 @@ function Stream({ filters }: { filters: string }) {
       {shown.length === 0 ? (
         <p class="empty">{say(filters ? "emptyFiltered" : "empty")}</p>
       ) : (
-        <div class="table">
-          <table class="stream">
-            <Head of={[say("time"), say("type"), say("aggregate"), say("facts")]} />
-            <tbody>
-              {shown.map(event => (
-                <EventRow key={event.offset} event={event} isOpen={event.offset === opened} onOpen={open} />
-              ))}
-            </tbody>
-          </table>
-        </div>
+        <EventTable events={shown} opened={opened} onOpen={open} />
       )}
+      <p>
+        {say("onlyRecent")} <OlderLink filters={filters} before={shown.at(-1)?.offset ?? "end"} />
+      </p>
     </>
   );
 }
@@ -312,6 +371,7 @@ function Filters() {
 export default function Events({ rest }: PageProps) {
   const chosen = filterNames.map(name => [name, place.value.query.get(name) ?? ""]);
   const filters = new URLSearchParams(chosen.filter(([, value]) => value)).toString();
+  const before = place.value.query.get("before");
   return (
     <>
       <h1>{title("events")}</h1>
@@ -321,7 +381,11 @@ export default function Events({ rest }: PageProps) {
         <>
           <ConsumerGroups />
           <Filters />
-          <Stream key={filters} filters={filters} />
+          {before ? (
+            <OlderEvents key={`${filters} ${before}`} filters={filters} before={before} />
+          ) : (
+            <Stream key={filters} filters={filters} />
+          )}
         </>
       )}
     </>

@@ -1,4 +1,4 @@
-// Every setting of the running node, with its value, source and description.
+// Every setting of a running node, with its value, source and description.
 
 import { number } from "../../core/format";
 import { grouped } from "../../core/grouped";
@@ -6,7 +6,7 @@ import { useLoaded } from "../../core/live";
 import { place, setQuery } from "../../core/router";
 import { Empty, Shown } from "../../parts/shown";
 import { Head } from "../../parts/table";
-import type { Setting } from "../answers";
+import type { ClusterState, Setting } from "../answers";
 import { say as title } from "../texts";
 import { say } from "./texts";
 import "./settings.css";
@@ -117,13 +117,37 @@ function Found({ all, words }: { all: readonly Setting[]; words: string }) {
   );
 }
 
+/** `shown`: the node whose settings the page shows, or "" for a standalone node. */
+function NodeChoice({ shown }: { shown: string }) {
+  const nodes = useLoaded<ClusterState>(shown ? "/actuator/cluster" : undefined)[0].value.data?.nodes ?? [];
+  if (!shown) return <p>{say("standalone")}</p>;
+  return (
+    <p>
+      <label class="row">
+        {say("ofNode")}
+        <select value={shown} onChange={event => setQuery({ node: event.currentTarget.value })}>
+          {[...new Set([...nodes.map(({ node }) => node), shown])].map(name => (
+            <option key={name}>{name}</option>
+          ))}
+        </select>
+      </label>
+    </p>
+  );
+}
+
 export default function Settings() {
-  const [settings, again] = useLoaded<readonly Setting[]>("/actuator/settings");
+  const chosen = place.value.query.get("node");
+  const [settings, again] = useLoaded<readonly Setting[]>(
+    `/actuator/settings${chosen ? `?node=${encodeURIComponent(chosen)}` : ""}`,
+  );
+  // Behind a load balancer, only the answer tells which node has sent it.
+  const shown = chosen ?? settings.value.data?.find(({ name }) => name === "cluster.node")?.value;
   const words = place.value.query.get("find") ?? "";
   return (
     <>
       <h1>{title("settings")}</h1>
       <p class="muted">{say("about")}</p>
+      {shown !== undefined && <NodeChoice shown={String(shown)} />}
       <search class="row finder">
         <input
           type="search"

@@ -5,6 +5,8 @@ export const say = texts({
     "A change takes effect at the next start. Later sources override earlier ones: default, file, environment, flags.",
     "변경한 값은 다음에 시작할 때 적용됩니다. 기본값, 파일, 환경 변수, 플래그 순으로 뒤의 값이 우선합니다.",
   ],
+  ofNode: ["Settings of the node", "설정을 볼 노드"],
+  standalone: ["These are the settings of the system's only node.", "이 시스템의 유일한 노드의 설정입니다."],
   find: ["Find a setting", "설정 찾기"],
   changed: ["Changed settings", "변경된 설정"],
   unchanged: ["Settings with their default value", "기본값인 설정"],

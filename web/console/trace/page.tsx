@@ -1,29 +1,19 @@
 // The trace page. Finds traces by aggregate id, trace id or customer data.
 
 import { useEffect, useState } from "preact/hooks";
-import type { Collection, Declaration, FieldType } from "../../core/declaration";
 import { duration } from "../../core/format";
 import { useLoaded } from "../../core/live";
-import { read } from "../../core/node";
 import { go, href, place } from "../../core/router";
-import { type AnyRow, rowsOf, withId } from "../../core/rows";
 import type { PageProps } from "../../pages";
-import { useDeclaration } from "../../parts/declared";
 import { Empty, Failure, Loading, Shown } from "../../parts/shown";
 import { Badge, Time } from "../../parts/values";
 import type { Info, Spans } from "../answers";
 import { say as title } from "../texts";
 import { Conversation, SpanTable, useSpans } from "./conversation";
+import { Finds } from "./finds";
 import { contextOf, idOf, type Span, type Step, type Tree, withAllThatFollowed } from "./steps";
 import { say } from "./texts";
 import "./trace.css";
-
-interface Found {
-  readonly collection: Collection;
-  readonly rows: readonly AnyRow[];
-}
-
-const SHOWN = 5;
 
 /** The destination of a search: the aggregate or trace that it names, or the finders. */
 export function wayOf(text: string): string {
@@ -61,74 +51,6 @@ function Search() {
   );
 }
 
-const takes = (field: FieldType, text: string) =>
-  field.kind === "number" ? /^\d+$/.test(text) : field.kind === "text" || field.kind === "tel";
-
-/** Every finder that asks for one value of this kind, and the numbers of rows. */
-async function findAll({ collections }: Declaration, wanted: string, signal: AbortSignal): Promise<readonly Found[]> {
-  const value = encodeURIComponent(wanted);
-  const search = async (collection: Collection): Promise<Found> => {
-    const finders = collection.finders.filter(
-      ({ fields: [first, second] }) => first !== undefined && second === undefined && takes(first, wanted),
-    );
-    const path = `/${collection.name}`;
-    const asked = finders.map(({ name, fields }) =>
-      read(`${path}/search/${name}?${fields[0]?.name}=${value}&size=${SHOWN}&sort=created,desc`, signal).then(
-        rowsOf<AnyRow>,
-      ),
-    );
-    if (/^\d+$/.test(wanted)) asked.push(read<AnyRow>(`${path}/${wanted}`, signal).then(row => [withId(row)]));
-    const answers = await Promise.all(asked.map(rows => rows.catch(() => [])));
-    return { collection, rows: [...new Map(answers.flat().map(row => [row.id, row])).values()] };
-  };
-  const found = await Promise.all(collections.filter(({ hasHistory }) => hasHistory).map(search));
-  return found.filter(({ rows }) => rows.length > 0);
-}
-
-const summaryOf = (row: AnyRow, { fields }: Collection) =>
-  fields
-    .map(({ name }) => row[name])
-    .filter(value => value !== null && value !== undefined && value !== "")
-    .slice(0, 6)
-    .join(" · ");
-
-function Finds({ wanted }: { wanted: string }) {
-  const { data: declaration } = useDeclaration();
-  const [found, setFound] = useState<readonly Found[]>();
-  useEffect(() => {
-    if (!declaration) return;
-    const end = new AbortController();
-    setFound(undefined);
-    findAll(declaration, wanted, end.signal).then(all => end.signal.aborted || setFound(all));
-    return () => end.abort();
-  }, [declaration, wanted]);
-
-  if (!found) return <Loading />;
-  if (found.length === 0) return <p class="empty">{say("nothingFound", { wanted })}</p>;
-  return (
-    <>
-      <h2>{say("found", { wanted })}</h2>
-      <ul class="cards">
-        {found.map(({ collection, rows }) => (
-          <li key={collection.name} class="card">
-            <h3>{collection.name}</h3>
-            <ul>
-              {rows.map(row => (
-                <li key={row.id}>
-                  <a href={href(`console/trace/${collection.name}/${row.id}`)}>
-                    {collection.singular} {row.id}
-                  </a>{" "}
-                  <small>{summaryOf(row, collection)}</small>
-                </li>
-              ))}
-            </ul>
-          </li>
-        ))}
-      </ul>
-    </>
-  );
-}
-
 const has = (root: Step, what: (step: Step) => boolean) => withAllThatFollowed(root, "").some(({ step }) => what(step));
 
 /** `only`: the id of the one trace that is wanted. */
@@ -145,7 +67,11 @@ function Conversations({ collection, id, only }: { collection: string; id: strin
     <Shown of={tree} onRetry={again}>
       {({ steps, complete, startedAt, hiddenContexts }) => (
         <>
-          {!complete && <p class="empty">{say("incomplete")}</p>}
+          {!complete && (
+            <p class="empty">
+              {say("incomplete")} <a href={href(`console/data/${collection}/${id}`)}>{say("allEvents")}</a>
+            </p>
+          )}
           {hiddenContexts && <p class="empty">{say("hidden", { names: hiddenContexts.join(", ") })}</p>}
           {only && !steps.some(root => has(root, step => step.traceId === only)) && <Empty>{say("notListed")}</Empty>}
           {steps.map((root, i) => {

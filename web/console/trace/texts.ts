@@ -14,6 +14,13 @@ export const say = texts({
     "No results for “{wanted}”. Enter the whole value, exactly as it was sent.",
     "“{wanted}”에 해당하는 항목이 없습니다. 보낸 값과 정확히 같아야 찾을 수 있습니다.",
   ],
+  searchIncomplete: [
+    "A part of the system could not be searched, so matches may be missing. This page keeps trying.",
+    "시스템 일부를 검색하지 못해 결과가 빠져 있을 수 있습니다. 계속 다시 시도합니다.",
+  ],
+  onlyNewest: ["These are the newest {count}.", "최근 {count}개만 표시됩니다."],
+  allMatches: ["All {name} with this {field}", "{field} 값이 같은 {name} 모두 보기"],
+  allEvents: ["All events of this aggregate", "이 애그리거트의 모든 이벤트"],
   noContext: [
     "This system has no context “{name}”. It has: {all}.",
     "이 시스템에는 “{name}” 컨텍스트가 없습니다. 있는 컨텍스트: {all}.",
