@@ -98,6 +98,12 @@ system_declaration breakfast() {
       .finder("findByCustomerid", &my_order::customer_id)
       .permits_own("customer", &my_order::customer_id, {"read"});
 
+  s.view<delivery_note>("delivery", "deliveryNote", "deliveryNotes")
+      .per_aggregate()
+      .projects<ordered, delivered, delivery_canceled>()
+      .permits_own("customer", &delivery_note::customer_id, {"read"})
+      .permits("rider", {"read"});
+
   s.view<catalog_view>("foodCatalog", "foodCatalogView", "foodCatalogViews")
       .per_aggregate()
       .projects<catalog_registered, catalog_changed, catalog_removed, stock_changed>()

@@ -44,7 +44,7 @@ struct new_offer {
   std::optional<decimal> price{};
 
   static field_list fields() {
-    return {field<&new_offer::name>("name").length(1, 100).allow_omitted(),
+    return {not_blank(field<&new_offer::name>("name").length(1, 100).allow_omitted()),
             field<&new_offer::stock>("stock").at_least(0).at_most(stock_max).allow_omitted(),
             field<&new_offer::price>("price").at_least(0).at_most(price_max).allow_omitted()};
   }

@@ -14,10 +14,7 @@ result<outcome> decide(const customer&, const replace_customer& c, const given& 
 
 result<outcome> decide(const customer& s, const change_customer& c, const given& g) {
   if (!g.exists) return rejection::no_such("customer");
-  return record_event<customer_changed>(
-      name{c.name.value_or(s.name)},
-      contact{.phone = c.phone ? c.phone : s.phone, .address = c.address ? c.address : s.address, .age = c.age ? c.age : s.age},
-      own_id{g.id});
+  return record_event<customer_changed>(c, name{c.name.value_or(s.name)}, own_id{g.id});
 }
 
 result<outcome> decide(const customer& s, const leave&, const given& g) {

@@ -19,7 +19,7 @@ struct contact {
 
   static field_list fields() {
     return {field<&contact::phone>("phone").length(0, 32).is_personal().identifies_person(),
-            field<&contact::address>("address").length(0, 255).is_personal(),
+            not_blank(field<&contact::address>("address").length(0, 255).is_personal()),
             field<&contact::age>("age").at_least(0).at_most(age_max).is_personal()};
   }
 };
@@ -50,21 +50,13 @@ inline bool archived(const customer& s) { return s.left; }
 struct join : command<"join", customer_facts> {};
 struct replace_customer : command<"replace_customer", customer_facts> {};
 
-/// The fields of a partial update (PATCH). A field that the request omits stays unchanged.
-struct new_contact {
+/// A name that a partial update (PATCH) may omit, but cannot clear.
+struct new_name {
   std::optional<std::string> name{};
-  std::optional<std::string> phone{};
-  std::optional<std::string> address{};
-  std::optional<std::int64_t> age{};
-
-  static field_list fields() {
-    return {field<&new_contact::name>("name").length(1, 100).is_personal().allow_omitted(),
-            field<&new_contact::phone>("phone").length(0, 32).is_personal().allow_omitted(),
-            field<&new_contact::address>("address").length(0, 255).is_personal().allow_omitted(),
-            field<&new_contact::age>("age").at_least(0).at_most(age_max).is_personal().allow_omitted()};
-  }
+  static field_list fields() { return {not_blank(field<&new_name::name>("name").length(1, 100).is_personal().allow_omitted())}; }
 };
-struct change_customer : command<"change_customer", new_contact> {};
+/// `contact` has the details as they should be afterwards: the node fills in those that a PATCH omits.
+struct change_customer : command<"change_customer", new_name, contact> {};
 
 struct leave : command<"leave"> {};
 /// An order sends this ask to check that its customer exists. It changes nothing.
@@ -74,7 +66,7 @@ struct check_customer : command<"check_customer"> {};
 result<outcome> decide(const customer&, const join&, const given&);
 // Replaces all details, and records customer_changed.
 result<outcome> decide(const customer&, const replace_customer&, const given&);
-// Changes the details that the command has, and records customer_changed.
+// Records customer_changed.
 result<outcome> decide(const customer&, const change_customer&, const given&);
 // Records customer_left, which archives the customer.
 result<outcome> decide(const customer&, const leave&, const given&);

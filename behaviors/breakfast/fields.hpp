@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 
+#include <crema/not_blank.hpp>
 #include <crema/record.hpp>
 
 namespace crema::breakfast {
@@ -79,12 +80,14 @@ struct price {
 
 struct name {
   std::string name{};
-  static field_list fields() { return {field<&name::name>("name").mandatory().length(1, 100).is_personal().with_example("\"Ann\"")}; }
+  static field_list fields() {
+    return {not_blank(field<&name::name>("name").mandatory().length(1, 100).is_personal().with_example("\"Ann\""))};
+  }
 };
 
 struct food_name {
   std::string name{};
-  static field_list fields() { return {field<&food_name::name>("name").mandatory().length(1, 100).with_example("\"egg\"")}; }
+  static field_list fields() { return {not_blank(field<&food_name::name>("name").mandatory().length(1, 100).with_example("\"egg\""))}; }
 };
 
 }  // namespace crema::breakfast

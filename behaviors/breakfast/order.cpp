@@ -11,8 +11,11 @@ result<outcome> decide(const order&, const place_order& c, const given& g) {
   if (!g.reply<customer_joined>()) return ask<check_customer>().at(c.customer_id);
   const for_order id{g.id};
   if (!g.reply<stock_changed>()) return ask<take_stock>(c, id).at(c.catalog_id);
-  if (!g.reply<paid>()) return ask<approve_pay>(c, amount{g.require_reply<stock_changed>().price * c.qty});
-  return record_event<ordered>(c, reported_status{});
+  const auto& food = g.require_reply<stock_changed>();
+  if (c.seen_price.value_or(food.price) != food.price)
+    return rejection{rejection_kind::conflict, "The price of '" + food.name + "' has changed; read it again.", "unitPrice"};
+  if (!g.reply<paid>()) return ask<approve_pay>(c, amount{food.price * c.qty});
+  return record_event<ordered>(c, reported_status{}, parcel{food.name, g.require_reply<customer_joined>().address});
 }
 
 result<outcome> decide(const order& s, const cancel_order&, const given& g) {

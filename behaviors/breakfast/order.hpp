@@ -35,7 +35,15 @@ struct cancellation {
 
 using order_facts = facts<qty, catalog_id, customer_id, reported_status>;
 
-struct ordered : event<"Ordered", order_facts> {};
+/// What is to be delivered, and where, as it was at the time of the order. Both are null in orders that version 0.1 has recorded.
+struct parcel {
+  std::optional<std::string> food{}, address{};
+  static field_list fields() {
+    return {field<&parcel::food>("foodName").length(1, 100), field<&parcel::address>("address").length(0, 255).is_personal()};
+  }
+};
+
+struct ordered : event<"Ordered", order_facts, hidden<parcel>> {};
 struct order_canceled : event<"OrderCancelled", qty, catalog_id, customer_id, cancellation> {};
 struct order_status_changed : event<"OrderStatusChanged", order_facts> {};
 
@@ -43,12 +51,22 @@ struct order : state<"order", order_facts> {};
 
 inline void evolve(order& s, const order_canceled&) { s.status = delivery_status::canceled; }
 
-struct place_order : command<"place_order", qty, catalog_id, customer_id> {};
+struct seen_price {
+  std::optional<decimal> seen_price{};
+  static field_list fields() {
+    return {field<&seen_price::seen_price>("unitPrice")
+                .at_least(0)
+                .at_most(price_max)
+                .described_as("The unit price that the customer has seen. If the food has another price now, the order is rejected.")};
+  }
+};
+
+struct place_order : command<"place_order", qty, catalog_id, customer_id, seen_price> {};
 struct cancel_order : command<"cancel_order"> {};
 /// Reports a new status of the delivery to its order.
 struct note_delivery : command<"note_delivery", status<delivery_status>> {};
 
-// Asks the customer, the catalogue and the payment, one after another, and then records ordered.
+// Asks the customer, the catalogue and the payment, one after another, and then records ordered. Rejects a price that has changed.
 result<outcome> decide(const order&, const place_order&, const given&);
 // Asks the delivery to cancel, and then records order_canceled. Does nothing if the order is already canceled.
 result<outcome> decide(const order&, const cancel_order&, const given&);

@@ -13,6 +13,14 @@ void apply(rows<my_order>& all, const delivery_facts& e, const event_meta& m) {
   });
 }
 
+void apply(rows<delivery_note>& all, const ordered& e, const event_meta& m) {
+  all.put(m.id, compose<delivery_note>(e, shown_order{m.id}, shown_catalog{e.catalog_id}));
+}
+
+void apply(rows<delivery_note>& all, const delivery_facts&, const event_meta& m) {
+  all.update(m.id, [](delivery_note& row) { row.address.reset(); });
+}
+
 void apply(rows<catalog_view>& all, const catalog_facts& e, const event_meta& m) {
   all.put(m.id, compose<catalog_view>(e, offered_catalog{m.id}));
 }

@@ -1,4 +1,4 @@
-// The views of a customer's orders and of the catalogue. Each row has the same id as its order or its food.
+// The views of a customer's orders, of their delivery notes and of the catalogue. Each row has the same id as its order or its food.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -28,6 +28,12 @@ struct my_order : row<"myOrder", shown_order, customer_id, shown_catalog, qty, s
 
 void apply(rows<my_order>&, const ordered&, const event_meta&);
 void apply(rows<my_order>&, const delivery_facts&, const event_meta&);
+
+/// What a rider needs to know. The address is removed once the delivery has ended.
+struct delivery_note : row<"deliveryNote", shown_order, customer_id, shown_catalog, qty, parcel> {};
+
+void apply(rows<delivery_note>&, const ordered&, const event_meta&);
+void apply(rows<delivery_note>&, const delivery_facts&, const event_meta&);
 
 struct offered_catalog {
   std::int64_t catalog_id = 0;

@@ -131,7 +131,8 @@ system_declaration hotel() {
   s.view<sent_notification>("alarm", "notification", "notifications")
       .append_only()
       .projects<notified>()
-      .finder("findByBookId", &sent_notification::book_id);
+      .finder("findByBookId", &sent_notification::book_id)
+      .finder("findByTo", &sent_notification::to);
 
   return std::move(s).build();
 }

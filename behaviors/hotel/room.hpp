@@ -6,6 +6,7 @@
 #include <string>
 
 #include <crema/decider.hpp>
+#include <crema/not_blank.hpp>
 #include "fields.hpp"
 
 namespace crema::hotel {
@@ -15,7 +16,7 @@ constexpr auto texts(room_status) { return one_of("Registered", "Removed"); }
 
 struct room_name {
   std::optional<std::string> name{};
-  static field_list fields() { return {field<&room_name::name>("name").length(0, 100)}; }
+  static field_list fields() { return {not_blank(field<&room_name::name>("name").length(0, 100))}; }
 };
 
 /// If true, the room must be registered even if hotel.requireRoom is off. A guest's booking sets it, because that booking takes its price

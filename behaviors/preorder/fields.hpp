@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include <crema/not_blank.hpp>
 #include <crema/record.hpp>
 
 namespace crema::preorder {
@@ -40,7 +41,7 @@ struct user_id {
 struct user_address {
   std::optional<std::string> user_address{};
   static field_list fields() {
-    return {field<&user_address::user_address>("userAddress")
+    return {not_blank(field<&user_address::user_address>("userAddress"))
                 .length(0, 255)
                 .is_personal()
                 .described_as("The delivery address.")
@@ -54,7 +55,7 @@ struct product {
   std::optional<std::int64_t> price{};
   static field_list fields() {
     return {field<&product::product_id>("productId").at_least(1).with_example("7"),
-            field<&product::product_name>("productName").length(0, 100).with_example("\"espresso\""),
+            not_blank(field<&product::product_name>("productName")).length(0, 100).with_example("\"espresso\""),
             field<&product::price>("price").at_least(0).at_most(price_max).with_example("4500")};
   }
 };

@@ -39,15 +39,15 @@ def test_a_representation_that_is_old_is_rejected(node, drink):
 
 
 def test_a_repeated_request_gets_the_first_answer_though_what_it_had_read_is_not_so_any_more(make_node):
-    fresh = make_node(system="breakfast")
-    customer = fresh.post("/customers", json={"name": "Kim"}).headers["Location"]
-    whole = {**fresh.get(customer).json(), "name": "Lee"}  # phone, address and age are null, which means unchanged here
-    first = fresh.patch(customer, json=whole, headers={"Idempotency-Key": "one"})
+    fresh = make_node(system="hotel")
+    booking = fresh.post("/books", json={"roomId": 1, "price": 1, "startDate": "2021-05-05", "endDate": "2021-05-08"}).headers["Location"]
+    whole = {**fresh.get(booking).json(), "endDate": "2021-05-07"}  # its status is read-only
+    first = fresh.patch(booking, json=whole, headers={"Idempotency-Key": "one"})
     assert first.status_code == 200, first.text
-    assert fresh.patch(customer, json={"age": 30}).status_code == 200
-    again = fresh.patch(customer, json=whole, headers={"Idempotency-Key": "one"})
+    assert fresh.delete(booking).status_code == 204
+    again = fresh.patch(booking, json=whole, headers={"Idempotency-Key": "one"})
     assert again.status_code == 200 and again.headers["Idempotency-Replayed"] == "true", again.text
-    rejected(fresh.patch(customer, json=whole), 422, "age")
+    rejected(fresh.patch(booking, json=whole), 422, "status")
 
 
 def test_a_new_resource_gets_its_read_only_fields_here(node):

@@ -22,7 +22,7 @@ def breakfast(node, visit, **options):
     create(node, "/foodCatalogs", {"name": "toast", "stock": 100, "price": 1500})
     customer = create(node, "/customers", {"name": "Kim", "address": "Seoul"})[0]
     page = enter(visit(node, "catalogue", **options), customer)
-    return page, "orders", page.get_by_role("button", name="Order, 1,500")
+    return page, "orders", page.get_by_role("button", name="Order, ₩1,500")
 
 
 def hotel(node, visit, **options):

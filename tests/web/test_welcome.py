@@ -4,8 +4,9 @@ from types import SimpleNamespace
 
 import pytest
 from chromium import PHONE, TOUCH
-from crema import all_events, run
+from crema import all_events, run, total
 from playwright.sync_api import expect
+from resources import create, find
 
 FIRST = {  # system → label of the first button, contexts involved, and a context that can be stopped meanwhile
     "cafeteria": ("Order a coffee", ["order", "payment", "sale", "drink", "customercenter"], "drink"),
@@ -62,6 +63,15 @@ def test_no_sample_order_is_placed_once_the_system_is_set_up(make_node, visit, s
     expect(page.get_by_text("places no sample order")).to_be_visible()
     expect(button).to_have_count(0)
     assert len(all_events(node)) == before
+
+
+def test_the_first_real_room_has_none_of_the_sample_bookings(make_node, visit):
+    node = make_node(system="hotel")
+    page = visit(node)
+    page.get_by_role("button", name="Book a room").click()
+    expect(actor(page, "book")).to_contain_text("✓")
+    room, _ = create(node, "/rooms", {"price": 900, "hostId": 2})
+    assert total(node, "books") == 1 and find(node, "books", "findByRoomId", roomId=room) == {}
 
 
 def test_of_several_systems_each_first_page_links_to_all(make_node, visit, check_accessibility):

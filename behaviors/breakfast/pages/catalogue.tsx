@@ -1,6 +1,6 @@
 // Today's catalogue with live stock, and the order form.
 
-import { money, number } from "crema-web/core/format";
+import { number, won } from "crema-web/core/format";
 import { request } from "crema-web/core/node";
 import { href } from "crema-web/core/router";
 import { hasRole } from "crema-web/core/session";
@@ -22,15 +22,17 @@ function Stock({ left }: { left: number }) {
   return <Badge tone={left <= FEW ? "busy" : "good"}>{say("left", { count: number(left) })}</Badge>;
 }
 
-function Offer({ food, customer }: { food: Food; customer: string }) {
+function Offer({ food, customer, onTried }: { food: Food; customer: string; onTried: () => void }) {
   const [wanted, want] = useState(1);
   const qty = Math.max(1, Math.min(wanted, food.stock)); // others order meanwhile
   const order = async () => {
-    const body = { qty, foodcaltalogid: food.foodCatalogId, customerid: Number(customer) };
+    const body = { qty, foodcaltalogid: food.foodCatalogId, customerid: Number(customer), unitPrice: food.price };
     await explained(request("POST", "/orders", { body }), {
       conflict: say("notEnough", { food: food.name }),
-      "invalid-field": say("notACustomer", { id: customer }),
-    });
+      "conflict unitPrice": say("newPrice", { food: food.name }),
+      "invalid-field foodcaltalogid": say("notOnOffer", { food: food.name }),
+      "invalid-field customerid": say("notACustomer", { id: customer }),
+    }).finally(onTried);
     want(1);
   };
   const done = say("ordered", { food: food.name, qty });
@@ -38,13 +40,13 @@ function Offer({ food, customer }: { food: Food; customer: string }) {
     <div class="food">
       <h2>{food.name}</h2>
       <p class="row">
-        <strong>{money(food.price)}</strong>
+        <strong>{won(food.price)}</strong>
         <Stock left={food.stock} />
       </p>
       <div class="row">
         <Quantity label={say("howMany", { food: food.name })} value={qty} max={food.stock} onChange={want} />
         <Act kind="main" disabled={food.stock === 0 || !customer} onAct={order} done={done}>
-          {say("order", { sum: money(food.price * qty) })}
+          {say("order", { sum: won(food.price * qty) })}
         </Act>
       </div>
     </div>
@@ -62,7 +64,9 @@ export default function Catalogue() {
     <>
       <h1>{say("catalogue")}</h1>
       <Customer>{() => null}</Customer>
-      <FoodCards empty={empty}>{food => <Offer food={food} customer={customer} />}</FoodCards>
+      <FoodCards empty={empty}>
+        {(food, readAgain) => <Offer food={food} customer={customer} onTried={readAgain} />}
+      </FoodCards>
     </>
   );
 }

@@ -2,43 +2,43 @@
 
 import { eventsOf, useEvents, useLoaded } from "crema-web/core/live";
 import { rowsOf, type WithId } from "crema-web/core/rows";
-import { hasRole } from "crema-web/core/session";
 import { TitleWithBell } from "crema-web/parts/bell";
 import { Board, type Column, useBoardRows } from "crema-web/parts/board";
 import { useState } from "preact/hooks";
-import { useFoodNames } from "./foods";
+import type { DeliveryNote } from "./foods";
 import type { components } from "./schema";
 import { say } from "./texts";
+import "./breakfast.css";
 
 type Delivery = Pick<components["schemas"]["delivery"], "status"> & WithId;
-type Order = components["schemas"]["myOrder"] & WithId;
 
-const NEWEST_ORDERS = 200; // loaded in one request; older orders with an open delivery are loaded individually
+const NEWEST_NOTES = 200; // loaded in one request; the notes of older open deliveries are loaded individually
 const ARRIVED_MAX = 20;
 
 const open: readonly Delivery["status"][] = ["Ordered", "Delivery Start"];
 
-interface ContentProps {
-  readonly id: number;
-  readonly newest: readonly Order[] | undefined;
-  readonly foodName: (id: number) => string;
-}
-
-/** An order's contents, for roles that may read them. Riders see only the ids. */
-function Content({ id, newest, foodName }: ContentProps) {
+/** What is delivered, and where. */
+function Content({ id, status, newest }: Delivery & { newest: readonly DeliveryNote[] | undefined }) {
   const known = newest?.find(({ orderid }) => orderid === id);
-  const isOlder = newest !== undefined && !known && id < (newest.at(-1)?.orderid ?? 0);
-  const [alone] = useLoaded<Order>(isOlder ? `/myOrders/${id}` : undefined, { isConstant: true }); // food and quantity never change
-  const order = known ?? alone.value.data;
-  return <small>{order && `${foodName(order.foodcatlogid)} × ${order.qty}`}</small>;
+  const isOlder = newest?.length === NEWEST_NOTES && !known;
+  const [alone] = useLoaded<DeliveryNote>(isOlder ? `/deliveryNotes/${id}` : undefined, { isConstant: true });
+  const note = known ?? alone.value.data;
+  if (!note) return null;
+  return (
+    <>
+      <small>
+        {note.foodName ?? say("food", { id: note.foodcatlogid })} × {note.qty}
+      </small>
+      {status !== "Delivery Completed" && <span class="address">{note.address || say("noAddress")}</span>}
+    </>
+  );
 }
 
-function useNewestOrders(): readonly Order[] | undefined {
-  const mayKnow = hasRole("manager");
-  const [orders] = useLoaded<unknown>(mayKnow ? `/myOrders?sort=created,desc&size=${NEWEST_ORDERS}` : undefined, {
-    after: { when: event => event.eventType === "Ordered" },
+function useNewestNotes(): readonly DeliveryNote[] | undefined {
+  const [notes] = useLoaded<unknown>(`/deliveryNotes?sort=created,desc&size=${NEWEST_NOTES}`, {
+    after: { stream: eventsOf("delivery"), when: event => event.eventType === "DeliveryOrdered" },
   });
-  return orders.value.data === undefined ? undefined : rowsOf<Order>(orders.value.data);
+  return notes.value.data === undefined ? undefined : rowsOf<DeliveryNote>(notes.value.data);
 }
 
 function useArrived(): readonly Delivery[] {
@@ -54,8 +54,7 @@ function useArrived(): readonly Delivery[] {
 
 export default function Delivery() {
   const deliveries = useBoardRows<Delivery>("deliveries", "delivery", open);
-  const newest = useNewestOrders();
-  const foodName = useFoodNames();
+  const newest = useNewestNotes();
   const arrived = useArrived();
   const { moveTo } = deliveries;
   const columns: readonly Column<Delivery>[] = [
@@ -78,10 +77,10 @@ export default function Delivery() {
     <>
       <TitleWithBell title={say("delivery")} context="delivery" ordered="DeliveryOrdered" canceled="DeliveryCanceled" />
       <Board label={say("delivery")} of={deliveries} columns={columns}>
-        {({ id }) => (
+        {({ id, status }) => (
           <>
             <strong>{say("orderNumber", { id })}</strong>
-            <Content id={id} newest={newest} foodName={foodName} />
+            <Content id={id} status={status} newest={newest} />
           </>
         )}
       </Board>

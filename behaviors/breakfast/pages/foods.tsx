@@ -9,7 +9,9 @@ import { say } from "./texts";
 
 export type Food = components["schemas"]["foodCatalogView"] & WithId;
 
-const useFoods = () =>
+export type DeliveryNote = components["schemas"]["deliveryNote"] & WithId;
+
+export const useFoods = () =>
   useLoaded<readonly Food[]>("/foodCatalogViews", { read: readAll, after: anyEventOf("foodCatalog") });
 
 /** A card for each food. */
@@ -18,7 +20,7 @@ export function FoodCards({
   children,
 }: {
   empty: ComponentChildren;
-  children: (food: Food) => ComponentChildren;
+  children: (food: Food, readAgain: () => void) => ComponentChildren;
 }) {
   const [loaded, readAgain] = useFoods();
   return (
@@ -27,7 +29,7 @@ export function FoodCards({
         <ul class="cards">
           {foods.map(food => (
             <li key={food.id} class="card">
-              {children(food)}
+              {children(food, readAgain)}
             </li>
           ))}
         </ul>
@@ -36,8 +38,11 @@ export function FoodCards({
   );
 }
 
-/** The name of an ordered food, which may no longer be in the catalogue. */
-export function useFoodNames(): (id: number) => string {
-  const foods = useFoods()[0].value.data ?? [];
-  return id => foods.find(food => food.foodCatalogId === id)?.name ?? say("food", { id });
+/** The name of an ordered food. `foods` is undefined while the catalogue is not known. If that lacks the food, the delivery note has its name. */
+export function FoodName({ id, orderId, foods }: { id: number; orderId: number; foods: readonly Food[] | undefined }) {
+  const offered = foods?.find(food => food.foodCatalogId === id);
+  const [note] = useLoaded<DeliveryNote>(foods && !offered ? `/deliveryNotes/${orderId}` : undefined, {
+    isConstant: true,
+  });
+  return <>{offered?.name ?? note.value.data?.foodName ?? say("food", { id })}</>;
 }

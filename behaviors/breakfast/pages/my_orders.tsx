@@ -7,8 +7,9 @@ import { Sure } from "crema-web/parts/act";
 import { Cards, useOwnRows } from "crema-web/parts/lists";
 import { explained } from "crema-web/parts/notices";
 import { type Step, stepsCanceled, stepsTo, Way } from "crema-web/parts/way";
+import type { ComponentChildren } from "preact";
 import { Customer, Membership } from "./customer";
-import { useFoodNames } from "./foods";
+import { FoodName, useFoods } from "./foods";
 import type { components } from "./schema";
 import { say } from "./texts";
 
@@ -25,7 +26,15 @@ function stepsOf(order: Order): readonly Step[] {
   return stepsTo(labels, Math.max(0, way.indexOf(order.status ?? "")));
 }
 
-function OrderCard({ order, food, onCancel }: { order: Order; food: string; onCancel: () => Promise<void> }) {
+function OrderCard({
+  order,
+  food,
+  onCancel,
+}: {
+  order: Order;
+  food: ComponentChildren;
+  onCancel: () => Promise<void>;
+}) {
   return (
     <>
       <h2>
@@ -42,7 +51,8 @@ function OrderCard({ order, food, onCancel }: { order: Order; food: string; onCa
 }
 
 function OrdersOf({ customer }: { customer: string }) {
-  const foodName = useFoodNames();
+  const { data, problem } = useFoods()[0].value;
+  const foods = problem ? (data ?? []) : data;
   const orders = useOwnRows<Order>(`/myOrders/search/findByCustomerid?customerid=${customer}`, {
     when: event => event.context === "order" || event.context === "delivery",
     underWay: order => (isCanceled(order) || isDelivered(order) ? undefined : `/orders/${order.id}`),
@@ -53,7 +63,13 @@ function OrdersOf({ customer }: { customer: string }) {
   };
   return (
     <Cards of={orders} empty={say("noOrders")} next={<a href={href("catalogue")}>{say("toCatalogue")}</a>}>
-      {order => <OrderCard order={order} food={foodName(order.foodcatlogid)} onCancel={() => cancel(order)} />}
+      {order => (
+        <OrderCard
+          order={order}
+          food={<FoodName id={order.foodcatlogid} orderId={order.id} foods={foods} />}
+          onCancel={() => cancel(order)}
+        />
+      )}
     </Cards>
   );
 }

@@ -1,6 +1,6 @@
 // The manager's catalogue page: add foods, and edit stock and prices.
 
-import { money, number } from "crema-web/core/format";
+import { number, won } from "crema-web/core/format";
 import { anyEventOf, useLoaded } from "crema-web/core/live";
 import { request } from "crema-web/core/node";
 import { Sure } from "crema-web/parts/act";
@@ -22,13 +22,13 @@ const amount = { kind: "number", required: true, min: 0 } as const;
 
 const fieldsOf = (food?: Catalog): readonly Field[] => [
   { name: "name", label: say("foodName"), kind: "text", required: true, maxLength: 100, value: food?.name },
-  { name: "price", label: say("price"), ...amount, max: PRICE_MAX, step: "any", value: food?.price },
+  { name: "price", label: say("price"), ...amount, max: PRICE_MAX, step: "any", unit: "KRW", value: food?.price },
   { name: "stock", label: say("stock"), ...amount, max: STOCK_MAX, step: 1, value: food?.stock },
 ];
 
 async function add(values: Values): Promise<void> {
   await request("POST", "/foodCatalogs", { body: values });
-  notify(say("offered", { food: String(values.name), price: money(Number(values.price)) }));
+  notify(say("offered", { food: String(values.name), price: won(Number(values.price)) }));
 }
 
 /** View rows have no versions, so the form loads the aggregate itself. */
@@ -47,7 +47,7 @@ function Offered({ food }: { food: Food }) {
   return (
     <>
       <h2>{food.name}</h2>
-      <p>{say("atPrice", { price: money(food.price), count: number(food.stock) })}</p>
+      <p>{say("atPrice", { price: won(food.price), count: number(food.stock) })}</p>
       <Details title={say("change")}>
         <Change path={path} />
       </Details>

@@ -72,11 +72,23 @@ export const say = texts({
   removeQuestion: ["Take {food} off offer?", "{food} 판매를 중지할까요?"],
   keep: ["Keep it", "유지하기"],
   customerHint: ["You need one to order.", "주문하려면 필요합니다."],
-  notEnough: ["There is not enough {food} left.", "그사이 다른 분이 주문해 {food} 재고가 부족합니다."],
-  notACustomer: [
-    "There is no customer {id}. Change the number, or join.",
-    "{id}번 고객이 없습니다. 번호를 바꾸거나 가입해 주세요.",
+  notEnough: [
+    "There is not enough {food} left. Nothing was charged. Please order fewer.",
+    "그사이 다른 분이 주문해 {food} 재고가 부족합니다. 청구된 금액은 없습니다. 수량을 줄여 주세요.",
   ],
+  newPrice: [
+    "The price of {food} has changed. Nothing was charged. Please check the new price, and order again.",
+    "{food} 가격이 바뀌었습니다. 청구된 금액은 없습니다. 새 가격을 확인하고 다시 주문해 주세요.",
+  ],
+  notOnOffer: [
+    "{food} is no longer on offer. Nothing was charged. Please choose something else.",
+    "{food} 판매가 종료되었습니다. 청구된 금액은 없습니다. 다른 메뉴를 골라 주세요.",
+  ],
+  notACustomer: [
+    "There is no customer {id}. Nothing was charged. Change the number, or join.",
+    "{id}번 고객이 없습니다. 청구된 금액은 없습니다. 번호를 바꾸거나 가입해 주세요.",
+  ],
+  noAddress: ["The address is not known.", "주소를 알 수 없습니다."],
   tooLate: [
     "Your breakfast was delivered already, so it cannot be canceled.",
     "이미 배달이 완료되어 취소할 수 없습니다.",

@@ -41,7 +41,7 @@ const catalog_removed was_removed{{"toast", 100, 2.5_dec, 0}};
 const stock_changed was_taken{{"toast", 80, 2.5_dec, -20, 11}};
 
 const place_order twenty{20, 1, 2};
-const ordered was_ordered{{20, 1, 2, std::nullopt}};
+const auto was_ordered = compose<ordered>(twenty, reported_status{}, parcel{"toast", "Main Street 1"});
 const order_canceled was_canceled{{20, 1, 2, cancellation_status::canceled}};
 
 const approve_pay to_pay{20, 50_dec, 1};
@@ -76,17 +76,12 @@ TEST_CASE("breakfast customer: given a customer, when replaced, then omitted fie
       same(customers::of(has_joined, e).state, customer{customer_facts{name{"Bea"}, contact{.address = "Side Street 2"}}, {false}, {11}}));
 }
 
-TEST_CASE("breakfast customer: given a customer, when changed, then only what was sent changes") {
+TEST_CASE("breakfast customer: given a customer, when changed, then the details are replaced, and an omitted name stays") {
   const auto past = customers::of(has_joined);
-  CHECK(same(only<customer_changed>(past.when(change_customer{new_contact{.name = "Bea"}})),
+  CHECK(same(only<customer_changed>(past.when(compose<change_customer>(new_name{"Bea"}, ann))),
              customer_changed{customer_facts{"Bea", "010", "Main Street 1", 44}, {11}}));
-  CHECK(same(only<customer_changed>(past.when(change_customer{new_contact{.phone = ""}})),
-             customer_changed{customer_facts{"Ann", "", "Main Street 1", 44}, {11}}));
-  CHECK(same(only<customer_changed>(past.when(change_customer{new_contact{.address = "here"}})),
-             customer_changed{customer_facts{"Ann", "010", "here", 44}, {11}}));
-  CHECK(same(only<customer_changed>(past.when(change_customer{new_contact{.age = 0}})),
-             customer_changed{customer_facts{"Ann", "010", "Main Street 1", 0}, {11}}));
-  CHECK(same(only<customer_changed>(past.when(change_customer{})), customer_changed{ann, {11}}));
+  CHECK(same(only<customer_changed>(past.when(compose<change_customer>(new_name{}, contact{.address = "here"}))),
+             customer_changed{customer_facts{name{"Ann"}, contact{.address = "here"}}, {11}}));
   CHECK(same(past.followed_by(customer_changed{customer_facts{name{"Bea"}, contact{.age = 1}}, {11}}).state,
              customer{customer_facts{name{"Bea"}, contact{.age = 1}}, {false}, {11}}));
 }
@@ -107,24 +102,24 @@ TEST_CASE("breakfast customer: given a customer, when checked, then it returns t
 TEST_CASE("breakfast customer: given a missing or former customer, then replacing, changing, checking and leaving fail") {
   for (const auto& past : {customers{}, customers::of(has_joined, may_have_executed)}) {
     past.when(replace_customer{ann}).then_rejected(rejection_kind::not_found);
-    past.when(change_customer{new_contact{.name = "Bea"}}).then_rejected(rejection_kind::not_found);
+    past.when(compose<change_customer>(new_name{"Bea"}, ann)).then_rejected(rejection_kind::not_found);
     past.when(leave{}).then_rejected(rejection_kind::not_found);
     past.when(check_customer{}).then_rejected(rejection_kind::invalid, "customerid");
   }
 }
 
-TEST_CASE("breakfast customer: a partial change cannot set anything to null, a replacement can, except the name") {
+TEST_CASE("breakfast customer: a partial change and a replacement can set anything to null, except the name") {
   const auto& change = type_of<change_customer>();
   for (const auto& f : change.fields) {
     INFO(f.name);
-    CHECK(invalid(read_record(change, json{{std::string(f.name), nullptr}}), f.name));
+    CHECK(read_record(change, json{{std::string(f.name), nullptr}}).ok() == (f.name != "name"));
   }
   const auto none = read_record(change, json::object());
   REQUIRE(none.ok());
   CHECK(same(as<change_customer>(*none), change_customer{}));
   const auto one = read_record(change, json{{"age", 45}});
   REQUIRE(one.ok());
-  CHECK(same(as<change_customer>(*one), change_customer{new_contact{.age = 45}}));
+  CHECK(same(as<change_customer>(*one), compose<change_customer>(new_name{}, contact{.age = 45})));
 
   const auto& replace = type_of<replace_customer>();
   const auto nulls = read_record(replace, json{{"name", "Bea"}, {"phone", nullptr}, {"address", nullptr}, {"age", nullptr}});
@@ -138,6 +133,8 @@ TEST_CASE("breakfast customer: limits hold for a partial change as for a whole c
   for (const auto* type : {&type_of<join>(), &type_of<replace_customer>(), &type_of<change_customer>()}) {
     INFO(type->name);
     CHECK(invalid(read_record(*type, json{{"name", ""}}), "name"));
+    CHECK(invalid(read_record(*type, json{{"name", " \t\u3000\u00A0"}}), "name"));
+    CHECK(invalid(read_record(*type, json{{"name", " Ann "}, {"address", "  "}}), "address"));
     CHECK(invalid(read_record(*type, json{{"name", std::string(101, 'a')}}), "name"));
     CHECK(invalid(read_record(*type, json{{"name", "Ann"}, {"age", -1}}), "age"));
     CHECK(invalid(read_record(*type, json{{"name", "Ann"}, {"age", 151}}), "age"));
@@ -267,7 +264,7 @@ TEST_CASE("breakfast order: given nothing, when placed, then customer, stock and
 
   const auto e = only<ordered>(past.with(was_paid).when(twenty));
   CHECK(same(e, was_ordered));
-  CHECK(same_facts(orders::of(e).state, was_ordered));
+  CHECK(same(orders::of(e).state, compose<order>(was_ordered)));
 }
 
 TEST_CASE("breakfast order: the amount is the quantity times the price at which the stock was taken") {
@@ -275,6 +272,12 @@ TEST_CASE("breakfast order: the amount is the quantity times the price at which 
   CHECK(as<approve_pay>(only_ask(past.when(place_order{3, 1, 2})).command).amount == 3000_dec);
   const auto dimes = orders{}.with(has_joined).with(stock_changed{{"mint", 0, 0.1_dec, -3, 11}});
   CHECK(as<approve_pay>(only_ask(dimes.when(place_order{3, 1, 2})).command).amount == 0.3_dec);
+}
+
+TEST_CASE("breakfast order: given another price than the customer has seen, when placed, then it is rejected before the payment") {
+  const auto past = orders{}.with(has_joined).with(was_taken);
+  past.when(compose<place_order>(twenty, seen_price{2_dec})).then_rejected(rejection_kind::conflict, "unitPrice");
+  CHECK(same(as<approve_pay>(only_ask(past.when(compose<place_order>(twenty, seen_price{2.5_dec}))).command), to_pay));
 }
 
 TEST_CASE("breakfast order: given an order, when placed again, then it is rejected") {

@@ -1,11 +1,11 @@
 """The breakfast pages: customers order available food, riders deliver it, and the manager restocks."""
 
 import pytest
-from chromium import PHONE, TOUCH, expect_change, go_to
+from chromium import PHONE, TOUCH, expect_change, expect_transient, go_to
 from crema import barrier
 from people import People, enter, sign_in
 from playwright.sync_api import expect
-from resources import create
+from resources import create, find
 
 SYSTEM = "breakfast"
 PAGES = ["catalogue", "my-orders", "delivery", "supply"]
@@ -44,13 +44,13 @@ def test_a_newcomer_joins_orders_and_follows_the_breakfast(make_node, visit, foo
     expect(card(page, food)).to_contain_text("3 left")
 
     page.get_by_role("link", name="Breakfast").click()
-    expect(card(page, food).get_by_role("button", name="Order, 1,500")).to_be_disabled()
+    expect(card(page, food).get_by_role("button", name="Order, ₩1,500")).to_be_disabled()
     page.get_by_text("I am new here").click()
     page.get_by_label("Name").fill("Kim")
     page.get_by_label("Delivery address").fill("Seoul")
     page.get_by_role("button", name="Join").click()
     card(page, food).get_by_role("button", name="One more").click()
-    card(page, food).get_by_role("button", name="Order, 3,000").click()
+    card(page, food).get_by_role("button", name="Order, ₩3,000").click()
     expect(card(page, food)).to_contain_text("1 left")
 
     board = visit(node, "delivery")
@@ -83,9 +83,60 @@ def test_who_orders_what_somebody_else_just_took_is_told_so(node, visit, food):
         route.continue_()
 
     page.route("**/orders", take_it_first, times=1)
-    card(page, food).get_by_role("button", name="Order, 1,500").click()
+    card(page, food).get_by_role("button", name="Order, ₩1,500").click()
     expect(page.get_by_text("There is not enough")).to_be_visible()
     expect(card(page, food)).to_contain_text("Sold out")
+
+
+def test_an_order_costs_the_price_on_its_button_or_nothing(node, visit, food):
+    catalog, customer = supply(node, food, price=2.5), join(node)
+    page = enter(visit(node, "catalogue"), customer)
+    button = card(page, food).get_by_role("button", name="Order,")
+
+    def raise_the_price_first(route):
+        assert node.patch(f"/foodCatalogs/{catalog}", json={"price": 9}).ok
+        route.continue_()
+
+    page.route("**/orders", raise_the_price_first, times=1)
+    with page.expect_response("**/orders") as answer:
+        button.click()
+    assert answer.value.status == 409 and find(node, "orders", "findByCustomerid", customerid=customer) == {}
+    expect(page.get_by_text(f"The price of {food} has changed. Nothing was charged.")).to_be_visible()
+    expect(button).to_have_text("Order, ₩9")
+    assert node.patch(f"/foodCatalogs/{catalog}", json={"price": 2.5}).ok
+    expect(button).to_have_text("Order, ₩2.50")
+
+
+def test_a_withdrawn_food_is_named(node, visit, food):
+    catalog, customer = supply(node, food), join(node)
+    order(node, catalog, customer)
+    page = enter(visit(node, "catalogue"), customer)
+
+    def withdraw_it_first(route):
+        assert node.delete(f"/foodCatalogs/{catalog}").ok
+        route.continue_()
+
+    page.route("**/orders", withdraw_it_first, times=1)
+    with expect_transient(page, ".notice", f"{food} is no longer on offer. Nothing was charged."):
+        card(page, food).get_by_role("button", name="Order,").click()
+    page.get_by_role("link", name="My orders").click()
+    expect(page.get_by_role("heading", name=f"{food} × 1")).to_be_visible()
+
+
+def test_optional_details_are_set_and_cleared_and_spaces_are_no_name(node, visit):
+    customer = create(node, "/customers", {"name": "Kim", "address": "Seoul", "phone": "010-1", "age": 30})[0]
+    page = enter(visit(node, "my-orders"), customer)
+    page.get_by_text("My details").click()
+    for typed, stored in ((("", ""), (None, None)), (("010-2", "31"), ("010-2", 31))):
+        page.get_by_label("Phone number").fill(typed[0])
+        page.get_by_label("Age", exact=True).fill(typed[1])
+        with expect_change(page):
+            page.get_by_role("button", name="Save").click()
+        now = node.get(f"/customers/{customer}").json()
+        assert (now["phone"], now["age"], now["address"]) == (*stored, "Seoul")
+    page.get_by_label("Name").fill("  ")
+    page.get_by_role("button", name="Save").click()
+    expect(page.get_by_text("Spaces alone do not count.")).to_be_visible()
 
 
 def test_a_canceled_order_gives_its_stock_back_and_a_delivered_one_stays(node, visit, food):
@@ -171,7 +222,7 @@ def test_an_order_outlives_a_killed_node(make_node, visit, food):
     expect(page.get_by_text("Connection lost")).to_be_visible()
     node.start()
     expect(page.get_by_text("Connection lost")).not_to_be_visible()
-    card(page, food).get_by_role("button", name="Order, 1,500").click()
+    card(page, food).get_by_role("button", name="Order, ₩1,500").click()
     expect(card(page, food)).to_contain_text("4 left")
     assert node.get(f"/foodCatalogs/{catalog}").json()["stock"] == 4
 
@@ -180,15 +231,19 @@ def test_a_customer_and_a_rider_who_signed_in_see_what_is_theirs(make_node, tmp_
     people = People(tmp_path)
     node = make_node({**people.settings, **BY_HAND})
     as_manager = {"headers": {"Authorization": f"Bearer {people.token('manager')}"}}
-    create(node, "/customers", {"name": "Kim"}, **as_manager)
+    create(node, "/customers", {"name": "Kim", "address": "Jongno 1"}, **as_manager)
     create(node, "/foodCatalogs", {"name": food, "stock": 2, "price": 1}, **as_manager)
     page = sign_in(visit(node, "catalogue", **TOUCH), people.token("customer", customerid=1))
     board = sign_in(visit(node, "delivery", **TOUCH), people.token("rider"))
-    card(page, food).get_by_role("button", name="Order, 1").tap()
+    card(page, food).get_by_role("button", name="Order, ₩1").tap()
     expect(card(page, food)).to_contain_text("1 left")
     go_to(page, "My orders")
-    board.get_by_role("region", name="To send").get_by_role("button", name="Order 1").tap()
+    to_send = board.get_by_role("region", name="To send").get_by_role("button", name="Order 1")
+    expect(to_send).to_contain_text(f"{food} × 1Jongno 1")
+    to_send.tap()
     expect(card(page, food).locator("[aria-current=step]")).to_contain_text("Delivered")
+    assert node.patch("/deliveries/1", json={"status": "Delivery Completed"}, **as_manager).ok
+    assert node.get("/deliveryNotes/1", **as_manager).json()["address"] is None
 
 
 def test_who_signed_in_joins_changes_and_leaves(make_node, tmp_path, visit):

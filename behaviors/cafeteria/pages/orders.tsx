@@ -1,33 +1,21 @@
-// The live orders of one phone number, and the results of cancellations requested on this page.
+// The live orders of one phone number.
 
 import type { NodeEvent } from "crema-web/core/events";
-import { money } from "crema-web/core/format";
-import { useEvents } from "crema-web/core/live";
-import { request } from "crema-web/core/node";
+import { won } from "crema-web/core/format";
 import type { WithId } from "crema-web/core/rows";
-import { hasRole } from "crema-web/core/session";
 import { Act } from "crema-web/parts/act";
 import { type Rows, useOwnRows } from "crema-web/parts/lists";
-import { type Step, stepsCanceled, Way } from "crema-web/parts/way";
-import { useState } from "preact/hooks";
+import { type Step, stepsCanceled, stepsTo, Way } from "crema-web/parts/way";
+import { type Cancellation, cancel, forget, useCancellation, wasAsked } from "./cancellation";
 import { Cup, nameOf } from "./menu";
 import type { components } from "./schema";
 import { say } from "./texts";
 import "./orders.css";
 
-export type Order = Pick<components["schemas"]["mypage"], "productName" | "qty" | "amt" | "status"> & WithId;
+export type Order = Pick<components["schemas"]["mypage"], "phoneNumber" | "productName" | "qty" | "amt" | "status"> &
+  WithId;
 
-/** A cancel is accepted immediately, and reverted if the drink was already started. */
-export const isRejected = ({ id, status }: Order, canceled: ReadonlySet<number>) =>
-  canceled.has(id) && ["Receipted", "Made"].includes(status);
-
-export interface LiveOrders extends Rows<Order> {
-  /** The orders that this page asked to cancel. */
-  readonly canceled: ReadonlySet<number>;
-  readonly cancel: (order: Order) => Promise<void>;
-  /** Call it once the user has seen the cancel's result. */
-  readonly forget: (id: number) => void;
-}
+export type LiveOrders = Rows<Order>;
 
 export const phoneField = (value: string) =>
   ({ name: "phoneNumber", label: say("phone"), kind: "tel", required: true, maxLength: 32, value }) as const;
@@ -39,49 +27,39 @@ export const mayBeOf = (event: NodeEvent, phone: string) => lastDigits(event.pho
 
 /** An empty `phone` gives no orders. */
 export function useOrders(phone: string): LiveOrders {
-  const [canceled, setCanceled] = useState<ReadonlySet<number>>(new Set());
   const path = phone ? `/mypages/search/findByPhoneNumber?phoneNumber=${encodeURIComponent(phone)}` : undefined;
-  const all = useOwnRows<Order>(path, {
+  return useOwnRows<Order>(path, {
     when: event => mayBeOf(event, phone),
     // A customer follows the drink, whose events cover all steps after the order.
-    underWay: ({ id, status }) =>
-      status === "Ordered" || status === "Receipted" || canceled.has(id) ? `/drinks/${id}` : undefined,
+    underWay: order => {
+      const isOpen = order.status === "OrderCanceled" ? wasAsked(order) : order.status !== "Made";
+      return isOpen ? `/drinks/${order.id}` : undefined;
+    },
   });
-  const forget = (id: number) => setCanceled(now => new Set([...now].filter(other => other !== id)));
-
-  // A canceled drink completes the cancellation.
-  const [waitsFor] = canceled;
-  useEvents(waitsFor === undefined || hasRole("manager") ? undefined : `/drinks/${waitsFor}/events`, ({ events }) => {
-    if (waitsFor !== undefined && events.some(({ eventType }) => eventType === "DrinkCanceled")) forget(waitsFor);
-  });
-
-  const cancel = async (order: Order) => {
-    await request("PATCH", `/orders/${order.id}`, { body: { status: "OrderCanceled" } });
-    setCanceled(now => new Set([...now, order.id]));
-    all.put({ ...order, status: "OrderCanceled" });
-  };
-  return { ...all, canceled, cancel, forget };
 }
 
 /** The progress steps of a drink. A canceled drink has fewer. */
-function stepsOf(status: Order["status"]): readonly Step[] {
+function stepsOf(status: Order["status"], cancellation: Cancellation): readonly Step[] {
   const ordered = say("stepOrdered");
-  if (status === "OrderCanceled") return stepsCanceled(ordered, say("stepCanceled"));
+  if (cancellation === "done") return stepsCanceled(ordered, say("stepCanceled"));
+  if (cancellation === "pending") return stepsTo([ordered, say("stepCanceling")], 0);
+  if (cancellation === "unknown") return stepsTo([ordered], 0);
   const reached = ["Ordered", "Receipted", "Made"].indexOf(status);
   const stateOf = (i: number) => (i < reached || status === "Made" ? "done" : i === reached ? "now" : "next");
   return [ordered, say("stepReceipted"), say("stepMade")].map((label, i) => ({ label, state: stateOf(i) }));
 }
 
-function News({ status, rejected }: { status: Order["status"]; rejected: boolean }) {
-  if (rejected) return <p class="busy">{say("tooLate")}</p>;
-  if (status === "OrderCanceled") return <p class="muted">{say("canceled")}</p>;
+function News({ status, cancellation }: { status: Order["status"]; cancellation: Cancellation }) {
+  if (cancellation === "tooLate") return <p class="busy">{say("tooLate")}</p>;
+  if (cancellation === "pending") return <p class="busy">{say("canceling")}</p>;
+  if (cancellation === "done") return <p class="muted">{say("canceled")}</p>;
   return status === "Made" ? <p class="good">{say("takeIt")}</p> : null;
 }
 
 /** A customer's order, with its contents, progress and cancel button. */
 export function OrderCard({ order, live }: { order: Order; live: LiveOrders }) {
   const { id, productName, qty, amt, status } = order;
-  const rejected = isRejected(order, live.canceled);
+  const cancellation = useCancellation(order);
   return (
     <li class="card order arrives">
       <div class="what">
@@ -91,23 +69,26 @@ export function OrderCard({ order, live }: { order: Order; live: LiveOrders }) {
             {nameOf(productName)} ×&nbsp;{qty}
           </strong>
           <small>
-            #{id} · {money(amt)}
+            #{id} · {won(amt)}
           </small>
         </div>
         {status === "Ordered" && (
-          <Act onAct={() => live.cancel(order)} title={say("cancelOrder", { id })}>
+          <Act
+            onAct={() => cancel(order).then(() => live.put({ ...order, status: "OrderCanceled" }))}
+            title={say("cancelOrder", { id })}
+          >
             {say("cancel")}
           </Act>
         )}
-        {rejected && (
-          <button type="button" onClick={() => live.forget(id)}>
+        {cancellation === "tooLate" && (
+          <button type="button" onClick={() => forget(order)}>
             {say("understood")}
           </button>
         )}
       </div>
-      <Way steps={stepsOf(status)} />
+      <Way steps={stepsOf(status, cancellation)} />
       <div aria-live="polite">
-        <News status={status} rejected={rejected} />
+        <News status={status} cancellation={cancellation} />
       </div>
     </li>
   );

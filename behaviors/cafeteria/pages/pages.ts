@@ -11,13 +11,20 @@ export const system = "cafeteria";
 const customers = ["customer", "manager"];
 
 export const pages: readonly Page[] = [
-  { path: "shop", title: () => say("shop"), load: () => import("./shop"), roles: customers },
+  { path: "shop", title: () => say("shop"), load: () => import("./shop"), isForCustomers: true, roles: customers },
   { path: "barista", title: () => say("barista"), load: () => import("./barista"), roles: ["barista", "manager"] },
-  { path: "my-orders", title: () => say("myOrders"), load: () => import("./my_orders"), roles: customers },
+  {
+    path: "my-orders",
+    title: () => say("myOrders"),
+    load: () => import("./my_orders"),
+    isForCustomers: true,
+    roles: customers,
+  },
   {
     path: "sales",
     title: () => say(hasRole("manager") ? "sales" : "myMonths"),
     load: () => import("./sales"),
+    isForCustomers: true,
     roles: customers,
   },
 ];

@@ -2,7 +2,7 @@
 
 import { type Signal, useSignal } from "@preact/signals";
 import type { NodeEvent } from "crema-web/core/events";
-import { localDay, money } from "crema-web/core/format";
+import { localDay, won } from "crema-web/core/format";
 import { type Options, useLoaded } from "crema-web/core/live";
 import { rowsOf, type WithId } from "crema-web/core/rows";
 import { hasRole } from "crema-web/core/session";
@@ -46,7 +46,7 @@ function Month({ phone, month, sums }: { phone: string; month: string; sums: Sig
     <li class={sum ? "" : "muted"}>
       <span>{monthName(month)}</span>
       <span class="share" style={{ "--share": (sum ?? 0) / most }} />
-      <span>{sum === undefined ? "…" : money(sum)}</span>
+      <span>{sum === undefined ? "…" : won(sum)}</span>
     </li>
   );
 }
@@ -81,8 +81,8 @@ function Ledger({ phone }: { phone: string }) {
   const ledger = useRows<Entry>(path, follow(when));
   const columns: readonly Column<Entry>[] = [
     { title: say("what"), cell: Bought },
-    { title: say("amount"), class: "number", cell: ({ amt }) => money(amt) },
-    { title: say("sumAfter"), class: "number", cell: ({ sumAmt }) => money(sumAmt) },
+    { title: say("amount"), class: "number", cell: ({ amt }) => won(amt) },
+    { title: say("sumAfter"), class: "number", cell: ({ sumAmt }) => won(sumAmt) },
   ];
   return (
     <section>

@@ -1,6 +1,7 @@
 // The shop: choose one drink, order it with a phone number, and see it being made.
 
-import { money } from "crema-web/core/format";
+import { won } from "crema-web/core/format";
+import { asProblem } from "crema-web/core/node";
 import { href } from "crema-web/core/router";
 import { create } from "crema-web/core/rows";
 import { own } from "crema-web/core/session";
@@ -8,7 +9,7 @@ import { type Field, Form, type Values } from "crema-web/parts/form";
 import { me, setMe } from "crema-web/parts/me";
 import { explained, notify } from "crema-web/parts/notices";
 import { Quantity } from "crema-web/parts/quantity";
-import { Empty, Shown } from "crema-web/parts/shown";
+import { Empty, NoRows, Shown } from "crema-web/parts/shown";
 import { useState } from "preact/hooks";
 import { Cup, type Drink, drinks, nameOf } from "./menu";
 import { type LiveOrders, type Order, OrderCard, phoneField, useOrders } from "./orders";
@@ -27,7 +28,7 @@ function Menu({ chosen, onChoose }: { chosen: Drink; onChoose: (drink: Drink) =>
           <input type="radio" name="drink" checked={drink === chosen} onChange={() => onChoose(drink)} />
           <Cup product={drink.product} size={64} />
           <span>{nameOf(drink.product)}</span>
-          <small>{money(drink.price)}</small>
+          <small>{won(drink.price)}</small>
         </label>
       ))}
     </fieldset>
@@ -37,7 +38,7 @@ function Menu({ chosen, onChoose }: { chosen: Drink; onChoose: (drink: Drink) =>
 // Customers who have signed in order for themselves.
 function phoneFields(): readonly Field[] {
   if (own("phoneNumber")) return [];
-  return [{ ...phoneField(me("phoneNumber")), hint: say("phoneHint") }];
+  return [{ ...phoneField(me("phoneNumber")), hint: say("phoneHint"), whenRejected: say("notAPhone") }];
 }
 
 function Counter({ live }: { live: LiveOrders }) {
@@ -47,9 +48,14 @@ function Counter({ live }: { live: LiveOrders }) {
   const order = async (values: Values) => {
     const phoneNumber = own("phoneNumber") || String(values.phoneNumber).trim();
     const body = { phoneNumber, productName: drink.product, qty, amt };
-    const isShown = phoneNumber === me("phoneNumber");
+    const before = me("phoneNumber");
+    const isShown = phoneNumber === before;
     if (!isShown) setMe("phoneNumber", phoneNumber); // first: a reload meanwhile finds the order
-    const ordered = await explained(create<Order>("/orders", body), { overloaded: say("tryLater") });
+    const placed = create<Order>("/orders", body).catch(why => {
+      if (!isShown && asProblem(why).outcome === "not-done") setMe("phoneNumber", before);
+      throw why;
+    });
+    const ordered = await explained(placed, { overloaded: say("tryLater") });
     if (isShown) live.put(ordered);
     setQty(1);
     notify(say("ordered", { id: ordered.id, name: nameOf(drink.product), qty }));
@@ -61,7 +67,7 @@ function Counter({ live }: { live: LiveOrders }) {
         <span aria-hidden="true">{say("howMany")}</span>
         <Quantity label={say("howMany")} value={qty} max={QTY_MAX} onChange={setQty} />
       </div>
-      <Form fields={phoneFields()} send={say("order", { amt: money(amt) })} onSend={order} />
+      <Form fields={phoneFields()} send={say("order", { amt: won(amt) })} onSend={order} />
     </section>
   );
 }
@@ -81,7 +87,13 @@ function Latest({ live }: { live: LiveOrders }) {
       {rows.length > SHOWN && <a href={href("my-orders")}>{say("allOrders")}</a>}
       {me("phoneNumber") ? (
         <Shown of={live.newest} onRetry={live.reload}>
-          {() => rows.length === 0 && <Empty>{say("noOrders")}</Empty>}
+          {() =>
+            rows.length === 0 && (
+              <NoRows of={live.newest.value}>
+                <Empty>{say("noOrders")}</Empty>
+              </NoRows>
+            )
+          }
         </Shown>
       ) : (
         <Empty>{say("noOrders")}</Empty>

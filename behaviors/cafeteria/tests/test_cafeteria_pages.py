@@ -3,9 +3,9 @@
 import re
 
 import pytest
-from chromium import PHONE, TOUCH, go_to
+from chromium import PHONE, TOUCH, expect_transient, go_to
 from crema import barrier, drink_of, id_of, place, set_status
-from people import People, sign_in
+from people import People, enter, sign_in
 from playwright.sync_api import expect
 
 PAGES = ["shop", "barista", "my-orders", "sales"]
@@ -31,7 +31,7 @@ def test_a_drink_is_followed_from_the_order_to_the_counter(node, visit, phone):
     shop, bar = visit(node, "shop"), visit(node, "barista")
     expect(bar.get_by_role("region", name="New")).to_be_visible()
     shop.get_by_role("button", name="One more").click()
-    expect(shop.get_by_role("button", name="Order and pay 1,000")).to_be_visible()
+    expect(shop.get_by_role("button", name="Order and pay ₩1,000")).to_be_visible()
     order(shop, phone)
     expect(now(shop)).to_contain_text("Ordered")
     number = card(shop).get_by_text("#").inner_text().split()[0]
@@ -78,6 +78,74 @@ def test_who_cancels_too_late_is_told_why(node, visit, phone):
     card(shop).get_by_role("button", name="Cancel").click()
     expect(card(shop)).to_contain_text("Too late to cancel")
     expect(now(shop)).to_contain_text("Being made")
+
+
+def test_a_cancellation_is_pending_until_the_drink_has_decided(make_node, visit, phone):
+    node = make_node()
+    shop = visit(node, "shop")
+    order(shop, phone)
+    expect(card(shop).get_by_role("button", name="Cancel")).to_be_visible()
+
+    def start_drink_and_stop(route):
+        assert set_status(node, f"/drinks/{drink_of(node, id_of(route.request.url))}", "Receipted").ok
+        node.context("drink").stop()
+        route.continue_()
+
+    shop.route("**/orders/*", start_drink_and_stop, times=1)
+    card(shop).get_by_role("button", name="Cancel").click()
+    expect(now(shop)).to_contain_text("Cancelling…")
+    elsewhere = enter(visit(node, "my-orders"), phone, "Orders of")
+    shop.reload()
+    for page in (shop, elsewhere):
+        expect(now(page)).to_contain_text("Cancelling…")
+        expect(card(page)).not_to_contain_text("Canceled")
+    node.context("drink").start()
+    expect(card(elsewhere)).to_contain_text("Too late to cancel")
+    shop.reload()
+    expect(card(shop)).to_contain_text("Too late to cancel")
+    card(shop).get_by_role("button", name="All right").click()
+    shop.reload()
+    expect(now(shop)).to_contain_text("Being made")
+    expect(card(shop)).not_to_contain_text("Too late")
+
+
+def test_a_rejected_phone_number_is_not_remembered(node, visit, phone):
+    shop = visit(node, "shop")
+    order(shop, phone)
+    expect(card(shop)).to_be_visible()
+    order(shop, "12", "Mocha")
+    expect(shop.get_by_label("Phone number")).to_have_attribute("aria-invalid", "true")
+    expect(card(shop)).to_be_visible()
+    expect(shop.get_by_text("This is not a phone number, so nothing was ordered or charged.")).to_be_visible()
+    shop.reload()
+    expect(shop.get_by_label("Phone number")).to_have_value(phone)
+
+
+def test_a_customer_reads_in_her_language_that_nothing_was_charged(make_node, visit, phone):
+    node = make_node()
+    node.context("sale").stop()
+    shop = visit(node, "shop", language="ko-KR")
+    shop.get_by_label("전화번호").fill(phone)
+    with expect_transient(shop, ".notice", "청구된 내용은 없습니다. 잠시 후 다시 시도해 주세요.×"):
+        shop.get_by_role("button", name="₩500 결제하고 주문하기").click()
+
+
+def test_on_a_phone_a_toast_leaves_the_button_free_and_the_focus_stays_in_the_card(node, visit, phone):
+    shop = visit(node, "shop", size=PHONE)
+    shop.get_by_label("Phone number").fill(phone)
+    button = shop.get_by_role("button", name="Order and pay")
+    button.evaluate("button => button.scrollIntoView({ block: 'end' })")
+    is_covered = shop.evaluate_handle("""() => ({ result: new Promise(resolve => new MutationObserver(() => {
+        const toast = document.querySelector(".notice")?.getBoundingClientRect(), button = document.activeElement.getBoundingClientRect();
+        if (toast) resolve(toast.top < button.bottom && button.top < toast.bottom);
+    }).observe(document.querySelector(".notices"), { childList: true })) })""")
+    button.click()
+    assert is_covered.evaluate("({ result }) => result") is False
+    cancel = card(shop, "Coffee").get_by_role("button", name="Cancel")
+    expect(cancel).to_be_enabled()
+    cancel.press("Enter")
+    expect(card(shop, "Coffee")).to_contain_text("Canceled. You pay nothing.")
+    assert card(shop, "Coffee").evaluate("card => card.contains(document.activeElement)")
 
 
 def test_a_node_that_is_killed_and_comes_back_is_hardly_noticed(make_node, visit, phone):

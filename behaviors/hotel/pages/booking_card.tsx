@@ -1,11 +1,13 @@
 // A booking card for guest and host: room, dates, and the status of booking and payment.
 
-import { localDay, money } from "crema-web/core/format";
+import { localDay, won } from "crema-web/core/format";
+import { useLoaded } from "crema-web/core/live";
 import { request } from "crema-web/core/node";
 import { href } from "crema-web/core/router";
 import type { WithId } from "crema-web/core/rows";
 import { Sure } from "crema-web/parts/act";
-import { Badge, type Tone } from "crema-web/parts/values";
+import { explained } from "crema-web/parts/notices";
+import { Badge, now, type Tone } from "crema-web/parts/values";
 import type { ComponentChildren } from "preact";
 import { fromTo, nights } from "./days";
 import type { components } from "./schema";
@@ -16,7 +18,9 @@ export type Booking = components["schemas"]["mypage"] & WithId;
 export const isCanceled = ({ bookStatus }: Booking): boolean => bookStatus === "BookCanceled";
 
 /** Once a stay has begun, only the host can cancel it. */
-export const hasBegun = ({ startDate }: Booking): boolean => startDate <= localDay();
+export const hasBegun = ({ startDate }: Booking): boolean => startDate <= localDay(now.value);
+
+export const hasEnded = ({ endDate }: Booking): boolean => endDate <= localDay(now.value);
 
 /** The booking's path while its payment has not caught up. */
 export const underWay = (booking: Booking): string | undefined =>
@@ -29,7 +33,7 @@ function stateOf(booking: Booking): { tone: Tone; text: string } {
 
 export function CancelBooking({ booking, onCanceled }: { booking: Booking; onCanceled: (now: Booking) => void }) {
   const cancel = async () => {
-    await request("DELETE", `/books/${booking.id}`);
+    await explained(request("DELETE", `/books/${booking.id}`), { conflict: say("askHostToCancel") });
     onCanceled({ ...booking, bookStatus: "BookCanceled" });
   };
   return (
@@ -59,11 +63,12 @@ export function LeaveToday({ booking, onLeft }: { booking: Booking; onLeft: (now
 export function BookingCard({ booking, children }: { booking: Booking; children?: ComponentChildren }) {
   const { roomId, startDate, endDate, price } = booking;
   const { tone, text } = stateOf(booking);
+  const [room] = useLoaded<components["schemas"]["room"]>(`/rooms/${roomId}`, { isConstant: true }); // its name never changes
   return (
     <>
       <div class="row">
         <h2>
-          <a href={href(`rooms/${roomId}`)}>{say("room", { id: roomId })}</a>
+          <a href={href(`rooms/${roomId}`)}>{room.value.data?.name || say("room", { id: roomId })}</a>
         </h2>
         <Badge tone={tone}>{text}</Badge>
       </div>
@@ -71,7 +76,7 @@ export function BookingCard({ booking, children }: { booking: Booking; children?
         {fromTo({ startDate, endDate })}
         <br />
         <small>
-          {nights({ startDate, endDate })} · {money(price)}
+          {nights({ startDate, endDate })} · {won(price)}
         </small>
       </p>
       {children}

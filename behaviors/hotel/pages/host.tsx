@@ -19,7 +19,7 @@ const PRICE_MAX = 1_000_000_000_000;
 
 const fields = (): readonly Field[] => [
   { name: "name", label: say("name"), kind: "text", maxLength: 100 },
-  { name: "price", label: say("price"), kind: "number", required: true, min: 0, max: PRICE_MAX, step: 1 },
+  { name: "price", label: say("price"), kind: "number", required: true, min: 0, max: PRICE_MAX, step: 1, unit: "KRW" },
 ];
 
 function Offered({ room, onRemoved }: { room: Room; onRemoved: (room: Room) => void }) {

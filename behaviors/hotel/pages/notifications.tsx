@@ -29,9 +29,9 @@ const Told = ({ to, text, bookId, createTime }: Notification) => (
 
 export default function Notifications() {
   const [only, setOnly] = useState("");
-  const all = useRows<Notification>("/notifications", { after: { when: event => event.eventType === "Notified" } });
+  const path = only ? `/notifications/search/findByTo?to=${encodeURIComponent(only)}` : "/notifications";
+  const shown = useRows<Notification>(path, { after: { when: event => event.eventType === "Notified" } });
   const mine = [me("guestId") && `guest ${me("guestId")}`, me("hostId") && `host ${me("hostId")}`].filter(Boolean);
-  const shown = only ? { ...all, rows: all.rows.filter(({ to }) => to === only) } : all;
   return (
     <>
       <h1>{say("notifications")}</h1>

@@ -1,6 +1,6 @@
 // A room's availability and booking form. The page rejects overlaps with the stays that it has loaded; the node decides finally.
 
-import { money } from "crema-web/core/format";
+import { won } from "crema-web/core/format";
 import { eventsOf, useLoaded } from "crema-web/core/live";
 import { request } from "crema-web/core/node";
 import { href } from "crema-web/core/router";
@@ -46,7 +46,7 @@ export const nameOf = (room: Room, id: number): string => room.name || say("room
 
 /** The room's price, and its id unless the name includes it. */
 export function termsOf({ name, price }: Room, id: number): string {
-  const aNight = say("priceANight", { price: money(price) });
+  const aNight = say("priceANight", { price: won(price) });
   return name ? `${say("room", { id })} · ${aNight}` : aNight;
 }
 
@@ -68,8 +68,8 @@ function Summary({ stay, price }: { stay: Choice; price: number }) {
       <dd>{endDate ? shortDay(endDate) : "–"}</dd>
       <dt>{say("total")}</dt>
       <dd>
-        <strong>{nights > 0 ? money(price * nights) : "–"}</strong>
-        {nights > 0 && <small> {say("nightsAt", { nights, price: money(price) })}</small>}
+        <strong>{nights > 0 ? won(price * nights) : "–"}</strong>
+        {nights > 0 && <small> {say("nightsAt", { nights, price: won(price) })}</small>}
       </dd>
     </dl>
   );
@@ -87,7 +87,11 @@ function Booking({ id, room, choice, onBooked }: BookingProps) {
   const book = async (guest: string, stay: Stay) => {
     const price = room.price * nightsOf(stay);
     const body = { roomId: id, price, hostId: room.hostId, guestId: Number(guest), ...stay };
-    await explained(request("POST", "/books", { body }), { conflict: say("someoneFaster") });
+    await explained(request("POST", "/books", { body }), {
+      conflict: say("someoneFaster"),
+      "invalid-field roomId": say("notBookable"),
+      "invalid-field startDate": say("dayIsPast"),
+    });
     onBooked();
     notify(say("booked", { room: nameOf(room, id) }));
   };

@@ -59,7 +59,7 @@ function UpTo({ typed, wrong }: { typed: string; wrong: string | undefined }) {
 
 function AllRooms() {
   const upTo = place.value.query.get("upTo") ?? "";
-  const price = upTo ? numberIn(upTo, { min: 0 }) : undefined;
+  const price = upTo ? numberIn(upTo, { min: 0, unit: "KRW" }) : undefined;
   const path =
     typeof price === "number" ? `/rooms/search/findByPriceLessThanEqual?price=${price}` : "/rooms?status=Registered";
   const rooms = useRows<Room>(path, { after: anyEventOf("room") });

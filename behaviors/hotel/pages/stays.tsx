@@ -1,7 +1,7 @@
-// A guest's bookings, which can be canceled or ended early here.
+// A guest's bookings, which can be canceled or ended early here. Without sign-in, the node takes every client for a manager. So this page
+// offers only what a guest may do, whatever the user's role is.
 
 import { href } from "crema-web/core/router";
-import { hasRole } from "crema-web/core/session";
 import { Cards, useOwnRows } from "crema-web/parts/lists";
 import { Me } from "crema-web/parts/me";
 import {
@@ -10,6 +10,7 @@ import {
   CancelBooking,
   canLeaveEarly,
   hasBegun,
+  hasEnded,
   isCanceled,
   LeaveToday,
   underWay,
@@ -27,8 +28,8 @@ function StaysOf({ guest }: { guest: string }) {
         <BookingCard booking={booking}>
           {canLeaveEarly(booking) && <LeaveToday booking={booking} onLeft={stays.put} />}
           {!isCanceled(booking) &&
-            (hasBegun(booking) && !hasRole("manager") ? (
-              <small>{say("askHostToCancel")}</small>
+            (hasBegun(booking) ? (
+              <small>{say(hasEnded(booking) ? "hasEnded" : "askHostToCancel")}</small>
             ) : (
               <CancelBooking booking={booking} onCanceled={stays.put} />
             ))}

@@ -54,13 +54,17 @@ export const say = texts({
     "This stay has begun. To cancel it, ask the host.",
     "숙박이 시작되었습니다. 취소하려면 호스트에게 문의하세요.",
   ],
+  hasEnded: ["This stay has ended.", "숙박이 끝났습니다."],
   leaveToday: ["Leave today", "오늘 퇴실"],
   leaveQuestion: [
     "End this stay today? The remaining nights are not refunded.",
     "오늘 퇴실할까요? 남은 숙박 요금은 환불되지 않습니다.",
   ],
   cancelQuestion: ["Cancel this booking?", "이 예약을 취소할까요?"],
-  nowCanceled: ["The booking is canceled. Its payment is refunded.", "예약이 취소되었습니다. 결제 금액은 환불됩니다."],
+  nowCanceled: [
+    "The booking is canceled. Its payment will be refunded.",
+    "예약이 취소되었습니다. 결제 금액은 환불됩니다.",
+  ],
   host: ["For hosts", "호스트"],
   hostNumber: ["Host number", "호스트 번호"],
   hostHint: ["Any number works for a demo, such as 2.", "체험할 때는 2처럼 아무 번호나 입력해도 됩니다."],
@@ -89,8 +93,16 @@ export const say = texts({
   bookingNumber: ["Booking {id}", "예약 {id}번"],
   keep: ["Keep it", "유지하기"],
   someoneFaster: [
-    "Some of these days have just been booked. Choose other days.",
-    "그사이 다른 분이 일부 날짜를 예약했습니다. 다른 날짜를 선택해 주세요.",
+    "Some of these days have just been booked. Nothing was charged. Choose other days.",
+    "그사이 다른 분이 일부 날짜를 예약했습니다. 청구된 금액은 없습니다. 다른 날짜를 선택해 주세요.",
+  ],
+  notBookable: [
+    "This room is no longer on offer. Nothing was charged. Choose another room.",
+    "더 이상 예약할 수 없는 객실입니다. 청구된 금액은 없습니다. 다른 객실을 선택해 주세요.",
+  ],
+  dayIsPast: [
+    "The day of arrival has passed. Nothing was charged. Choose other days.",
+    "체크인 날짜가 지났습니다. 청구된 금액은 없습니다. 다른 날짜를 선택해 주세요.",
   ],
 });
 

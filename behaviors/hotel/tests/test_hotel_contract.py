@@ -359,7 +359,7 @@ def test_a_booking_under_a_key_is_made_once(node, number):
     ("rooms", {"findByPriceLessThanEqual": {"price": -1}, "findByHostId": {"hostId": 999999}}),
     ("books", {"findByRoomId": {"roomId": 999999}}),
     ("payments", {"findByBookId": {"bookId": 999999}}),
-    ("notifications", {"findByBookId": {"bookId": 999999}}),
+    ("notifications", {"findByBookId": {"bookId": 999999}, "findByTo": {"to": "guest 999999"}}),
     ("mypages", {"findByGuestId": {"guestId": 999999}, "findByHostId": {"hostId": 999999}}),
 ])
 def test_search(node, collection, finders):

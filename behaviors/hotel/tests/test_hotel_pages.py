@@ -116,6 +116,30 @@ def test_a_booking_is_canceled_and_both_are_told(node, visit, number):
     expect(guest.get_by_role("listitem").filter(has_text="Your booking is canceled")).to_be_visible()
 
 
+def test_the_notifications_of_a_guest_are_found_behind_those_of_others(node, visit, number):
+    room = offer(node)
+    stay = {"roomId": room, "price": 1, "hostId": 2, "startDate": "2021-05-05", "endDate": "2021-05-06"}
+    create(node, "/books", {**stay, "guestId": number})
+    barrier(node)
+    for _ in range(60):
+        create(node, "/books", {**stay, "guestId": 7})
+    barrier(node)
+    page = enter(visit(node, "stays"), number, "Guest number")
+    page.get_by_role("link", name="Notifications").click()
+    page.get_by_role("button", name=f"Guest {number}").click()
+    expect(page.get_by_role("main").get_by_role("listitem")).to_contain_text(["Your payment is approved", "Your booking is made"])
+
+
+def test_a_guest_without_sign_in_cannot_cancel_a_finished_stay(node, visit, number):
+    room = create(node, "/rooms", {"price": 1000, "hostId": 2, "name": "Attic"})[0]
+    create(node, "/books", {"roomId": room, "price": 1000, "guestId": number, "startDate": "2021-05-05", "endDate": "2021-05-06"})
+    page = enter(visit(node, "stays"), number, "Guest number")
+    stay = page.get_by_role("main").get_by_role("listitem")
+    expect(stay).to_contain_text("Booked and paid")
+    expect(stay.get_by_role("button")).to_have_count(0)
+    expect(stay).to_contain_text(re.compile("Attic.*₩1,000.*This stay has ended"))
+
+
 def test_a_host_offers_a_room_and_takes_it_off(node, visit, number):
     page = enter(visit(node, "host"), number, "Host number")
     page.get_by_label("Name").fill("Sea view")

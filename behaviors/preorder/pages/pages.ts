@@ -10,9 +10,22 @@ const roles = ["customer", "manager"];
 export const system = "preorder";
 
 export const pages: readonly Page[] = [
-  { path: "reserve", title: () => say("reserve"), load: () => import("./reserve"), roles },
-  { path: "reservations", title: () => say("myReservations"), load: () => import("./reservations"), roles },
-  { path: "receipt", title: () => say("receipt"), load: () => import("./receipt"), roles, unlisted: true },
+  { path: "reserve", title: () => say("reserve"), load: () => import("./reserve"), isForCustomers: true, roles },
+  {
+    path: "reservations",
+    title: () => say("myReservations"),
+    load: () => import("./reservations"),
+    isForCustomers: true,
+    roles,
+  },
+  {
+    path: "receipt",
+    title: () => say("receipt"),
+    load: () => import("./receipt"),
+    isForCustomers: true,
+    roles,
+    unlisted: true,
+  },
 ];
 
 export const firstOrder: FirstOrder = {

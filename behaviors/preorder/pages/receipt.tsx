@@ -1,6 +1,6 @@
 // A reservation's payment and delivery date. The receipt is issued after the payment, so it may not exist yet.
 
-import { day, exactTime, money, parseTime } from "crema-web/core/format";
+import { day, exactTime, parseTime, won } from "crema-web/core/format";
 import { useLoaded } from "crema-web/core/live";
 import { href } from "crema-web/core/router";
 import type { PageProps } from "crema-web/pages";
@@ -8,7 +8,7 @@ import { useOwnRow } from "crema-web/parts/lists";
 import { Empty, Shown } from "crema-web/parts/shown";
 import { type Fact, Facts } from "crema-web/parts/values";
 import { Way } from "crema-web/parts/way";
-import { isCancelled, type Reservation, stepsOf, underWay } from "./reservation";
+import { isCancelled, type Reservation, readReservation, stepsOf, underWay } from "./reservation";
 import type { components } from "./schema";
 import { say } from "./texts";
 import "./preorder.css";
@@ -22,7 +22,7 @@ function Paid({ id, reservation }: { id: number; reservation: Reservation }) {
   const facts: readonly Fact[] = [
     [say("number"), String(id)],
     [say("phone"), productName],
-    [say("price"), price === null ? null : money(price)],
+    [say("price"), price === null ? null : won(price)],
     [say("address"), userAddress],
     [say("card"), paid?.cardNo],
     [say("paidAt"), paid && exactTime(parseTime(paid.createdAt))],
@@ -47,10 +47,14 @@ function Expected({ reservation }: { reservation: Reservation }) {
 }
 
 function OneReceipt({ id }: { id: number }) {
-  const [loaded, readAgain] = useOwnRow<Reservation>(`/myReservations/${id}`, {
-    when: event => event.id === id,
-    underWay: reservation => underWay({ ...reservation, id }),
-  });
+  const [loaded, readAgain] = useOwnRow<Reservation>(
+    `/myReservations/${id}`,
+    {
+      when: event => event.id === id,
+      underWay,
+    },
+    { read: (_, end) => readReservation(id, end) },
+  );
   return (
     <Shown of={loaded} onRetry={readAgain}>
       {reservation => (

@@ -1,6 +1,6 @@
 // The page for choosing and reserving a phone. A reservation exists only with its payment.
 
-import { money } from "crema-web/core/format";
+import { won } from "crema-web/core/format";
 import { request } from "crema-web/core/node";
 import { go, href } from "crema-web/core/router";
 import { withId } from "crema-web/core/rows";
@@ -95,7 +95,7 @@ const Terms = ({ storage, price }: Phone) => (
   <p>
     {storage}
     <br />
-    <strong>{money(price)}</strong>
+    <strong>{won(price)}</strong>
   </p>
 );
 
@@ -134,7 +134,7 @@ function Paying({ phone, user }: { phone: Phone; user: string }) {
     go(`receipt/${id}`);
   };
   return (
-    <Form fields={[address]} send={say("pay", { price: money(phone.price) })} onSend={reserve}>
+    <Form fields={[address]} send={say("pay", { price: won(phone.price) })} onSend={reserve}>
       <CardInput digits={digits} />
     </Form>
   );

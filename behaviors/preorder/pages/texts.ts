@@ -28,6 +28,14 @@ export const say = texts({
     "The reservation is cancelled. You get your money back.",
     "예약이 취소되었습니다. 결제 금액은 환불됩니다.",
   ],
+  cancelledBefore: [
+    "This reservation was already cancelled. You get your money back once.",
+    "이미 취소된 예약입니다. 결제 금액은 한 번만 환불됩니다.",
+  ],
+  askShopToCancel: [
+    "The day of delivery has come. To cancel, ask the shop.",
+    "배송일이 되었습니다. 취소하려면 매장에 문의해 주세요.",
+  ],
   keep: ["Keep it", "유지하기"],
   noReceipt: ["Choose one of your reservations to see its receipt.", "영수증을 볼 예약을 선택해 주세요."],
   expectedOn: ["Your phone is expected on", "휴대폰 도착 예정일"],

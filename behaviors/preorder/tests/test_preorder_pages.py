@@ -1,11 +1,13 @@
 """The pre-order pages: a phone is reserved and paid in one step, and its receipt shows the delivery date."""
 
+import re
+
 import pytest
-from chromium import PHONE, TOUCH
+from chromium import PHONE, TOUCH, expect_transient
 from crema import barrier
 from people import People, enter, sign_in
 from playwright.sync_api import Locator, expect
-from resources import create
+from resources import create, find
 
 SYSTEM = "preorder"
 PAGES = ["reserve", "reserve/1", "reservations", "receipt"]
@@ -68,6 +70,45 @@ def test_the_receipt_follows_as_soon_as_it_can(make_node, visit, user):
     expect(page.get_by_text("is on its way")).to_be_visible()
     node.context("receipt").start()
     expect(page.get_by_text("Your phone is expected on")).to_be_visible()
+
+
+def test_a_paid_reservation_has_its_receipt_while_the_view_is_stopped(make_node, visit, user):
+    node = make_node()
+    node.context("myreservation").stop()
+    page = enter(visit(node, "reserve/1"), user)
+    reserve(page)
+    expect(page.locator(".receipt")).to_contain_text(re.compile(f"Your phone is expected on.*Crema One.*{re.escape(MASKED)}"))
+    page.get_by_role("main").get_by_role("link", name="My reservations").click()
+    expect(page.get_by_text("This cannot be shown right now.")).to_be_visible()
+    expect(page.get_by_text("This page may lack the latest changes.")).to_be_visible()
+    node.context("myreservation").start()
+    expect(page.get_by_role("heading", name="Crema One")).to_be_visible()
+    expect(page.get_by_text("This page may lack")).to_have_count(0)
+
+
+def test_nothing_is_charged_for_an_address_of_spaces(node, visit, user):
+    page = enter(visit(node, "reserve/1"), user)
+    page.get_by_label("Delivery address").fill("   ")
+    page.get_by_label("Card number").fill(CARD)
+    page.get_by_role("button", name="Reserve and pay").click()
+    expect(page.get_by_text("Spaces alone do not count.")).to_be_visible()
+    rejected = node.post("/preReservations", json={"userId": user, "userAddress": " \u3000"})
+    assert (rejected.status_code, rejected.json()["field"]) == (422, "userAddress")
+    assert find(node, "myReservations", "findByUserId", userId=user) == {}
+
+
+def test_a_second_cancellation_is_explained(node, visit, user):
+    reservation_id = reservation(node, user)
+    page = enter(visit(node, "reservations"), user)
+
+    def cancel_it_first(route):
+        assert node.delete(f"/preReservations/{reservation_id}").ok
+        route.continue_()
+
+    page.route(f"**/preReservations/{reservation_id}", cancel_it_first)
+    page.get_by_role("button", name="Cancel", exact=True).click()
+    with expect_transient(page, ".notice", "This reservation was already cancelled."):
+        page.get_by_role("button", name="Cancel this reservation").click()
 
 
 def test_a_reservation_is_cancelled_and_stays_in_the_list(node, visit, user):

@@ -10,10 +10,17 @@ const roles = ["customer", "manager"];
 export const system = "rewards";
 
 export const pages: readonly Page[] = [
-  { path: "missions", title: () => say("missions"), load: () => import("./missions"), roles },
-  { path: "wallet", title: () => say("wallet"), load: () => import("./wallet"), roles },
-  { path: "exchange", title: () => say("exchange"), load: () => import("./exchange"), roles, unlisted: true },
-  { path: "my-page", title: () => say("myPage"), load: () => import("./my_page"), roles },
+  { path: "missions", title: () => say("missions"), load: () => import("./missions"), isForCustomers: true, roles },
+  { path: "wallet", title: () => say("wallet"), load: () => import("./wallet"), isForCustomers: true, roles },
+  {
+    path: "exchange",
+    title: () => say("exchange"),
+    load: () => import("./exchange"),
+    isForCustomers: true,
+    roles,
+    unlisted: true,
+  },
+  { path: "my-page", title: () => say("myPage"), load: () => import("./my_page"), isForCustomers: true, roles },
 ];
 
 export const firstOrder: FirstOrder = {
