@@ -29,7 +29,9 @@ function Waited({ since }: { since: Date }) {
 function Ticket({ drink, latest }: { drink: Drink; latest: string }) {
   const { pickupNumber, day, createTime, lines, note, dining, status, paymentMode } = drink;
   // Ready-made products appear only when there is something to hand over.
-  const shown = lines.filter(({ readyMade }) => !readyMade || status === "Made");
+  const shown = lines
+    .map(line => ({ ...line, qty: line.qty - line.refundedQty }))
+    .filter(({ qty, readyMade }) => qty > 0 && (!readyMade || status === "Made"));
   return (
     <span class="ticket">
       <span class="ticket-head">

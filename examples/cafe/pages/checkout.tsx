@@ -5,6 +5,7 @@ import { waiting } from "crema-web/core/pending_requests";
 import { language } from "crema-web/core/preferences";
 import { go } from "crema-web/core/router";
 import { own, signInNeeded } from "crema-web/core/session";
+import { stored } from "crema-web/core/stored";
 import { useOnce } from "crema-web/parts/act";
 import { AIMED_MS } from "crema-web/parts/places";
 import { Empty } from "crema-web/parts/shown";
@@ -31,16 +32,15 @@ interface Draft {
   readonly email: string;
 }
 
-const STORED_AS = "crema.draft";
 const EMPTY: Draft = { basket: [], dining: "EatIn", note: "", email: "" };
+const kept = stored(sessionStorage, "draft", EMPTY);
 
 /** The guest's basket and input. It survives a reload of the tab. */
 export function useDraft(): [Draft, (changes: Partial<Draft>) => void] {
-  const [draft, setDraft] = useState<Draft>(() => JSON.parse(sessionStorage.getItem(STORED_AS) ?? "null") ?? EMPTY);
+  const [draft, setDraft] = useState(kept.peek());
   const change = (changes: Partial<Draft>) => {
-    const next = { ...draft, ...changes };
-    sessionStorage.setItem(STORED_AS, JSON.stringify(next));
-    setDraft(next);
+    kept.value = { ...draft, ...changes };
+    setDraft(kept.peek());
   };
   return [draft, change];
 }
@@ -101,7 +101,7 @@ export function Checkout({ isShown, menu, draft, onChange, onRejected }: Props) 
       setRejection(undefined);
       try {
         const { link, paymentUrl } = await placeOrder(attempt);
-        sessionStorage.removeItem(STORED_AS);
+        kept.value = EMPTY; // the page shows the basket until the next page has come
         setPlaced(true);
         if (paymentUrl) location.assign(paymentUrl);
         else go(pageOf(link));

@@ -3,6 +3,7 @@
 import { anyEventOf, useLoaded } from "crema-web/core/live";
 import { place, setQuery } from "crema-web/core/router";
 import { readAll } from "crema-web/core/rows";
+import { stored } from "crema-web/core/stored";
 import { Act } from "crema-web/parts/act";
 import { notify } from "crema-web/parts/notices";
 import { Empty, Shown } from "crema-web/parts/shown";
@@ -25,6 +26,24 @@ import "./counter.css";
 
 const tabs = ["menu", "unpaid", "inProgress", "soldOut"] as const;
 const blank: Draft = { basket: [], dining: "EatIn", note: "" };
+
+interface Drafts {
+  readonly sale: Draft;
+  /** A new order waits while another is amended. */
+  readonly amendment?: Draft | undefined;
+}
+
+const drafts = stored<Drafts>(sessionStorage, "counter", { sale: blank });
+const setSale = (sale: Draft) => {
+  drafts.value = { ...drafts.value, sale };
+};
+const setAmendment = (amendment: Draft | undefined) => {
+  drafts.value = { ...drafts.value, amendment };
+};
+
+// A draft that was on its way during a reload is sent again by the kit. Offering it too would sell it twice.
+if (drafts.peek().sale.isSent) setSale(blank);
+if (drafts.peek().amendment?.isSent) setAmendment(undefined);
 
 const shownOrder = () => Number(place.value.query.get("order"));
 const showOrder = (id?: number) => setQuery({ order: id?.toString() });
@@ -69,9 +88,7 @@ function Counter({ menu, readMenu }: { menu: readonly Product[]; readMenu: () =>
   });
   const offersProvider = Boolean(useProvider());
   const [tab, setTab] = useState<(typeof tabs)[number]>("menu");
-  // A new order waits while another is amended.
-  const [sale, setSale] = useState(blank);
-  const [amendment, setAmendment] = useState<Draft>();
+  const { sale, amendment } = drafts.value;
   const [last, setLast] = useState<{ id: number; instruction: string | undefined }>();
   const [draft, setDraft] = amendment ? [amendment, setAmendment] : [sale, setSale];
   const id = shownOrder();
@@ -97,8 +114,7 @@ function Counter({ menu, readMenu }: { menu: readonly Product[]; readMenu: () =>
     setLast(order && { id: order.id, instruction });
     showOrder(order?.id);
   };
-  const waiting =
-    unpaid.value.data?.filter(order => order.paymentMethod === "Counter" || order.paymentFailure).length ?? 0;
+  const waiting = unpaid.value.data?.filter(order => !order.paymentUrl || order.paymentFailure).length ?? 0;
   return (
     <div class="till">
       <h1 class="unseen">{say("counter")}</h1>

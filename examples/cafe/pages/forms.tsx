@@ -4,23 +4,30 @@ import { Conflict, type Edit, type Value } from "crema-web/core/edits";
 import { type Money, minorUnitsOf, toMajor } from "crema-web/core/money";
 import type { Field } from "crema-web/parts/form";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { currency } from "./in_shop";
+import { currency, money } from "./in_shop";
+import { say } from "./owner_texts";
 
 export const amountLimits = (code = currency()) => ({
   min: 0,
   max: 1e12 / minorUnitsOf(code),
   step: 1 / minorUnitsOf(code),
+  unit: code,
 });
 
+/** An amount in another currency is left out: its number means nothing in this one. */
 export const amountField = (name: string, label: string, value?: Money, code = currency()): Field => ({
   name,
   label: code ? `${label} (${code})` : label,
   kind: "number",
-  value: value && toMajor(value),
+  value: value?.currency === code ? toMajor(value) : undefined,
   ...amountLimits(code),
 });
 
-export const percent = { kind: "number", min: 0, max: 100, step: 0.001 } as const;
+/** The hint for a price that must be typed again, because the shop's currency has changed. */
+export const formerPrice = (price: Money | undefined) =>
+  price && price.currency !== currency() ? say("formerPrice", { price: money(price) }) : undefined;
+
+export const percent = { kind: "number", min: 0, max: 100, step: 0.001, unit: "%" } as const;
 
 /** The values of `fields` after the edits. Throws a Conflict if another user has changed an edited field. */
 export function withEdits(fields: readonly Field[], edits: readonly Edit[]): Record<string, Value> {

@@ -1,8 +1,9 @@
 // The orders that were placed in this browser. Each has a random key of its own, so the link to one order opens no other.
 
 import { useLoaded } from "crema-web/core/live";
-import { asProblem, read, request } from "crema-web/core/node";
+import { read, request } from "crema-web/core/node";
 import { newKey, PENDING_REQUEST_TTL_MS } from "crema-web/core/pending_requests";
+import { isMissingRow } from "crema-web/core/problem";
 import { type WithId, withId } from "crema-web/core/rows";
 import { useState } from "preact/hooks";
 import { asGuest } from "./as_guest";
@@ -78,9 +79,7 @@ export function useOrder({ id, key }: OrderLink, follows: boolean) {
   const path = withKey(key, `/mypages/${id}`);
   const readOrder = async (_: string, end: AbortSignal) => {
     // The view has its row a moment after the order was placed.
-    const row = await read<Order>(path, end).catch(why =>
-      asProblem(why).status === 404 ? undefined : Promise.reject(why),
-    );
+    const row = await read<Order>(path, end).catch(why => (isMissingRow(why) ? undefined : Promise.reject(why)));
     const order = { ...(row ?? (await read<Order>(withKey(key, `/orders/${id}`), end))), id };
     setInView(row !== undefined);
     setOpen(isUnderWay(order));

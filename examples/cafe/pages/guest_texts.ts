@@ -82,7 +82,22 @@ export const say = texts({
     "Show this number at the counter and pay {amt}. Then we make your order.",
     "카운터에서 이 번호를 보여 주고 {amt}을 결제해 주세요. 결제 후 만들어 드려요.",
   ],
-  preparingPayment: ["The payment page is being prepared.", "결제 페이지를 준비하고 있어요."],
+  noPaymentPage: [
+    "Online payment does not answer right now, and nothing was charged. Wait here, or show this number at the counter and pay {amt}.",
+    "지금은 온라인 결제가 응답하지 않아요. 청구된 금액은 없습니다. 여기서 기다리거나, 카운터에서 이 번호를 보여 주고 {amt}을 결제해 주세요.",
+  ],
+  couldNotPay: [
+    "We are sorry: we could not offer you a payment page in time. Nothing was charged. Please order again, or at the counter.",
+    "죄송합니다. 결제 페이지를 제때 열지 못했어요. 청구된 금액은 없습니다. 다시 주문하시거나 카운터에서 주문해 주세요.",
+  ],
+  soldOutUnpaid: [
+    "{name} has sold out, so please do not pay. Cancel this order, or ask at the counter.",
+    "{name}: 품절되었어요. 결제하지 마시고, 주문을 취소하거나 카운터에 문의해 주세요.",
+  ],
+  soldOutWhenPaid: [
+    "We are sorry: {name} had sold out when your payment arrived. The order is canceled, and you get all your money back.",
+    "죄송합니다. 결제가 확인되기 전에 {name} 상품이 품절되었어요. 주문은 취소되었고 전액 환불해 드려요.",
+  ],
   notPaidYet: [
     "We have no payment yet. If you have just paid, wait here: do not pay again.",
     "아직 결제가 확인되지 않았어요. 방금 결제하셨다면 다시 결제하지 말고 기다려 주세요.",

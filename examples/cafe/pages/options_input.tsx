@@ -1,11 +1,11 @@
 // A product's options in its form. The value is the JSON of the rows as they are typed.
 
 import type { Value } from "crema-web/core/edits";
-import { fromMajor, toMajor } from "crema-web/core/money";
+import { fromMajor, type Money, toMajor } from "crema-web/core/money";
 import { Problem } from "crema-web/core/node";
 import { numberIn } from "crema-web/parts/form";
 import { amountLimits, useControl } from "./forms";
-import { currency } from "./in_shop";
+import { currency, money } from "./in_shop";
 import type { Product } from "./menu";
 import { say } from "./owner_texts";
 
@@ -16,7 +16,7 @@ const columns = [
   ["group", "optionGroup"],
 ] as const;
 
-type Row = Readonly<Record<"name" | "price" | "group", string> & { isRequired: boolean }>;
+type Row = Readonly<Record<"name" | "price" | "group", string> & { isRequired: boolean; former?: Money }>;
 
 const rowsIn = (value: Value | undefined): readonly Row[] => JSON.parse(String(value || "[]"));
 
@@ -29,7 +29,9 @@ export const optionsAsValue = (product?: Product) =>
     (product?.options ?? []).map(
       ({ name, price, group }): Row => ({
         name,
-        price: String(toMajor(price)),
+        ...(price.currency === currency() || price.amount === 0
+          ? { price: String(toMajor(price)) }
+          : { price: "", former: price }),
         group: group ?? "",
         isRequired: product?.requiredGroups?.includes(group ?? "") ?? false,
       }),
@@ -45,8 +47,9 @@ export const optionsInWords = (value: Value) =>
 export const optionsIn = (value: Value | undefined) =>
   rowsIn(value).map((row, at, all) => {
     const name = row.name.trim();
+    if (!name) throw new Problem(422, say("optionNeedsName"), "options");
     const isTwice = all.findIndex(other => other.name.trim() === name) < at;
-    const price = isTwice ? say("optionTwice") : numberIn(row.price || "0", amountLimits());
+    const price = isTwice ? say("optionTwice") : numberIn(row.price.trim() || (row.former ? "" : "0"), amountLimits());
     if (typeof price === "string") throw new Problem(422, `${name}: ${price}`, "options");
     return { name, price: fromMajor(price, currency()), group: row.group.trim() || undefined };
   });
@@ -72,7 +75,8 @@ export function OptionsInput({ menu }: { menu: readonly Product[] }) {
             <input
               key={key}
               aria-label={`${say(title)} ${at + 1}`}
-              required={key === "name"}
+              required={key === "name" || (key === "price" && row.former !== undefined)}
+              placeholder={key === "price" && row.former ? money(row.former) : undefined}
               maxLength={30}
               inputMode={key === "price" ? "decimal" : "text"}
               value={row[key]}

@@ -22,16 +22,17 @@ import {
 } from "./guest_orders";
 import { say } from "./guest_texts";
 import { inShop } from "./in_shop";
+import { useMenu } from "./menu";
 import { OrderLinks } from "./order_links";
-import { News, PayLink, stepsOf } from "./order_status";
+import { lacksPaymentPage, News, PayLink, stepsOf } from "./order_status";
 import { PaymentFailure, TestMode } from "./payment_notes";
 import { PrintReceipt, Receipt } from "./receipt";
 import "./order.css";
 
 /** The number that is called out, or that the counter asks for. */
 function CalledNumber({ order }: { order: Order }) {
-  const { id, status, pickupNumber, paymentMethod, paymentFailure } = order;
-  const isToPay = status === "AwaitingPayment" && (paymentMethod === "Counter" || paymentFailure);
+  const { id, status, pickupNumber, paymentFailure } = order;
+  const isToPay = lacksPaymentPage(order) || (status === "AwaitingPayment" && paymentFailure);
   if (!isToPay && !(pickupNumber && isUnderWay(order))) return null;
   return (
     <p class="called-number">
@@ -63,8 +64,16 @@ function Lines({ order: { id, lines, dining, note, amt, refunded } }: { order: O
   );
 }
 
+/** The first product of an unpaid order that is sold out, or no longer on the menu. */
+function useSoldOut({ status, lines }: Order): string | undefined {
+  const { data: menu, isPartial } = useMenu(status === "AwaitingPayment")[0].value;
+  if (!menu || isPartial) return undefined;
+  return lines.find(({ productId }) => !menu.some(({ id, soldOut }) => id === productId && !soldOut))?.productName;
+}
+
 function Details({ link, order, onChanged }: { link: OrderLink; order: Order; onChanged: () => void }) {
   const { status, receipts } = order;
+  const soldOut = useSoldOut(order);
   useEffect(() => {
     if (!link.key) return;
     remember(link); // only now: a mistyped key must not replace the right one
@@ -82,10 +91,10 @@ function Details({ link, order, onChanged }: { link: OrderLink; order: Order; on
           <TestMode of={order} />
           <PaymentFailure of={order} />
           <CalledNumber order={order} />
-          <News order={order} />
+          <News order={order} soldOut={soldOut} />
         </div>
         <Way steps={stepsOf(status)} />
-        <PayLink order={order} />
+        {!soldOut && <PayLink order={order} />}
       </section>
       <Lines order={order} />
       {receipts.length > 0 && (

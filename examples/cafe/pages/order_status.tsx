@@ -26,15 +26,32 @@ function Refund({ order: { status, refund, refundAmt, id } }: { order: Order }) 
   return <p class="muted">{why + say("refundDone", values)}</p>;
 }
 
-// The return from the provider's page proves nothing, so this says only what the order says.
-export function News({ order }: { order: Order }) {
-  const { status, paymentUrl, refund } = order;
+/** The provider has opened no page, so the guest can pay only at the counter for now. */
+export const lacksPaymentPage = ({ status, paymentUrl }: Order) => status === "AwaitingPayment" && !paymentUrl;
+
+/** How to pay for an order that is waiting. The return from the provider's page proves nothing, so this says only what the order says. */
+function HowToPay({ order }: { order: Order }) {
+  const amt = money(order.amt);
+  if (order.paymentMethod === "Counter") return <p>{say("payAtCounter", { amt })}</p>;
+  if (order.paymentFailure) return <p>{say("payOtherwise")}</p>;
+  return order.paymentUrl ? <p class="muted">{say("notPaidYet")}</p> : <p>{say("noPaymentPage", { amt })}</p>;
+}
+
+/** `soldOut`: a product of an unpaid order that can no longer be bought. */
+export function News({ order, soldOut }: { order: Order; soldOut: string | undefined }) {
+  const { status, refund, paymentFailure, soldOutProduct } = order;
+  if (soldOutProduct)
+    return (
+      <>
+        <p class="bad">{say("soldOutWhenPaid", { name: soldOutProduct })}</p>
+        <Refund order={order} />
+      </>
+    );
   if (refund) return <Refund order={order} />;
-  if (status === "AwaitingPayment" && order.paymentMethod === "Counter")
-    return <p>{say("payAtCounter", { amt: money(order.amt) })}</p>;
-  if (status === "AwaitingPayment" && order.paymentFailure) return <p>{say("payOtherwise")}</p>;
-  if (status === "AwaitingPayment") return <p class="muted">{say(paymentUrl ? "notPaidYet" : "preparingPayment")}</p>;
-  if (status === "Expired") return <p class="muted">{say("expired")}</p>;
+  if (soldOut) return <p class="bad">{say("soldOutUnpaid", { name: soldOut })}</p>;
+  if (status === "AwaitingPayment") return <HowToPay order={order} />;
+  if (status === "Expired")
+    return <p class="muted">{say(paymentFailure === "Unavailable" ? "couldNotPay" : "expired")}</p>;
   if (status === "PaymentFailed") return <p class="bad">{say("paymentFailed")}</p>;
   if (status === "OrderCanceled") return <p class="muted">{say("canceled")}</p>;
   if (status === "HandedOver") return <p class="muted">{say("taken")}</p>;

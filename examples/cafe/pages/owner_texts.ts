@@ -40,7 +40,10 @@ export const say = texts({
     "04:00이면 새벽 1시 매출은 전날로 집계됩니다.",
   ],
   cashFloat: ["Starting cash", "영업 준비금"],
-  cashFloatHint: ["The cash in the drawer at the start of a day.", "영업을 시작할 때 돈통에 있는 현금입니다."],
+  cashFloatHint: [
+    "The cash in the drawer at the start of a day. A change also applies to the open day.",
+    "영업을 시작할 때 돈통에 있는 현금입니다. 바꾸면 마감 전인 영업일에도 적용됩니다.",
+  ],
   openingHours: ["Opening hours", "영업시간"],
   openingHoursHint: [
     "Guests can order only then. You may close after midnight.",
@@ -79,6 +82,8 @@ export const say = texts({
   rename: ["Rename", "이름 변경"],
   ownRateHint: ["Empty: {rate}%", "비워 두면 {rate}%"],
   ownTakeAwayRateHint: ["Only if this product has its own.", "이 상품만 다를 때 입력하세요."],
+  formerPrice: ["Was {price}", "이전: {price}"],
+  optionNeedsName: ["Give each option a name.", "옵션마다 이름을 입력하세요."],
   readyMade: ["Needs no making", "제조가 필요 없는 상품"],
   isRequired: ["{group} must be chosen", "{group} 필수 선택"],
   options: ["Options", "옵션"],

@@ -12,7 +12,7 @@ const staff = ["barista", "manager"];
 const isPublic = () => true;
 
 export const pages: readonly Page[] = [
-  { path: "shop", title: () => say("shop"), load: () => import("./shop"), isPublic },
+  { path: "shop", title: () => say("shop"), load: () => import("./shop"), isForCustomers: true, isPublic },
   { path: "counter", title: () => say("counter"), load: () => import("./counter"), roles: staff },
   { path: "barista", title: () => say("barista"), load: () => import("./barista"), roles: staff },
   { path: "receipts", title: () => say("receipts"), load: () => import("./receipts"), roles: staff },
@@ -38,6 +38,7 @@ export const pages: readonly Page[] = [
     path: "order",
     title: () => say("recentOrders"),
     load: () => import("./order"),
+    isForCustomers: true,
     isPublic,
     get unlisted() {
       return own("phoneNumber") !== "";
@@ -47,6 +48,7 @@ export const pages: readonly Page[] = [
     path: "my-orders",
     title: () => say("myOrders"),
     load: () => import("./my_orders"),
+    isForCustomers: true,
     roles: ["customer"],
     get unlisted() {
       return own("phoneNumber") === "";

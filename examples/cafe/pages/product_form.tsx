@@ -8,7 +8,7 @@ import { Sure } from "crema-web/parts/act";
 import { type Field, Form, type Values } from "crema-web/parts/form";
 import { notify } from "crema-web/parts/notices";
 import { useRef } from "preact/hooks";
-import { amountField, percent, withEdits } from "./forms";
+import { amountField, formerPrice, percent, withEdits } from "./forms";
 import { currency, money, setUp } from "./in_shop";
 import type { Product } from "./menu";
 import { OptionsInput, optionsAsValue, optionsIn, optionsInWords, requiredGroupsIn } from "./options_input";
@@ -17,9 +17,6 @@ import { Detail } from "./panes";
 import { isNewPicture, PictureInput } from "./picture_input";
 
 const shopRate = () => setUp.value?.taxRate ?? 0;
-
-/** The take-away rate of a product that has none of its own. */
-const takeAwayRate = (rate: number) => (rate === shopRate() ? (setUp.value?.takeAwayTaxRate ?? rate) : rate);
 
 function fieldsOf(product: Product | undefined, menu: readonly Product[]): readonly Field[] {
   const suggestions = [...new Set(menu.flatMap(({ category }) => category || []))];
@@ -32,7 +29,7 @@ function fieldsOf(product: Product | undefined, menu: readonly Product[]): reado
       maxLength: 100,
       value: product?.productName,
     },
-    { ...amountField("price", say("price"), product?.price), required: true },
+    { ...amountField("price", say("price"), product?.price), required: true, hint: formerPrice(product?.price) },
     { name: "category", label: say("category"), kind: "text", maxLength: 50, suggestions, value: product?.category },
     {
       name: "taxRate",
@@ -69,18 +66,16 @@ function fieldsOf(product: Product | undefined, menu: readonly Product[]): reado
   ];
 }
 
-function forNode(name: string, value: Value, values: Values): unknown {
+function forNode(name: string, value: Value): unknown {
   if (name === "price") return fromMajor(value, currency());
   if (name === "options") return optionsIn(value);
-  if (name === "taxRate") return value ?? shopRate();
-  if (name === "takeAwayTaxRate") return value ?? takeAwayRate(Number(values.taxRate ?? shopRate()));
-  if (name === "readyMade") return value;
+  if (["taxRate", "takeAwayTaxRate", "readyMade"].includes(name)) return value; // null clears a rate
   return name === "pictureId" ? (value ?? 0) : String(value ?? "").trim();
 }
 
 /** The edited fields. After a change of the shop's currency, also all prices. */
 function bodyOf(product: Product | undefined, values: Values, edits: readonly Edit[]): Record<string, unknown> {
-  const edited = Object.fromEntries(edits.map(({ name, mine }) => [name, forNode(name, mine, values)]));
+  const edited = Object.fromEntries(edits.map(({ name, mine }) => [name, forNode(name, mine)]));
   if ("options" in edited) edited.requiredGroups = requiredGroupsIn(values.options);
   if (!product || product.price.currency === currency()) return edited;
   return { ...edited, price: fromMajor(values.price, currency()), options: optionsIn(values.options) };

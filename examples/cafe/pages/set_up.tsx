@@ -68,7 +68,11 @@ async function save(typed: Values, edits: readonly Edit[]): Promise<void> {
   const code = String(typed.currency ?? "");
   if (!code) throw new Problem(422, say("needsCurrency"), "currency");
   const [now] = rowsOf<SetUp & WithId>(await read("/shops"));
-  const values = withEdits(fieldsOf(now, await readDrawer("/cashFloats"), code), edits);
+  // In a new currency, no starting cash is stored with which an edit could conflict.
+  const own = edits.map(edit =>
+    edit.name === "cashFloat" && code !== now?.currency ? { ...edit, before: null } : edit,
+  );
+  const values = withEdits(fieldsOf(now, await readDrawer("/cashFloats"), code), own);
   const all = {
     ...values,
     openingHours: hoursIn(values.openingHours),

@@ -33,7 +33,10 @@ export const say = texts({
     "The guest scans this code to pay. The result appears here.",
     "손님이 스캔해서 결제하면 결과가 여기에 표시됩니다.",
   ],
-  preparingPayment: ["The payment page is being prepared.", "결제 페이지를 준비하고 있어요."],
+  preparingPayment: [
+    "The provider has not opened a payment page yet. You can take cash or a card instead.",
+    "결제사가 아직 결제 페이지를 열지 않았습니다. 현금이나 카드로 결제받을 수 있습니다.",
+  ],
   outsideHours: [
     "The café is closed now. Sell outside the opening hours?",
     "지금은 영업시간이 아닙니다. 그래도 판매할까요?",

@@ -102,4 +102,10 @@ result<line_list> price_basket(const basket& b, const std::string& currency, con
   return with_tax(std::move(priced));
 }
 
+std::optional<std::string> first_unavailable(const line_list& all, const given& g) {
+  for (const auto& l : all)
+    if (const auto* on_menu = g.find<product>(l.product_id); on_menu == nullptr || on_menu->sold_out) return l.product_name;
+  return std::nullopt;
+}
+
 }  // namespace cafe

@@ -31,4 +31,7 @@ using basket = facts<basket_items, amt, dining, note>;
 /// or priced in another currency, or if a price differs from the price that the customer has seen.
 result<line_list> price_basket(const basket&, const std::string& currency, const line_list& sold, const wording&, const given&);
 
+/// The name of the first product in these lines that is sold out, or no longer on the menu.
+std::optional<std::string> first_unavailable(const line_list&, const given&);
+
 }  // namespace cafe

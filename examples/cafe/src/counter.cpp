@@ -43,6 +43,9 @@ result<outcome> decide(const order& s, const pay_order& c, const given& g) {
   if (!can_be_paid(s)) return say.conflict({}, "This order is not waiting to be paid.", "결제를 기다리는 주문이 아닙니다.");
   if (!c.is_taken_by_staff()) return rejection::invalid("paymentMethod", "Field 'paymentMethod' must be Cash or Terminal.");
   if (c.amt != s.amt) return say.conflict("amt", "The total is now " + say(s.amt) + ".", "현재 합계는 " + say(s.amt) + "입니다.");
+  if (const auto name = first_unavailable(s.lines, g))
+    return say.conflict("lines", *name + " is sold out. Take no money until the order is changed, or the product is sold again.",
+                        *name + ": 품절입니다. 주문을 변경하거나 판매를 재개한 뒤에 결제해 주세요.");
   if (auto why = check_cash(c, s.amt, say)) return std::move(*why);
   return record_event<ordered>(s, tender(c), paid_in_mode{}, payments::failure{}, status{order_status::ordered}, was_unpaid{true})
       .cancelling_timer(unpaid_timer);

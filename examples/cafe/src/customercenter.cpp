@@ -36,6 +36,8 @@ void apply(rows<mypage>& all, const online_payment_failed& e, const event_meta& 
 void apply(rows<mypage>& all, const order_closed& e, const event_meta& m) {
   all.update(m.id, [&](mypage& row) {
     row.payment_url.reset();
+    row.failure = e.failure;
+    row.sold_out_product = e.sold_out_product;
     row.status = e.status == order_status::expired          ? mypage_status::expired
                  : e.status == order_status::payment_failed ? mypage_status::payment_failed
                                                             : mypage_status::order_canceled;

@@ -24,8 +24,8 @@ constexpr auto texts(mypage_status) {
   return one_of("Ordered", "Receipted", "Made", "OrderCanceled", "HandedOver", "AwaitingPayment", "Expired", "PaymentFailed");
 }
 
-struct mypage
-    : row<"mypage", order_id, phone_number, product_name, qty, amt, status<mypage_status>, payment_url, refund, order_details, receipts> {};
+struct mypage : row<"mypage", order_id, phone_number, product_name, qty, amt, status<mypage_status>, payment_url, refund, order_details,
+                    receipts, or_default<sold_out_product>> {};
 
 void apply(rows<mypage>&, const ordered&, const event_meta&);
 void apply(rows<mypage>&, const payment_requested&, const event_meta&);

@@ -88,6 +88,13 @@ result<outcome> decide(const drink& s, const void_drink&, const given& g) {
   return record_once<drink_voided>(s, g, status{drink_status::drink_canceled}, was_made{is_made(s)});
 }
 
+result<outcome> decide(const drink& s, const refund_drink& c, const given& g) {
+  if (!g.exists || s.status == drink_status::handed_over || s.status == drink_status::drink_canceled) return nothing();
+  if (total_of(c.lines, &line::refunded_qty) <= total_of(s.lines, &line::refunded_qty)) return nothing();  // a later refund came first
+  return record_event<drink_refunded>(s, c, status{has_units_left(c.lines) ? s.status : drink_status::drink_canceled},
+                                      was_made{is_made(s)});
+}
+
 result<outcome> decide(const drink& s, const confirm_unmade& c, const given& g) {
   const wording say{c.language};
   if (!g.exists)

@@ -36,6 +36,8 @@ struct reopened : event<"Reopened", drink_facts, was_reopened> {};
 /// The customer has received the drink.
 struct handed_over : event<"HandedOver", drink_facts> {};
 struct drink_voided : event<"DrinkVoided", drink_facts, was_made> {};
+/// Items were refunded before the customer had received them. If none is left, the drink is canceled.
+struct drink_refunded : event<"DrinkRefunded", drink_facts, was_made> {};
 
 struct drink : state<"drink", drink_facts, was_reopened, hidden<contact>> {};
 
@@ -48,6 +50,8 @@ struct reopen_drink : command<"reopen_drink"> {};
 struct hand_over_drink : command<"hand_over_drink"> {};
 /// Staff have voided the order and returned the money. This command cannot fail, even if the drink was finished after confirm_unmade.
 struct void_drink : command<"void_drink"> {};
+/// `lines` are the order's lines after a refund.
+struct refund_drink : command<"refund_drink", lines> {};
 // The order asks confirm_unmade before a void, and confirm_made before a refund. Neither command records an event.
 struct confirm_unmade : command<"confirm_unmade", language> {};
 struct confirm_made : command<"confirm_made", language> {};
@@ -63,6 +67,7 @@ result<outcome> decide(const drink&, const put_back_drink&, const given&);     /
 result<outcome> decide(const drink&, const reopen_drink&, const given&);       // Made → reopened
 result<outcome> decide(const drink&, const hand_over_drink&, const given&);    // Made → handed_over
 result<outcome> decide(const drink&, const void_drink&, const given&);         // → drink_voided
+result<outcome> decide(const drink&, const refund_drink&, const given&);       // not handed over → drink_refunded
 result<outcome> decide(const drink&, const confirm_unmade&, const given&);     // never made → answers drink_ordered
 result<outcome> decide(const drink&, const confirm_made&, const given&);       // ever made → answers made
 result<outcome> decide(const drink&, const tell_whether_made&, const given&);  // → answers made, drink_ordered

@@ -6,6 +6,7 @@
 #include <string>
 
 #include <crema/money.hpp>
+#include <crema/not_blank.hpp>
 #include <crema/payments/fields.hpp>
 #include <crema/phone_numbers.hpp>
 #include <crema/record.hpp>
@@ -62,7 +63,7 @@ struct phone_number {
 struct product_name {
   std::string product_name{};
   static field_list fields() {
-    return {field<&product_name::product_name>("productName")
+    return {not_blank(field<&product_name::product_name>("productName"))
                 .mandatory()
                 .length(1, name_length_max)
                 .described_as("The name of the product.")

@@ -19,9 +19,10 @@ struct option {
   money price{};
   std::optional<std::string> group{};
   static field_list fields() {
-    return {field<&option::name>("name").mandatory().length(1, 30).with_example("\"iced\""),
-            money_field<&option::price>("price").mandatory().described_as("The surcharge per unit."),
-            field<&option::group>("group").length(1, 30).omitted_if_null().described_as("Options of one group exclude each other.")};
+    return {
+        not_blank(field<&option::name>("name")).mandatory().length(1, 30).with_example("\"iced\""),
+        money_field<&option::price>("price").mandatory().described_as("The surcharge per unit."),
+        not_blank(field<&option::group>("group")).length(1, 30).omitted_if_null().described_as("Options of one group exclude each other.")};
   }
   friend bool operator==(const option&, const option&) = default;
 };

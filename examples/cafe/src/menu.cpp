@@ -32,10 +32,7 @@ std::optional<rejection> check_product(const product& before, const product& p, 
   return p.product_name != before.product_name ? check_name(p.product_name, g) : std::nullopt;
 }
 
-product_details merged(product_details d, const product_details& changes) {
-  const auto take = [&](auto... member) { ((d.*member = changes.*member ? changes.*member : d.*member), ...); };
-  take(&product_details::category, &product_details::position, &product_details::picture_id, &product_details::tax_rate,
-       &product_details::take_away_tax_rate, &product_details::options, &product_details::required_groups, &product_details::is_ready_made);
+product_details without_empty(product_details d) {
   if (d.category == "") d.category.reset();
   if (d.picture_id == 0) d.picture_id.reset();
   if (d.options && d.options->empty()) d.options.reset();
@@ -52,20 +49,20 @@ result<outcome> decide(const product& s, const add_product& c, const given& g) {
   if (auto why = check_product(s, compose<product>(s, c), g)) return std::move(*why);
   if (std::ssize(g.all<product>()) >= g.setting<std::int64_t>("menu.productsMax"))
     return rejection::conflict("The menu is full (menu.productsMax); remove a product first.");
-  return record_event<product_added>(c, merged({}, c));
+  return record_event<product_added>(c, without_empty(c));
 }
 
 result<outcome> decide(const product& s, const change_product& c, const given& g) {
   if (!g.exists) return rejection::no_such("product");
   const auto next = compose<product>(s, product_name{c.product_name.value_or(s.product_name)}, price{c.price.value_or(s.price)},
-                                     sold_out{c.sold_out.value_or(s.sold_out)}, merged(s, c));
+                                     sold_out{c.sold_out.value_or(s.sold_out)}, without_empty(c));
   if (auto why = check_product(s, next, g)) return std::move(*why);
   const auto content = [](const product& p) { return std::tuple(p.product_name, p.price, p.sold_out, product_details(p)); };
   return content(next) == content(s) ? nothing() : record_event<product_changed>(next);
 }
 
 result<outcome> decide(const product& s, const set_availability& c, const given& g) {
-  return decide(s, compose<change_product>(product_changes{.sold_out = c.sold_out}, product_details{}), g);
+  return decide(s, compose<change_product>(product_changes{.sold_out = c.sold_out}, s), g);
 }
 
 result<outcome> decide(const product& s, const remove_product&, const given& g) {

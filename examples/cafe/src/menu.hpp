@@ -36,7 +36,7 @@ struct product_details {
   std::optional<bool> is_ready_made{};
   static field_list fields() {
     using d = product_details;
-    return {field<&d::category>("category")
+    return {not_blank(field<&d::category>("category"))
                 .length(0, 50)
                 .omitted_if_null()
                 .described_as("The category in the menu. An empty text means no category."),
@@ -69,8 +69,8 @@ struct product_changes {
   std::optional<bool> sold_out{};
   std::optional<std::string> product_name{};
   static field_list fields() {
-    return {money_field<&product_changes::price>("price"), field<&product_changes::sold_out>("soldOut"),
-            field<&product_changes::product_name>("productName").length(1, name_length_max)};
+    return {money_field<&product_changes::price>("price").allow_omitted(), field<&product_changes::sold_out>("soldOut").allow_omitted(),
+            not_blank(field<&product_changes::product_name>("productName")).length(1, name_length_max).allow_omitted()};
   }
 };
 
@@ -85,14 +85,8 @@ struct product : state<"product", product_facts, off_menu, product_details> {};
 inline bool archived(const product& s) { return s.off_menu; }
 
 struct add_product : command<"add_product", product_facts, product_details> {};
-/// Omitted fields stay unchanged.
-struct change_product : command<"change_product", product_changes, product_details> {
-  static field_list fields() {
-    auto all = parts::fields();
-    for (auto& f : all) f.omittable = true;
-    return all;
-  }
-};
+/// `product_details` has the details as they should be afterwards: the node fills in those that a PATCH omits.
+struct change_product : command<"change_product", product_changes, product_details> {};
 struct set_availability : command<"set_availability", sold_out> {
   static field_list fields() { return {std::move(parts::fields().front()).mandatory().with_example("true")}; }
 };

@@ -47,8 +47,11 @@ result<outcome> decide(const order& s, const show_payment_page& c, const given&)
 }
 
 // An order that was canceled or paid at the counter meanwhile has sent cancel_checkout, which refunds this payment.
-result<outcome> decide(const order& s, const confirm_order&, const given&) {
+result<outcome> decide(const order& s, const confirm_order&, const given& g) {
   if (s.status != order_status::awaiting_payment) return nothing();
+  // The provider's page knows nothing of the menu. Canceling the order refunds the payment.
+  if (auto name = first_unavailable(s.lines, g))
+    return record_event<order_closed>(s, payments::failure{}, sold_out_product{std::move(name)}, status{order_status::order_canceled});
   return record_event<ordered>(s, payments::failure{}, status{order_status::ordered}, was_unpaid{true});
 }
 
@@ -58,7 +61,8 @@ result<outcome> decide(const order& s, const note_decline& c, const given&) {
 
 result<outcome> decide(const order& s, const close_order& c, const given& g) {
   if (s.status != order_status::awaiting_payment) return nothing();
-  if (c.status == payments::checkout_status::expired) return record_event<order_closed>(s, status{order_status::expired});
+  if (c.status == payments::checkout_status::expired)
+    return record_event<order_closed>(s, payments::failure{c.failure ? c.failure : s.failure}, status{order_status::expired});
   if (!c.failure) return record_event<order_closed>(s, status{order_status::payment_failed});  // the provider may have taken money
   return with_unpaid_timer(
       record_event<online_payment_failed>(s, payments::failure{c.failure}, tender{payment_method::counter}, paid_in_mode{}, payment_url{}),

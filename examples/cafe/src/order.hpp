@@ -85,6 +85,15 @@ struct voided_on {
   static field_list fields() { return {field<&voided_on::voided_on>("voidedOn").hide()}; }
 };
 
+struct sold_out_product {
+  std::optional<std::string> sold_out_product{};
+  static field_list fields() {
+    return {field<&sold_out_product::sold_out_product>("soldOutProduct")
+                .omitted_if_null()
+                .described_as("Set if the order was canceled because this product was sold out when the online payment arrived.")};
+  }
+};
+
 /// The facts of a void or a refund, in which money goes back to the customer.
 using return_facts = facts<order_facts, returned, reason>;
 
@@ -94,7 +103,7 @@ struct payment_page_ready : event<"PaymentPageReady", order_summary, hidden<paym
 struct online_payment_failed : event<"OnlinePaymentFailed", order_facts, hidden<payment_url>> {};
 struct unpaid_order_amended : event<"UnpaidOrderAmended", order_facts> {};
 /// The order ended while it waited for its payment, so it has no receipt and no drink.
-struct order_closed : event<"OrderClosed", order_facts, or_default<reason>, or_default<voided_on>> {};
+struct order_closed : event<"OrderClosed", order_facts, or_default<reason>, or_default<voided_on>, or_default<sold_out_product>> {};
 struct ordered : event<"Ordered", order_facts, hidden<contact>, was_unpaid> {};
 struct receipt_attached
     : event<"ReceiptAttached", order_summary, dining, note, pickup, shop_name, guest_digest, hidden<contact>, issued_receipt> {};
@@ -128,7 +137,7 @@ struct attach_receipt : command<"attach_receipt", issued_receipt> {};
 
 result<outcome> decide(const order&, const cancel_order&, const given&);           // AwaitingPayment → order_closed
 result<outcome> decide(const order&, const show_payment_page&, const given&);      // AwaitingPayment → payment_page_ready
-result<outcome> decide(const order&, const confirm_order&, const given&);          // AwaitingPayment → ordered
+result<outcome> decide(const order&, const confirm_order&, const given&);          // AwaitingPayment → ordered; sold out → order_closed
 result<outcome> decide(const order&, const close_order&, const given&);            // AwaitingPayment → order_closed
 result<outcome> decide(const order&, const cancel_unpaid_order&, const given&);    // AwaitingPayment → order_closed
 result<outcome> decide(const order&, const note_decline&, const given&);           // AwaitingPayment → online_payment_failed

@@ -31,7 +31,9 @@ result<outcome> decide(const shop& s, const set_up_shop& c, const given& g) {
   if (c.cash_float && c.cash_float->currency != c.currency) return wrong_currency("cashFloat", c.currency);
   if (c.day_ends_at > "12:00") return rejection::invalid("dayEndsAt", "Field 'dayEndsAt' must be from 00:00 to 12:00.");
   // The float is hidden from reads, so a client that writes back what it has read omits it. An omitted float therefore stays unchanged.
-  return record_event<shop_set_up>(c, starting_cash{c.cash_float || c.currency != s.currency ? c.cash_float : s.cash_float});
+  const starting_cash cash{c.cash_float || c.currency != s.currency ? c.cash_float : s.cash_float};
+  const money none{0, c.currency};
+  return record_event<shop_set_up>(c, cash, has_new_float{cash.cash_float.value_or(none) != s.cash_float.value_or(none)});
 }
 
 const shop_setup& shop_of(const given& g) {

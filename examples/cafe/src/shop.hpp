@@ -39,7 +39,7 @@ struct shop_facts {
   std::optional<std::vector<opening_period>> opening_hours{};
   static field_list fields() {
     return {
-        field<&shop_facts::name>("name").mandatory().length(1, name_length_max).with_example("\"Dal\""),
+        not_blank(field<&shop_facts::name>("name")).mandatory().length(1, name_length_max).with_example("\"Dal\""),
         field<&shop_facts::time_zone>("timeZone")
             .length(1, 64)
             .with_format(text_format::time_zone)
@@ -52,7 +52,7 @@ struct shop_facts {
             .described_as("The currency of all prices and amounts (ISO 4217). It cannot be changed after the first order.")
             .with_example("\"EUR\""),
         field<&shop_facts::asks_for_email>("asksForEmail").described_as("Whether the shop's page has a field for an e-mail address."),
-        field<&shop_facts::address>("address").length(0, 200).omitted_if_null(),
+        not_blank(field<&shop_facts::address>("address")).length(0, 200).omitted_if_null(),
         field<&shop_facts::tax_id>("taxId").length(0, 40).omitted_if_null().described_as("The business registration number, for receipts."),
         time_of_day_field<&shop_facts::day_ends_at>("dayEndsAt")
             .omitted_if_null()
@@ -68,14 +68,19 @@ struct starting_cash {
   static field_list fields() {
     return {money_field<&starting_cash::cash_float>("cashFloat")
                 .omitted_if_null()
-                .described_as("The cash in the drawer at the start of a day. Default: unchanged.")};
+                .described_as("The cash in the drawer at the start of a day, including the open day. Default: unchanged.")};
   }
 };
 
 /// The cash float is hidden, because guests may read the shop. Managers read the float in the view `cash_float_row`.
 using shop_setup = facts<shop_facts, hidden<or_default<starting_cash>>>;
 
-struct shop_set_up : event<"ShopSetUp", shop_setup> {};
+struct has_new_float {
+  bool has_new_float = false;
+  static field_list fields() { return {field<&has_new_float::has_new_float>("hasNewFloat").hide()}; }
+};
+
+struct shop_set_up : event<"ShopSetUp", shop_setup, or_default<has_new_float>> {};
 struct shop : state<"shop", shop_setup> {};
 /// Also replaces an earlier configuration.
 struct set_up_shop : command<"set_up_shop", shop_facts, or_default<starting_cash>> {};

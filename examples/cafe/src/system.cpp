@@ -102,8 +102,8 @@ void declare_orders(system_builder& s) {
 void declare_drinks(system_builder& s) {
   s.context<drink>("drink", "drink", "drinks")
       .handles<make_drink, receipt_drink, finish_drink, put_back_drink, reopen_drink, hand_over_drink>()
-      .handles<void_drink, confirm_unmade, confirm_made, tell_whether_made>()
-      .records<drink_ordered, receipted, made, put_back, reopened, handed_over, drink_voided>()
+      .handles<void_drink, refund_drink, confirm_unmade, confirm_made, tell_whether_made>()
+      .records<drink_ordered, receipted, made, put_back, reopened, handed_over, drink_voided, drink_refunded>()
       .on_status<receipt_drink>("Receipted")
       .on_status<finish_drink>("Made")
       .on_status<put_back_drink>("PaymentApproved")
@@ -123,6 +123,7 @@ void declare_drinks(system_builder& s) {
   s.whenever<receipt_attached>().when(is_sale).tell<make_drink>(of_receipt);
   s.whenever<receipt_attached>().when(was_voided_first).tell<void_drink>();
   s.whenever<order_voided>().tell<void_drink>();
+  s.whenever<order_refunded>().tell<refund_drink>();
 
   s.invariant("drinks", "Each valid order has a drink.")
       .left("orders", adds<ordered>, subtracts<order_voided>)
@@ -134,8 +135,8 @@ void declare_till(system_builder& s) {
   s.context<till>("till", "till", "tills")
       .handles<prepare_till, issue_receipt, issue_adjustment, list_unpaid_order, list_unmade_order, unlist_open_order, count_drawer,
                close_day, correct_day>()
-      .records<day_opened, receipt_issued, unpaid_order_listed, unmade_order_listed, open_order_unlisted, drawer_counted, day_closed,
-               non_sale_entered>()
+      .records<day_opened, float_changed, receipt_issued, unpaid_order_listed, unmade_order_listed, open_order_unlisted, drawer_counted,
+               day_closed, non_sale_entered>()
       .on_action<count_drawer>("count")
       .on_action<close_day>("close")
       .on_action<correct_day>("correct-day");
@@ -148,6 +149,8 @@ void declare_till(system_builder& s) {
   s.whenever<made>().tell<unlist_open_order>().at(the_till);
   s.whenever<reopened>().tell<list_unmade_order>().at(the_till);
   s.whenever<drink_voided>().unless(&was_made::was_made).tell<unlist_open_order>().at(the_till);
+  const auto ends_unmade = [](const drink_refunded& e) { return e.status == drink_status::drink_canceled && !e.was_made; };
+  s.whenever<drink_refunded>().when(ends_unmade).tell<unlist_open_order>().at(the_till);
 }
 
 // Each movement of money gets a receipt. Messages are sent in the order of their policies, so this must follow declare_till().
@@ -241,14 +244,14 @@ void declare_customer_center(system_builder& s) {
       .projects<payment_requested, payment_page_ready, online_payment_failed, unpaid_order_amended, order_closed, ordered,
                 receipt_attached>()
       .projects<order_voided, order_refunded, refund_changed>()
-      .projects<drink_ordered, receipted, made, put_back, reopened, handed_over>()
+      .projects<drink_ordered, receipted, made, put_back, reopened, handed_over, drink_refunded>()
       .plain_finder("findByPhoneNumber", &mypage::phone_number)
       .permits_own("customer", &mypage::phone_number, {"read"})
       .permits_own(anonymous_role, &mypage::guest_digest, {"read"});
 
   s.view<pickup_row>("customercenter", "pickup", "pickups")
       .per_aggregate()
-      .projects<drink_ordered, receipted, made, put_back, reopened, handed_over, drink_voided>()
+      .projects<drink_ordered, receipted, made, put_back, reopened, handed_over, drink_voided, drink_refunded>()
       .permits("barista", {"read"})
       .permits("display", {"read"});
 

@@ -110,7 +110,8 @@ calendar_date current_day(const till& s, const shop_setup& setup, const given& g
 }
 
 result<outcome> decide(const till& s, const prepare_till& c, const given& g) {
-  if (has_receipts(s)) return nothing();
+  // Only a new float replaces the day's: after a return to an earlier day, the two differ for a reason.
+  if (has_receipts(s)) return c.has_new_float && c.currency == s.cash_float.currency ? record_event<float_changed>(c) : nothing();
   // A new shop may still correct its time zone.
   if (s.receipts_issued + s.test_receipts_issued == 0) return record_event(opening_of(business_day(c, g), c.currency, till{}, c));
   return turn_to(opening_of(current_day(s, c, g), c.currency, s, c), s, g);
@@ -197,6 +198,12 @@ result<outcome> decide(const till& s, const correct_day& c, const given& g) {
     return say.conflict("day", "The business day is not ahead, so it needs no correction.",
                         "영업일이 앞서 있지 않아 바로잡을 필요가 없습니다.");
   return turn_to(opening_of(c.day, s.sales.currency, s, shop_of(g)), s, g, c.reason);
+}
+
+void evolve(till& s, const float_changed& e) {
+  const auto cash = e.cash_float.value_or(zero_like(s.cash_float));
+  s.cash_expected += cash - s.cash_float;
+  s.cash_float = cash;
 }
 
 void evolve(till& s, const receipt_issued& e) {

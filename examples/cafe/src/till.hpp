@@ -86,6 +86,8 @@ struct recorded_count {
 // day_opened and day_closed hide the totals, because the first order of a day causes both events, and its customer may read the order's
 // trace.
 struct day_opened : event<"DayOpened", hidden<day_totals>, hidden<day_progress>> {};
+/// The owner has changed the starting cash while the day had receipts.
+struct float_changed : event<"CashFloatChanged", hidden<starting_cash>> {};
 struct receipt_issued : event<"ReceiptIssued", issued_receipt, order_count, or_default<is_void>> {};
 struct unpaid_order_listed : event<"UnpaidOrderListed", order_id, product_name, amt> {};
 struct unmade_order_listed : event<"UnmadeOrderListed", listed_order> {};
@@ -96,6 +98,7 @@ struct day_closed : event<"DayClosed", hidden<day_report>, closing> {};
 
 struct till : state<"till", day_report, hidden<receipt_counter>, hidden<day_progress>> {};
 
+void evolve(till&, const float_changed&);
 void evolve(till&, const receipt_issued&);
 void evolve(till&, const unpaid_order_listed&);
 void evolve(till&, const unmade_order_listed&);
@@ -103,7 +106,7 @@ void evolve(till&, const open_order_unlisted&);
 inline void evolve(till&, const drawer_counted&) {}
 
 /// Carries the shop's configuration, since the till's shard may not have the change yet.
-struct prepare_till : command<"prepare_till", shop_setup> {};
+struct prepare_till : command<"prepare_till", shop_setup, or_default<has_new_float>> {};
 /// The lines of a refund are negative.
 struct issue_receipt : command<"issue_receipt", order_id, lines, tender, or_default<paid_in_mode>, pickup, reason, order_count,
                                or_default<is_void>, or_default<is_adjustment>> {};
@@ -117,7 +120,8 @@ struct correct_day : command<"correct_day", day_correction, language> {};
 /// The business day on which money counts now.
 calendar_date current_day(const till&, const shop_setup&, const given&);
 
-result<outcome> decide(const till&, const prepare_till&, const given&);       // no receipt since the last closing → day_opened
+result<outcome> decide(const till&, const prepare_till&,
+                       const given&);  // → day_opened; with receipts since the last closing → float_changed
 result<outcome> decide(const till&, const issue_receipt&, const given&);      // → receipt_issued, after closing a day that is over
 result<outcome> decide(const till&, const list_unpaid_order&, const given&);  // → unpaid_order_listed
 result<outcome> decide(const till&, const list_unmade_order&, const given&);  // → unmade_order_listed

@@ -323,7 +323,10 @@ TEST_CASE("until it is paid, an order can be amended at its own prices") {
   CHECK(c.rejection_text("/orders/1/amend", R"({"lines": [{"productId": 2, "qty": 2}], "amt": 4000})"_json) == "409 lines[0].productId");
   c.post("/orders/1/amend", one_milk);
   CHECK(c.get("/tills/1")["unpaid"][0]["amt"] == 2000);
-  c.post("/orders/1/pay", {{"paymentMethod", "Cash"}, {"amt", 2000}});
+  const json in_cash{{"paymentMethod", "Cash"}, {"amt", 2000}};
+  CHECK(c.rejection_text("/orders/1/pay", in_cash) == "409 lines");
+  c.post("/products/2/availability", {{"soldOut", false}});
+  c.post("/orders/1/pay", in_cash);
   CHECK(c.get("/drinks/1")["productName"] == "Milk");
   CHECK(c.rejection_text("/orders/1/amend", one_milk) == "409");
   CHECK(c.receipts("amt") == numbers{2000});

@@ -67,9 +67,15 @@ TEST_CASE("order: an order is pending until it has its page, and shows the page 
 }
 
 TEST_CASE("order: only an order that waits is confirmed by its payment") {
-  waiting().when(confirm_order{}).then(was_ordered);
+  waiting().with_reference(coffee).when(confirm_order{}).then(was_ordered);
   waiting().followed_by(was_ordered).when(confirm_order{}).then_nothing();
   waiting().followed_by(closed_as(order_status::order_canceled)).when(confirm_order{}).then_nothing();
+}
+
+TEST_CASE("order: given a product that is sold out or removed, when the payment arrives, then the order is canceled") {
+  const auto canceled = compose<order_closed>(closed_as(order_status::order_canceled), sold_out_product{"coffee"});
+  waiting().with_reference(compose<product>(coffee, sold_out{true})).when(confirm_order{}).then(canceled);
+  waiting().when(confirm_order{}).then(canceled);
 }
 
 TEST_CASE("order: an unpaid order ends once") {

@@ -117,6 +117,7 @@ def test_the_shop_follows_its_menu_also_into_another_currency(make_node, visit):
 
     owner.get_by_role("button", name="Scone").click()
     owner.get_by_label("Price").fill("4.35")
+    owner.get_by_label("Surcharge 1").fill("0.50")
     staff.button(owner, "Save").click()
     expect(shop.locator(".product-tile")).to_contain_text("€4.35")
     guests.order(shop, ("Scone", "Jam"))

@@ -105,6 +105,15 @@ TEST_CASE("till: given a wrong day that followed the open one, or that a manager
   CHECK(t.past.state.cash_expected == krw(is_closed ? 1000 : 2000));
 }
 
+TEST_CASE("till: given sales, then a new float replaces the day's, and other changes of the shop leave it") {
+  test_till t;
+  t.sell();
+  const auto setup = compose<prepare_till>(dal, starting_cash{krw(9000)});
+  t.past.when(setup).then_nothing();
+  t.past.apply(only<float_changed>(t.past.when(compose<prepare_till>(setup, has_new_float{true}))));
+  CHECK((t.past.state.cash_float == krw(9000) && t.past.state.cash_expected == krw(9500)));
+}
+
 TEST_CASE("till: given a clock that falls behind, then sales stay on the open day") {
   test_till t;
   t.sell();

@@ -215,7 +215,7 @@ TEST_CASE("paying: the resolution of an open item reaches the till") {
     node.send(id, finish_drink{});
     told.refunds = {{.provider_id = "re_9", .amount = 1000, .status = payments::refund_status::succeeded}};
     CHECK(resolve(payments::item_resolution::accept) == amounts{1000, 1000, 0});
-    CHECK((node.row<drink>(id).status == drink_status::made && node.row<order>(id).status == order_status::ordered));
+    CHECK((node.row<drink>(id).status == drink_status::drink_canceled && node.row<order>(id).status == order_status::ordered));
   }
   SECTION("a payment without an order") {
     told.payment_id = "pi_lost";

@@ -11,6 +11,7 @@ namespace crema::sim::payments_test {
 namespace {
 
 constexpr std::uint64_t ordinary_seeds = 24;
+constexpr std::uint64_t canary_seeds = 120;  // only about one seed in 25 reaches the rarest broken rule
 
 campaign with_payments() { return {{cafe::paying_workload()}}; }
 
@@ -89,7 +90,7 @@ TEST_CASE("payments: given a rule is broken on purpose, when the ordinary seeds 
   c.broken = find_canary(broken);
   if (!c.broken) c.broken_rule = broken;
   bool is_found = false;
-  for (std::uint64_t seed = 1; seed <= ordinary_seeds && !is_found; ++seed)
+  for (std::uint64_t seed = 1; seed <= canary_seeds && !is_found; ++seed)
     for (const auto r = run_seed(c, seed); const auto& text : r.found.all())
       is_found = is_found || text.find(violation) != std::string::npos;
   CAPTURE(broken);

@@ -127,10 +127,13 @@ void check_orders(const final_state& end, violations& found) {
     balance.add(total_of(rest), total_of(rest, &line::tax));
     for (const auto& r : o.receipts) balance.add(r.amt, r.tax);
     found.expect(balance == sums{} && !is_pending(o), "order ", id, " is not the sum of its receipts");
-    found.expect(stands == (drinks.contains(id) && drinks.at(id).status != drink_status::drink_canceled), "order ", id,
-                 " and its drink disagree");
-    if (!stands) continue;
+    const auto is = [&, id = id](drink_status wanted) { return drinks.contains(id) && drinks.at(id).status == wanted; };
+    const bool has_drink = stands && (!rest.empty() || is(drink_status::handed_over));
+    found.expect(has_drink == (drinks.contains(id) && !is(drink_status::drink_canceled)), "order ", id, " and its drink disagree");
+    if (!has_drink) continue;
     const auto& d = drinks.at(id);
+    found.expect(is(drink_status::handed_over) || total_of(d.lines, &line::refunded_qty) == total_of(o.lines, &line::refunded_qty),
+                 "drink ", id, " does not show its refunds");
     found.expect(total_of(d.lines) == o.amt && d.pickup_number == o.pickup_number, "drink ", id, " is not what was ordered");
     if (d.status != drink_status::made && d.status != drink_status::handed_over) open.insert(d.order_id);
   }
@@ -147,7 +150,10 @@ void check_pages(const final_state& end, violations& found) {
   for (const auto& [id, o] : end.rows<order>("order")) {
     const auto& page = pages.at(id);
     const bool is_begun = o.status == order_status::ordered && drinks.at(id).status != drink_status::payment_approved;
-    const auto shown = is_begun ? literal_of(drinks.at(id).status) : literal_of(o.status);
+    const bool is_all_refunded = is_begun && drinks.at(id).status == drink_status::drink_canceled;
+    const auto shown = is_all_refunded ? literal_of(order_status::order_canceled)
+                       : is_begun      ? literal_of(drinks.at(id).status)
+                                       : literal_of(o.status);
     found.expect(literal_of(page.status) == shown && page.amt == o.amt && page.refunded == o.refunded, "mypage ", id,
                  " does not show its order");
   }
