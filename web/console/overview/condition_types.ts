@@ -57,6 +57,7 @@ const types: Readonly<Record<Condition["type"], readonly [About, korean: string]
   Building: ["other", "{} 구축 중입니다"],
   ConstraintsUnchecked: ["context", "{}의 제약 조건을 검사하는 중입니다"],
   RequestsDeadLettered: ["context", "{} 컨텍스트가 요청 처리에 실패했습니다"],
+  ErasureIncomplete: ["other", "백업에서 개인정보 삭제가 아직 끝나지 않았습니다"],
   QuotaExceeded: ["setting", "클라이언트가 {} 한도를 넘었습니다"],
   UntrustedProxy: ["other", "신뢰하지 않는 프록시가 요청을 전달합니다"],
   Unknown: ["other", "새 버전의 노드가 문제를 보고합니다"],
