@@ -320,7 +320,7 @@ def test_no_stay_that_is_to_come_overlaps_another(make_node):
     assert ask(21210510, 21210515).status_code == 201
     rejected(ask(21210510, 21210515), 409)
     barrier(fresh)
-    assert total(fresh, "books") == total(fresh, "payments") == 5
+    assert (total(fresh, "books"), total(fresh, "payments")) == (5, 4)  # the cancelled stay keeps no payment
 
 
 def test_one_of_many_bookings_of_one_night_wins(make_node):
