@@ -38,7 +38,8 @@ def test_the_cookie_is_as_good_as_the_token(serve, token):
 
 @pytest.mark.every_layout
 def test_a_token_with_200_groups_works_for_programs_and_browsers(serve, token):
-    node, groups = serve(), ",".join(f" {number:036}  " for number in range(200))
+    node = serve(**{"http.managementToken": "m" * 32})  # with which the harness waits for a cluster
+    groups = ",".join(f" {number:036}  " for number in range(200))
     long = token("manager", sub="kim", groups=groups)
     assert len(long) > 10_000 and requests.get(node.base + "/orders", headers={"Authorization": f"Bearer {long}"}, timeout=DEADLINE_S).ok
     browser = sign_in(node, long)
