@@ -78,7 +78,7 @@ def test_it_shows_what_went_wrong_without_sampling(make_node):
 
     assert marks(1) == ["order", "payment", "sale", "drink", "hit by injected fault 2 (drop)", "hit 2 times by injected fault 1 (throw)",
                         "crashed 2 times: its handler failed", "restarted 2 times", "redelivered 3 times", "customercenter"]
-    rejection = "rejected: Too many requests wait for payment (runtime.mailboxMax). Try again later."
+    rejection = "rejected: Too many requests wait for payment. Try again later."
     assert marks(2) == ["order", rejection, "payment", "hit by injected fault 3 (full)", rejection]
     node.kill9()
     node.start()

@@ -230,7 +230,7 @@ def test_all_groups_together_have_a_limit(make_node):
     wire = Wire(node)
     assert [wire.commit(name, "cafeteria", "m" * n) for name, n in (("a", 1000), ("b", 25), ("b", 24))] == [0, KafkaError.POLICY_VIOLATION, 0]
     assert wire.join("c", "cafeteria") == KafkaError.POLICY_VIOLATION
-    await_log(node, "kafka.groupsBytesMax")
+    await_log(node, "needs too much memory")
 
 
 def test_a_client_that_leaves_during_a_rebalance_frees_its_connection(make_node):
