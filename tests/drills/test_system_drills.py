@@ -48,4 +48,4 @@ def test_a_booking_is_canceled_without_pay(make_node):
     assert node.delete(f"/books/{booking_id}").status_code == 204
     assert state() == ("BookCanceled", "PayApproved")
     node.context("pay").start()
-    assert state() == ("BookCanceled", "PayCanceled")
+    assert state() == ("BookCanceled", 404)  # a canceled payment is archived
