@@ -206,7 +206,7 @@ def test_postgresql_has_jsonb_that_the_node_reads_back(start, database):
     for name in (FULL["lines"][1]["name"], "cake", "cake"):
         create(node, lines=[line(name)])
     rows = copied()
-    assert rows[0] == {**first, "seats": [3]}
+    assert rows[0] == {**first, "seats": [3], "seats_count": 1}
     assert [row["before"] for row in rows] == [0, 1, 0, 3]
     assert [node.get(f"/packingLists/{basket_id}").json()["before"] for basket_id in (1, 2, 3, 4)] == [0, 1, 0, 3]
 
