@@ -37,7 +37,7 @@ TEST_CASE("kit: given each of Crema's systems, when it is driven from its declar
   for (const auto& name : system_names()) {
     CAPTURE(name);
     simulation s([&] { return find_system(name); });
-    s.seeds(20);
+    s.seeds(name == "breakfast" ? 120 : 20);  // few generated orders name a customer, a food in stock and its price at once
     CHECK_NOTHROW(s.run());
   }
 }
