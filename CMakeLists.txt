@@ -17,7 +17,7 @@ include(tools/cmake/crema.cmake)
 include(tools/cmake/crema_add_program.cmake)
 include(tools/cmake/pages.cmake)
 
-# Small folders are compiled together (docs/adr/0068).
+# Small folders are compiled together (docs/internals/build.md).
 crema_unit(base_unit core/base/calendar core/base/process core/base/telemetry core/base/text storage/kv/directory)
 crema_unit(cluster_unit cluster cluster/facade cluster/health cluster/host cluster/node)
 crema_unit(adapters_unit app/outbound core/base/tls cluster/transport core/feed http/identity)
@@ -66,7 +66,7 @@ if(NOT CMAKE_GENERATOR MATCHES Ninja)  # only Ninja finds the command for a file
   add_dependencies(${crema_prefix}kafka_crate ${crema_prefix}rust_crate)
 endif()
 
-# The public targets (docs/library.md). tools/cmake/CremaConfig.cmake has the same of an installation.
+# The public targets (docs/how-to/use-the-library.md). tools/cmake/CremaConfig.cmake has the same of an installation.
 crema_public(crema modules_payments modules_kakaotalk modules_devices core)
 # Of an inline function, the linker keeps the first copy. So what is compiled to be fast stands before the rest.
 crema_public(serve app_serve core storage actors http)

@@ -1,7 +1,7 @@
 # One node of Crema.
 #   docker build -t crema .
 #   docker run -p 127.0.0.1:8080:8080 -v crema:/data -e CREMA_SECURITY__INSECURE=true crema
-# To serve other machines, configure tokens and TLS instead: docs/access.md
+# To serve other machines, configure tokens and TLS instead: docs/how-to/sign-in.md
 # A cluster behind one address: docker compose --profile cluster up
 FROM debian:bookworm-slim AS built
 WORKDIR /src
@@ -13,7 +13,7 @@ RUN tools/build.sh image crema \
   && strip -o /crema build/image/crema \
   && tools/notices.sh build/image >/copyright
 
-# For stack traces (docs/operate/crashes.md): docker build --target symbols --output . .
+# For stack traces (docs/how-to/diagnose-a-crash.md): docker build --target symbols --output . .
 FROM scratch AS symbols
 COPY --from=built /crema-image.debug /
 

@@ -2,7 +2,7 @@
 #   docker compose up                      one node, http://127.0.0.1:8080
 #   docker compose --profile cluster up    three nodes that serve one system, behind the same address
 #   docker compose --profile services up   the cafeteria as five microservices, behind a gateway at the same address, with the UIs below
-#   docker compose --profile observe up    one node with UIs for its traces and metrics: docs/observe.md
+#   docker compose --profile observe up    one node with UIs for its traces and metrics: docs/how-to/monitor.md
 # Run one profile at a time, because they share that address. To stop it, replace `up` with `down`. With the cluster:
 #   docker compose kill n1                 the other nodes keep serving
 #   docker compose exec n2 crema cluster status

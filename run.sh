@@ -3,12 +3,12 @@
 #   ./run.sh [crema serve arguments]      ./run.sh --listen 127.0.0.1:9090 --data /tmp/cafe      ./run.sh hotel      ./run.sh --all
 #   ./run.sh --cluster 3                  a cluster of three nodes
 #   ./run.sh --services                   one process for each context, and a gateway
-#   ./run.sh --services --no-restart      a process that you kill stays down; --only drink starts it again: docs/launcher.md
+#   ./run.sh --services --no-restart      a process that you kill stays down; --only drink starts it again: docs/reference/launcher.md
 #   ./run.sh cafe                         builds and starts the café (examples/cafe), with its data in ./data/cafe; also with --cluster or --services
 #   ./run.sh cafe --payments stripe       guests pay online, in a sandbox that runs beside the node; also toss
 #   ./run.sh cafe --payments stripe --payments-key FILE --data data/stripe      at the provider: examples/cafe/docs/payments-guide.md
 # With --all, the data is in ./data/all, because one system and all systems cannot share a data directory.
-# Fault injection is enabled unless other machines can reach the node, or you set faults.enabled: docs/faults.md
+# Fault injection is enabled unless other machines can reach the node, or you set faults.enabled: docs/reference/faults.md
 # Ctrl-C stops Crema gracefully. This process becomes the node, or `crema launch`, so `kill -9` of its pid simulates a crash.
 set -euo pipefail
 

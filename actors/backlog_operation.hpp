@@ -1,5 +1,5 @@
 // Executes an operator's request to retry or drop the backlog entries (dead letters, calls or messages) that match a filter, in one shard
-// (docs/adr/0048).
+// (ADR 48).
 //
 // select() chooses the entries from a snapshot; a dry run does no more than that. start() passes each chosen entry to the actor that is
 // responsible for it. The callbacks of these entries keep the operation alive, and the operation's destructor responds to the operator. So

@@ -1,4 +1,4 @@
-// Executes a run of import lines in one shard (docs/adr/0166). A line begins as soon as the line before it has its place in the journal,
+// Executes a run of import lines in one shard (ADR 166). A line begins as soon as the line before it has its place in the journal,
 // without waiting for the disk. So the lines take effect in order, and still share their commits. The journal loses only its end in a
 // crash, so a line is never durable without the lines before it.
 #pragma once

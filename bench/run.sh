@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the benchmarks of docs/performance.md and prints a table. Installs missing packages and builds the required programs.
+# Runs the benchmarks of docs/explanation/performance.md and prints a table. Installs missing packages and builds the required programs.
 #   bench/run.sh                          every row
 #   bench/run.sh post rival --rounds 3    selected rows; --help lists rows and options
 #   bench/run.sh growth --scale 0.1       a quick run of a large row

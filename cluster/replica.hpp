@@ -35,7 +35,7 @@
 
 namespace crema::cluster {
 
-// A replica's metadata, stored with the shard's data. FROZEN: docs/formats/log.md.
+// A replica's metadata, stored with the shard's data. FROZEN: docs/internals/formats/log.md.
 
 /// The replica's term and configuration. The row is written to the state atomically with the entry that changes it.
 struct replica_row {

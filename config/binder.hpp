@@ -35,7 +35,7 @@ class binder {
 
   /// Gives a name to a constant: a number, duration or bool that an operator has no reason to choose. Only tests can change a constant (see
   /// vary_constants_variable). The name of a duration must end in Ms or Seconds. If a message or a page of the docs mentions the name, list
-  /// the constant and its value in docs/settings.md.
+  /// the constant and its value in docs/reference/limits.md.
   template <class T>
   void constant(T& member, const std::string& name) const {
     auto d = std::is_same_v<T, bool> ? boolean() : integer(0, 16 * tib);

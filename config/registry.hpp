@@ -31,7 +31,7 @@ enum class kind : std::uint8_t { boolean, integer, decimal, text, list, choice }
 using setting = std::variant<bool, std::int64_t, double, std::string, std::vector<std::string>>;
 
 /// Whether the nodes of a cluster compare a setting with each other, and what a difference means. Every difference in a compared setting is
-/// reported. A node that allows more access than another node is "more open", and is rejected (docs/cluster.md).
+/// reported. A node that allows more access than another node is "more open", and is rejected (docs/how-to/run-a-cluster.md).
 enum class agreement : std::uint8_t {
   /// The nodes do not compare the setting.
   none,

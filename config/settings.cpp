@@ -422,7 +422,7 @@ std::optional<std::string> first_conflict_in(const values& v) {
     return "cluster.join is set, but cluster.node is not: name this node with --node";
   const bool is_split = !v.get_list("cluster.contexts").empty();
   if (is_split && v.get_list("cluster.join").empty())
-    return "cluster.contexts is set, but cluster.join is not: list the peer addresses of all microservices (docs/microservices.md)";
+    return "cluster.contexts is set, but cluster.join is not: list the peer addresses of all microservices (docs/how-to/microservices.md)";
   if (!is_split && !v.get_list("cluster.microservices").empty())
     return "cluster.microservices is set, but cluster.contexts is not: name this node's contexts with --contexts, or none for a gateway";
   if (std::ssize(v.get_list("cluster.addedMicroservices")) > v.get_int("cluster.reservedShardRanges"))
@@ -523,7 +523,7 @@ check protected_listener(std::string listen) {
     if (authenticates && !v.get_text("http.certificateFile").empty()) return std::nullopt;
     return listen + " is " + address + ", which is not a loopback address, and " +
            (authenticates ? "http.certificateFile" : "security.keysFile") +
-           " is not set: configure authentication and TLS (docs/access.md), or set security.insecure=true if a proxy provides both";
+           " is not set: configure authentication and TLS (docs/how-to/sign-in.md), or set security.insecure=true if a proxy provides both";
   };
 }
 

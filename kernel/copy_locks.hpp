@@ -1,4 +1,4 @@
-// Puts lookups of reference data into the serial order (docs/adr/0105): read one copy, invalidate all.
+// Puts lookups of reference data into the serial order (ADR 105): read one copy, invalidate all.
 //
 // A lookup takes a shared lock on the row in this shard's copy. Before a transaction changes a row, it *invalidates* the row in every
 // shard, and waits for the row's readers there. An invalid row answers no lookup. It becomes valid again when its owner has confirmed that

@@ -1,4 +1,4 @@
-// Finds deadlocks, between transactions and within one (docs/adr/0001).
+// Finds deadlocks, between transactions and within one (ADR 1).
 //
 // Each shard stores a part of the wait-for graph: the edges of the commands that wait at its own aggregates. A search follows these edges.
 // For each transaction that it visits, it also sends a probe to the other shards of that transaction, where the search continues. This

@@ -1,4 +1,4 @@
-// The rules that say whether a command runs, waits or aborts (docs/adr/0001). Every command is checked by rule_on(), which is a pure
+// The rules that say whether a command runs, waits or aborts (ADR 1). Every command is checked by rule_on(), which is a pure
 // function. tests/kernel/lock_rules_test.cpp lists its results as a table.
 #pragma once
 

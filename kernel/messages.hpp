@@ -1,5 +1,5 @@
-// The messages between the ask client of one shard and the ask server of another shard (docs/adr/0001). Any message may be lost, delayed or
-// duplicated. The format is FROZEN, and is described in docs/formats/peer-protocol.md.
+// The messages between the ask client of one shard and the ask server of another shard (ADR 1). Any message may be lost, delayed or
+// duplicated. The format is FROZEN, and is described in docs/internals/formats/peer-protocol.md.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Start here. The state of all transactions in one shard (docs/adr/0001). Each part takes an input, and leaves what must be done in `out`.
+// Start here. The state of all transactions in one shard (ADR 1). Each part takes an input, and leaves what must be done in `out`.
 //
 // Transactions are atomic after any crash, and whichever messages are lost, for these reasons:
 // - The coordinator's record is the only commit point. It is appended only after every participant in another shard has voted, and a vote

@@ -1,4 +1,4 @@
-// The locks that put searches into the serial order (docs/adr/0177). A search locks the range of index keys that it covers, and a step
+// The locks that put searches into the serial order (ADR 177). A search locks the range of index keys that it covers, and a step
 // waits if it would change the result of another transaction's search. Uniqueness, references and `g.any` are searches, too.
 //
 // A search begins with lock(), which also returns the changes that the store does not show yet. The caller then reads the store without the

@@ -1,5 +1,5 @@
 // Assembles the layers of a shard's store: the Bloom filter, the write-ahead log with its memtables, the packing of index entries, and
-// LMDB. docs/ARCHITECTURE.md has a diagram.
+// LMDB. docs/internals/ARCHITECTURE.md has a diagram.
 #pragma once
 
 #include <filesystem>

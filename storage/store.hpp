@@ -3,7 +3,7 @@
 //
 // The implementations are in kv/: logged/ (a write-ahead log in front of a state store; nodes use this), lmdb/ (on disk), memory/ (for the
 // simulation) and faulty/ (injects failures). A "state store" is the store behind the log, normally LMDB. The layout of keys and values is
-// in storage/layout/layout.hpp and docs/formats/.
+// in storage/layout/layout.hpp and docs/internals/formats/.
 //
 // Thread-safety: any thread may call read(), and one thread at a time may call write(). A snapshot belongs to the thread that took it. It
 // must be short-lived, and an actor must not keep it from one message to the next. A string_view that a snapshot or cursor returns is valid

@@ -1,4 +1,4 @@
-// A write set: the changes of one commit, encoded as the payload of a log entry. The encoding is FROZEN: docs/formats/log.md.
+// A write set: the changes of one commit, encoded as the payload of a log entry. The encoding is FROZEN: docs/internals/formats/log.md.
 //
 // A change is one byte (the table, plus 128 for an erase), the key and, for a put, the value. Key and value are length-prefixed.
 #pragma once

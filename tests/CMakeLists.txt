@@ -16,7 +16,7 @@ add_library(test_support STATIC ${CMAKE_SOURCE_DIR}/tests/support/source_directo
 target_link_libraries(test_support PUBLIC crema_flags)
 target_compile_definitions(test_support PRIVATE CREMA_SOURCE_DIRECTORY="${CMAKE_SOURCE_DIR}")
 
-# Labels choose the tests: ./test.sh runs "default" (docs/adr/0068), --all everything but "nightly", and --soak everything.
+# Labels choose the tests: ./test.sh runs "default" (docs/internals/build.md), --all everything but "nightly", and --soak everything.
 # The Catch2 cases of these binaries that have the tag get it as their label.
 set(actors_tests_tag nightly)
 set(sim_tests_tag nightly)
@@ -177,7 +177,7 @@ add_test(NAME "simulation: 12 seeds of recoveries" COMMAND crema-sim --recovery 
 add_test(NAME "simulation: two processes come to the same hashes"
          COMMAND bash -c [=[diff <("$0" --seeds 50 --verbose | head -n 50) <("$0" --seeds 50 --verbose | head -n 50)]=] $<TARGET_FILE:crema-sim>)
 
-# The soak's simulations. Most take 10 to 30 seconds of processor time, to fit the soak's budget (docs/HACKING.md#the-soak). The seeds
+# The soak's simulations. Most take 10 to 30 seconds of processor time, to fit the soak's budget (docs/internals/developing.md#the-soak). The seeds
 # follow those of CI, unless a test case asserts something about all its seeds together.
 function(crema_simulation subject seeds program)
   set(name "simulation: ${subject}, seeds ${seeds}")

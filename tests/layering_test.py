@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks every #include against the layering in docs/ARCHITECTURE.md ("Layering").
+"""Checks every #include against the layering in docs/internals/ARCHITECTURE.md ("Layering").
 
 A layer is a top-level folder, or a subfolder with its own rule. RULES lists the project folders and libraries that each layer may include.
 A folder without a rule must contain no C++. Run by ctest and `ninja check`; the canaries at the end prove that the check can fail.

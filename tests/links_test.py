@@ -2,6 +2,7 @@
 """Every link in a page resolves, and every path in a page or a comment exists.
 
 Checked: links to files and headings in Markdown, paths in backticks (`storage/kv/log/`, `actors/shard.*`), and paths in C++ comments.
+A comment may name a page by the end of its path (`formats/tables.md`), or an ADR by its number (`ADR 69`).
 ADRs and the changelog are historical, so only their links are checked. README.ko.md must have the same commands, code and links as
 README.md. The canaries at the end prove that this test can fail.
 """
@@ -21,7 +22,9 @@ PATH = re.compile(r"(?<![\w/.:-])(\w+/[\w/-]+(?:\.\w+|\.\*)?)")
 FENCE = re.compile(r"^```.*?^```$", re.MULTILINE | re.DOTALL)
 MADE = re.compile(r"^```\w+ file=(\S+)$", re.MULTILINE)
 HEADING = re.compile(r"^#+ (.*)$", re.MULTILINE)
-HISTORY = ("docs/adr/", "CHANGELOG.md")
+PAGE = re.compile(r"(?<![\w/.-])([\w/-]+\.md)\b(?:#([\w-]+))?")
+ADR = re.compile(r"\bADR (\d+)")
+HISTORY = ("docs/internals/adr/", "CHANGELOG.md")
 
 
 def anchor_of(heading):
@@ -45,7 +48,7 @@ def is_there(folder, path):
     wanted = re.sub(r"<\w+>|\b[A-Z]{2,}\b", "*", path)
     if wanted.endswith("/"):
         return any(found.is_dir() for found in folder.glob(wanted.rstrip("/")))
-    # A prefix matches too: docs/adr/0069, or http/message/problem, which is a pair of files.
+    # A prefix matches too: docs/internals/adr/0069, or http/message/problem, which is a pair of files.
     return any(folder.glob(wanted)) or any(folder.glob(wanted + "[-.]*"))
 
 
@@ -55,6 +58,18 @@ def missing_paths(root, page, text, pattern):
     for path in pattern.findall(FENCE.sub("", text)):
         if path.split("/")[0] in folders and path not in written_by_the_reader and not any(is_there(f, path) for f in (root, page.parent)):
             yield f"{path} is not there"
+
+
+def missing_pages(root, comments):
+    for path, anchor in PAGE.findall(comments):
+        pages = [file for file in (root / path, *(root / "docs").rglob(path)) if file.exists()]
+        if not pages and not path.startswith("docs/"):  # missing_paths() reports a full path
+            yield f"{path} is not there"
+        elif pages and anchor and not any(anchor in map(anchor_of, HEADING.findall(page.read_text(encoding="utf-8"))) for page in pages):
+            yield f"{path} has no heading {anchor}"
+    for number in ADR.findall(comments):
+        if not any(root.glob(f"docs/internals/adr/{int(number):04}-*.md")):
+            yield f"ADR {number} is not there"
 
 
 def faults(root, names):
@@ -67,7 +82,8 @@ def faults(root, names):
             if not name.startswith(HISTORY):
                 why += missing_paths(root, page, text, BACKTICKS)
         else:
-            why = missing_paths(root, page, "\n".join(COMMENT.findall(text)), PATH)
+            comments = "\n".join(COMMENT.findall(text))
+            why = [*missing_paths(root, page, comments, PATH), *missing_pages(root, comments)]
         found += [f"{name}: {w}" for w in why]
     return found
 
@@ -103,7 +119,9 @@ class Canaries(unittest.TestCase):
         for text in ("[a](nothing.md)", "[a](other.md#nobody)", "[a](#nobody)", "`docs/nothing.md`", "`docs/other/`", "`docs/noth*`"):
             with self.subTest(text):
                 self.assertEqual(len(self.found(text)), 1)
-        self.assertEqual(len(self.found("// See docs/nothing.md.", "docs/code.hpp")), 1)
+        for text in ("// See docs/nothing.md.", "// See nothing.md.", "// See other.md#nobody.", "// See ADR 7."):
+            with self.subTest(text):
+                self.assertEqual(len(self.found(text, "docs/code.hpp")), 1)
 
     def test_what_is_there_is_not(self):
         for text in ("[a](other.md#whos-there)", "[a](https://example.com/b)", "`docs/other.md`", "`docs/other.*`", "`docs/`", "`a/b`", "`docs/o<x>.md`",

@@ -1,4 +1,4 @@
-// The actor that checks the existing rows of a shard against their constraints, while the shard serves (docs/schema-evolution.md). It sends
+// The actor that checks the existing rows of a shard against their constraints, while the shard serves (change-a-schema.md). It sends
 // the request `check_constraints` to each aggregate, so a row is checked under the same locks as a step, in every layout. Afterwards it
 // checks the violating rows periodically, until they are corrected.
 //

@@ -1,6 +1,6 @@
 // The scheduler is the actor that sends the commands of a system's schedules at their due times. Each schedule fires in only one shard, and
 // therefore once in a cluster. One record stores both the due time that has fired and its command, so a crash cannot repeat or lose the
-// command (docs/adr/0101).
+// command (ADR 101).
 //
 // A schedule's "mark" is the last due time that it has processed.
 #pragma once

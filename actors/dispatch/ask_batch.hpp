@@ -1,4 +1,4 @@
-// A batch of asks: all asks that a rule makes in one round to one context in its own shard (docs/adr/0168). The batch travels as one
+// A batch of asks: all asks that a rule makes in one round to one context in its own shard (ADR 168). The batch travels as one
 // delivery, and takes one slot of the bulkhead. A single entity decides the asks in order, so no actor has to be started for their
 // aggregates.
 //

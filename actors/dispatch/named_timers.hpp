@@ -1,4 +1,4 @@
-// Finds an aggregate's timers by their names (docs/adr/0101). The map is built from the stored timers and the outbox when the shard starts.
+// Finds an aggregate's timers by their names (ADR 101). The map is built from the stored timers and the outbox when the shard starts.
 // There is one instance per shard. Thread-safe.
 //
 // A timer may fire at the same moment at which its aggregate replaces or cancels it. To resolve that race, every record that affects a

@@ -1,4 +1,4 @@
-// How an attempt performs the searches of its rule, and checks the constraints of its step (docs/searches.md).
+// How an attempt performs the searches of its rule, and checks the constraints of its step (docs/reference/searches.md).
 #include <bit>
 #include <utility>
 

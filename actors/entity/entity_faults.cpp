@@ -1,4 +1,4 @@
-// How an injected fault acts on a delivery (docs/faults.md).
+// How an injected fault acts on a delivery (docs/reference/faults.md).
 #include "actors/entity/entity.hpp"
 #include "actors/execution/actor_scheduler.hpp"
 

@@ -1,4 +1,4 @@
-// How commands wait while other transactions have locked the aggregate (docs/transactions.md).
+// How commands wait while other transactions have locked the aggregate (docs/explanation/transactions.md).
 #include <algorithm>
 
 #include "actors/entity/ask_rounds.hpp"

@@ -1,4 +1,4 @@
-// The threads that run a system's actors and journals on one node. All shards of the node share these threads (docs/adr/0138).
+// The threads that run a system's actors and journals on one node. All shards of the node share these threads (ADR 138).
 #pragma once
 
 #include <cstddef>

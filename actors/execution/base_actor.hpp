@@ -1,4 +1,4 @@
-// Message passing and dispatch for Crema's actors (docs/adr/0069). A message is a single value of any type. Sending is thread-safe.
+// Message passing and dispatch for Crema's actors (ADR 69). A message is a single value of any type. Sending is thread-safe.
 //
 // CAF's own send() is not used, because it compiles 250 functions for each message type to print, copy and serialise it, and Crema's
 // messages never leave the process. Streams, receive timeouts and skipped messages are not supported, which saves CAF's checks for these

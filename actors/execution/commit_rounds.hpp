@@ -1,5 +1,5 @@
 // Group commit across shards. The journals of a node begin their commits together, in a round, and the next round begins when these commits
-// have ended. Each round thus needs one sync and one write to each peer, however many shards take part (docs/adr/0138).
+// have ended. Each round thus needs one sync and one write to each peer, however many shards take part (ADR 138).
 //
 // One slow shard must not delay the other shards. A round therefore waits for a commit only a few times as long as commits usually take,
 // and does not wait at all for a journal whose previous commit was late. Thread-safe.

@@ -1,5 +1,5 @@
 // Fault injection: the description of an injected fault (target, kind, rate and duration), and the registry that decides when each fault
-// fires. docs/faults.md has examples.
+// fires. docs/reference/faults.md has examples.
 #pragma once
 
 #include <atomic>

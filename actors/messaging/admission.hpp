@@ -1,5 +1,5 @@
 // The admission actor queues new requests while the node is busy. Finishing a request that has started takes priority over starting another
-// request (docs/adr/0115).
+// request (ADR 115).
 //
 // Up to `queue_above` requests run at once, or fewer if they mostly wait for each other's locks (see request_counts). More requests would
 // only compete for the CPU, its cache and the locks, so further requests wait here, in a fair_queue. If the node is idle because the

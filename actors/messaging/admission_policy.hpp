@@ -1,5 +1,5 @@
 // Decides whether a shard accepts a new change. This is the only place that makes this decision, for changes from every source
-// (docs/adr/0115). Thread-safe.
+// (ADR 115). Thread-safe.
 //
 // If a shard cannot store new changes, it keeps its reserved space for the work that it has already accepted. New work is treated as
 // follows:

@@ -1,5 +1,5 @@
 // The request with which a shard asks another shard for the last message that the other shard has in its outbox for one context of this
-// shard (see timer_gate.hpp). The format is described in docs/formats/peer-protocol.md, and is FROZEN.
+// shard (see timer_gate.hpp). The format is described in docs/internals/formats/peer-protocol.md, and is FROZEN.
 #pragma once
 
 #include <cstdint>

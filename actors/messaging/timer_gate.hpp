@@ -1,4 +1,4 @@
-// The timer gate prevents a timer from overtaking a message that another shard stored before the timer was due (docs/adr/0101). For
+// The timer gate prevents a timer from overtaking a message that another shard stored before the timer was due (ADR 101). For
 // example, a payment that was recorded in time must arrive before the timer that would cancel the unpaid order.
 //
 // The gate asks each shard that can send to the timer's context for the last message in its outbox. The timer may fire once all of these

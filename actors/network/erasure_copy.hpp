@@ -9,7 +9,7 @@
 namespace crema::actors {
 
 /// A request with which two shards exchange their progress in erasing personal data. The receiving shard merges the sender's durable state
-/// of the erasure into its own state, and responds with its own state. Format: docs/formats/peer-protocol.md.
+/// of the erasure into its own state, and responds with its own state. Format: docs/internals/formats/peer-protocol.md.
 struct erasure_copy {
   static constexpr auto kind = message_kind::share_erasure;
   using response = erasure_copy;

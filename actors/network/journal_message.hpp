@@ -1,5 +1,5 @@
 // The messages with which a view or the invariant checker reads the journal of another shard. The format is FROZEN, and is described in
-// docs/formats/peer-protocol.md.
+// docs/internals/formats/peer-protocol.md.
 #pragma once
 
 #include <cstdint>

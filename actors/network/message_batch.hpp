@@ -1,4 +1,4 @@
-// Durable messages on their way from one shard to another. Format: docs/formats/peer-protocol.md. FROZEN.
+// Durable messages on their way from one shard to another. Format: docs/internals/formats/peer-protocol.md. FROZEN.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The message that the reference copiers of two shards exchange, both as the request and as its response. The format is described in
-// docs/formats/peer-protocol.md, and is FROZEN.
+// docs/internals/formats/peer-protocol.md, and is FROZEN.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // A node stores the location of its continuous backup in a file in its data directory. `crema recover` can then find the backup even in a
-// shell that lacks the node's settings. The file contains the paths of key files, but never a key. FROZEN: docs/formats/README.md.
+// shell that lacks the node's settings. The file contains the paths of key files, but never a key. FROZEN: internals/formats/README.md.
 #pragma once
 
 #include <array>

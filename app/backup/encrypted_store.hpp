@@ -1,4 +1,4 @@
-// Wraps another object store, and encrypts its objects with AES-256-GCM, using OpenSSL. The format is FROZEN: docs/formats/backup.md.
+// Wraps another object store, and encrypts its objects with AES-256-GCM, using OpenSSL. The format is FROZEN: internals/formats/backup.md.
 #pragma once
 
 #include <memory>

@@ -1,5 +1,5 @@
 // `crema import`: checks a file of JSON lines or a CSV file, and sends the lines that are not imported yet to a running node
-// (docs/import.md).
+// (docs/reference/import.md).
 #pragma once
 
 #include <filesystem>

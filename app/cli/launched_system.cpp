@@ -165,7 +165,7 @@ int launched_system::scale(const std::string& microservice, std::uint32_t count,
     if (node.name == node.microservice) known += " " + node.name;
   if (known.empty())
     throw usage_error(
-        "only microservices can be scaled, but this system was launched with --cluster; see \"Add a node\" in docs/cluster.md");
+        "only microservices can be scaled, but this system was launched with --cluster; see \"Add a node\" in docs/how-to/scale.md");
   std::erase_if(own, [&](const launched_node& n) { return n.microservice != name; });
   if (own.empty()) throw usage_error("MICROSERVICE: there is no microservice '" + microservice + "'; choose from:" + known);
   std::ostringstream unused;

@@ -1,4 +1,4 @@
-// `crema ps`, `restart` and `scale` (docs/launcher.md).
+// `crema ps`, `restart` and `scale` (docs/reference/launcher.md).
 //
 // The launcher only starts and stops processes. This class runs in the command's process: it requests those steps in the right order, and
 // changes the cluster's membership over HTTP with the operator's token. Each step is idempotent, so running an interrupted command again

@@ -1,4 +1,4 @@
-// `crema losses`: lists and settles open items, which are the inconsistencies that remain after a loss of data (docs/operate/recover.md).
+// `crema losses`: lists and settles open items, which are the inconsistencies that remain after a loss of data (how-to/recover-a-shard.md).
 #include <nlohmann/json.hpp>
 #include <ostream>
 

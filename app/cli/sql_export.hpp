@@ -1,4 +1,4 @@
-// `crema export`: writes the collections of a running node to a directory that DuckDB's IMPORT DATABASE can load (docs/sql.md). It reads
+// `crema export`: writes the collections of a running node to a directory that DuckDB's IMPORT DATABASE can load (use-duckdb.md). It reads
 // the rows through the HTTP API, and holds only one page in memory at a time.
 #pragma once
 

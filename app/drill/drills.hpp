@@ -1,4 +1,4 @@
-// `crema drill NAME [SYSTEM]`: failure and load experiments on the example systems (docs/drills.md). Start reading in drills.cpp.
+// `crema drill NAME [SYSTEM]`: failure and load experiments on the example systems (rehearse-failures.md). Start reading in drills.cpp.
 #pragma once
 
 #include <crema/serve.hpp>

@@ -14,7 +14,7 @@ struct response {
 
   bool is_success() const { return status / 100 == 2; }
   bool is_fenced() const { return status == 409 && body.value("type", "").ends_with("fenced"); }
-  /// Returns whether it is unknown if the request was executed (docs/http.md#request-outcomes). Even a response with status 503 can have an
+  /// Returns whether it is unknown if the request was executed (http.md#request-outcomes). Even a response with status 503 can have an
   /// unknown outcome.
   bool has_unknown_outcome() const { return status == 0 ? sent : body.value("outcome", "") == "unknown"; }
 };

@@ -1,4 +1,4 @@
-// Converts CSV files into the JSON lines of an import (docs/adr/0180).
+// Converts CSV files into the JSON lines of an import (ADR 180).
 #pragma once
 
 #include <filesystem>

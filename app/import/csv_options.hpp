@@ -1,4 +1,4 @@
-// What a user can say about the CSV files of an import (docs/import.md), and the error that ends their conversion.
+// What a user can say about the CSV files of an import (docs/reference/import.md), and the error that ends their conversion.
 #pragma once
 
 #include <cstdint>

@@ -31,7 +31,7 @@ using std::chrono::steady_clock;
 constexpr milliseconds tick{50};  // signals, restarts and readiness are checked this often
 constexpr milliseconds exit_tick{1};
 constexpr std::string_view own_name = "launcher";
-constexpr auto added_nodes_file = "added-nodes";  // FROZEN: docs/launcher.md
+constexpr auto added_nodes_file = "added-nodes";  // FROZEN: docs/reference/launcher.md
 
 // Returns whether a log line in the text format has this level. Such a line looks like "2027-01-02 12:05:18.369 info  …".
 bool has_level(std::string_view line, std::string_view level) {

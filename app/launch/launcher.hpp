@@ -1,4 +1,4 @@
-// `crema launch`: starts the nodes of a plan, shows their output, restarts them, and stops them (docs/launcher.md).
+// `crema launch`: starts the nodes of a plan, shows their output, restarts them, and stops them (docs/reference/launcher.md).
 // The main thread makes all decisions, and never blocks on a node or on the reader of the output. Two other threads write the output and
 // send the probes.
 #pragma once

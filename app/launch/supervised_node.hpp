@@ -1,4 +1,4 @@
-// One node of the launcher: it starts the node's process, probes it, and replaces it (docs/launcher.md#supervision). It runs on the
+// One node of the launcher: it starts the node's process, probes it, and replaces it (reference/launcher.md#supervision). It runs on the
 // launcher's main thread, and no function waits for the process.
 //
 //   due ──▶ starting ──▶ running ──▶ stopping ──▶ due

@@ -56,7 +56,7 @@ std::span<const http::page_file> embedded_pages() {
   return pages;
 }
 
-// The format is in docs/formats/README.md.
+// The format is in docs/internals/formats/README.md.
 void keep_revocations_in(const std::filesystem::path& file, identity::token_settings& tokens) {
   std::ifstream stored(file, std::ios::binary);
   if (!stored && std::filesystem::exists(file))

@@ -112,7 +112,7 @@ void serve_until_signal(const commands::system_catalog& catalog, const std::stri
 
 int run_node(const commands::system_catalog& catalog, const std::string& version, const cli::serve_options& options) {
   const process::signals signals;                                     // must be created before any thread is started
-  if (process::available_cores() == 1) process::schedule_as_batch();  // all threads inherit this policy (docs/adr/0138)
+  if (process::available_cores() == 1) process::schedule_as_batch();  // all threads inherit this policy (ADR 138)
   int exit_code = cli::ok;
   try {
     serve_until_signal(catalog, version, options, signals);

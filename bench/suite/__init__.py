@@ -1,4 +1,4 @@
-"""The benchmarks of Crema: each row of the table is a module below rows/. Started by bench/run.sh; docs/performance.md explains them."""
+"""The benchmarks of Crema: each row of the table is a module below rows/. Started by bench/run.sh; docs/explanation/performance.md explains them."""
 
 import os
 

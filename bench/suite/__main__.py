@@ -15,7 +15,7 @@ from suite.rows import ROWS
 
 
 def options_of(arguments):
-    parser = argparse.ArgumentParser(prog="bench/run.sh", description="Measures Crema; docs/performance.md explains each row.",
+    parser = argparse.ArgumentParser(prog="bench/run.sh", description="Measures Crema; docs/explanation/performance.md explains each row.",
                                      epilog="Exit codes: 0 done; 1 a row failed, or a goal was missed with --check; 2 usage.")
     parser.add_argument("rows", nargs="*", metavar="row", help=f"any of {', '.join(ROWS)}; default: all")
     parser.add_argument("--rounds", type=int, default=5)

@@ -1,4 +1,4 @@
-"""Draws the charts of docs/performance.md from --json output, and prints the figures.
+"""Draws the charts of docs/explanation/performance.md from --json output, and prints the figures.
 
     bench/run.sh draw DIRECTORY FILE…     a row in a later file replaces the same row in an earlier file
 """

@@ -15,7 +15,7 @@ def merged(files):
 
 
 def to_markdown(rows):
-    """One line per metric, with the result as docs/performance.md writes it."""
+    """One line per metric, with the result as docs/explanation/performance.md writes it."""
     lines = ["| row | what | result |", "| --- | --- | --- |"]
     for name, row in rows.items():
         for m in row["metrics"]:

@@ -68,7 +68,7 @@ class facade_host {
   virtual std::uint64_t timeline_revision() const noexcept = 0;
   /// The journal's next sequence, as the leader reported it to a node without a replica.
   virtual std::uint64_t reported_next_sequence() const noexcept = 0;
-  /// Returns the status of the cluster as this node knows it. docs/cluster.md describes the fields.
+  /// Returns the status of the cluster as this node knows it. docs/how-to/run-a-cluster.md describes the fields.
   virtual nlohmann::json status() const = 0;
   /// Returns the shard's current cluster problems, for the health report.
   virtual std::vector<condition> conditions(const system_declaration& system) const = 0;

@@ -3,7 +3,7 @@
 // while a command is still being handled.
 //
 // The request layer may send one command to the leaders of several terms in turn. Each leader first looks up the command's idempotency key.
-// So if a leader rejects the command, no leader of an earlier term has executed it either (docs/adr/0082). A command that has no key when
+// So if a leader rejects the command, no leader of an earlier term has executed it either (ADR 82). A command that has no key when
 // it is sent to another process gets a key that is derived from the id of its request.
 //
 // Thread-safe, except that serve(), stop_serving() and actors_ended() must not be called concurrently. No callback runs under the

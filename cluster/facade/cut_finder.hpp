@@ -1,4 +1,4 @@
-// Opens one state over several shards, without a lock and without delaying a writer (docs/adr/0179).
+// Opens one state over several shards, without a lock and without delaying a writer (ADR 179).
 //
 // 1. Each shard pins a snapshot. The cut is the highest end of their journals, so every step in a snapshot has committed below the cut.
 // 2. In rounds, each shard adds its later steps that have committed below the cut (storage/queries/cut_snapshot.hpp). If a round adds

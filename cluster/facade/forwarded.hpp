@@ -1,5 +1,5 @@
 // The encoding of the commands and queries that a node forwards to a shard's leader, and of the responses. command_forwarder and
-// shard_reader use it. docs/formats/peer-protocol.md describes the format.
+// shard_reader use it. docs/internals/formats/peer-protocol.md describes the format.
 //
 // The bytes come from another node and may be invalid. In that case, decoding throws decode_error and has no other effect.
 #pragma once

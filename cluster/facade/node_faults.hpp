@@ -1,5 +1,5 @@
 // Fault injection between cluster nodes: lossy, slow or cut peer connections, paused or degraded nodes, and leaders that step down. See
-// docs/faults.md. For faults within a node, see actors/faults/faults.hpp.
+// docs/reference/faults.md. For faults within a node, see actors/faults/faults.hpp.
 //
 // The node that receives the operator's request broadcasts the fault, and each node applies the part that concerns it. A fault that could
 // isolate a node from the operator must have a duration, after which it expires.

@@ -1,4 +1,4 @@
-// The snapshots that this node's replica of a shard holds for reads of one state (docs/adr/0179). The reader chooses the id of a snapshot,
+// The snapshots that this node's replica of a shard holds for reads of one state (ADR 179). The reader chooses the id of a snapshot,
 // so a repeated request is harmless. A reader on another node must renew its lease, so that a lost reader holds no snapshot for long.
 //
 // Thread-safe. The methods that name a snapshot throw query_rejected if it is gone.

@@ -21,7 +21,7 @@ void layout(auto& io, cluster::is<cut_progress> auto& p) { io(p.steps, p.least_c
 
 namespace crema::cluster {
 
-/// The kind of a remote read, which is the first byte of the query. FROZEN: docs/formats/peer-protocol.md describes the remaining bytes and
+/// The kind of a remote read, which is the first byte of the query. FROZEN: formats/peer-protocol.md describes the remaining bytes and
 /// the responses.
 enum class query_kind : std::uint8_t {
   value = 1,     ///< the value of one key

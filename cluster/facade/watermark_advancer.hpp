@@ -1,4 +1,4 @@
-// Advances the watermarks of a system's shards together, so that their events can be merged into one stream (docs/adr/0151). shard_router
+// Advances the watermarks of a system's shards together, so that their events can be merged into one stream (ADR 151). shard_router
 // calls it.
 //
 // A shard's *watermark* is the lowest sequence at which the shard may still append a record. The merged stream ends at the lowest watermark

@@ -63,7 +63,7 @@ std::vector<finding> findings_in_replicas(const defect_detector::observation& se
                                                        ", which has the same damage, or damaged pages.";
     all.push_back({defect::damaged, seen.damaged,
                    "a replica is damaged (" + names_of(seen.damaged) + "). " + prospect +
-                       with_program_name(" If all replicas stay damaged, run 'crema recover': docs/operate/recover.md.")});
+                       with_program_name(" If all replicas stay damaged, run 'crema recover': docs/how-to/recover-a-shard.md.")});
   }
   return all;
 }

@@ -1,5 +1,5 @@
 // A node's heartbeat: the report on its health and its idle replicas that it sends to all other nodes. FROZEN:
-// docs/formats/peer-protocol.md.
+// docs/internals/formats/peer-protocol.md.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// The messages between the hosts of a shard, and their channels. FROZEN: docs/formats/peer-protocol.md.
+// The messages between the hosts of a shard, and their channels. FROZEN: docs/internals/formats/peer-protocol.md.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The requests between the hosts of a shard. They travel through the request layer. FROZEN: docs/formats/peer-protocol.md.
+// The requests between the hosts of a shard. They travel through the request layer. FROZEN: docs/internals/formats/peer-protocol.md.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,7 @@ struct read_index_request {
 };
 
 /// Sent by a leader that shuts down without a successor. It goes to the nodes that have no replica, and tells them to hold their requests
-/// until the leader has restarted (docs/adr/0156).
+/// until the leader has restarted (ADR 156).
 struct shutdown_notice {
   static constexpr auto kind = actors::message_kind::shutdown_notice;
   using response = empty_response;

@@ -2,7 +2,7 @@
 // Start here.
 //
 // Every kind of node is assembled here: a standalone node, a member of a cluster, a node of a microservice, and a simulated node
-// (docs/adr/0164).
+// (ADR 164).
 //
 // Thread-safe.
 #pragma once

@@ -16,7 +16,7 @@
 namespace crema::cluster {
 
 void remember_shared_settings(const std::filesystem::path& directory, const transport_settings& settings) {
-  const auto file = directory / "shared-settings";  // FROZEN: docs/formats/README.md
+  const auto file = directory / "shared-settings";  // FROZEN: docs/internals/formats/README.md
   const auto now = encode(without_defaults(settings.shared));
   if (std::ifstream in(file, std::ios::binary); in) try {
       const std::string before(std::istreambuf_iterator<char>(in), {});

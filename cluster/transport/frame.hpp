@@ -1,4 +1,4 @@
-// The wire format of peer connections: frames, the handshake, and message framing. Format: docs/formats/peer-protocol.md.
+// The wire format of peer connections: frames, the handshake, and message framing. Format: docs/internals/formats/peer-protocol.md.
 //
 // Input comes from a peer, and before the handshake from anyone. Frame lengths are bounded, and a received length never drives an
 // allocation. Malformed input throws decode_error, which closes the connection.

@@ -1,4 +1,4 @@
-// Compares the settings that affect responses between two nodes (docs/cluster.md, "Settings that must agree"). The functions are pure.
+// Compares the settings that affect responses between two nodes (run-a-cluster.md, "Settings that must agree"). The functions are pure.
 //
 // A node sends only the settings that differ from their defaults, and stops only because of settings that it knows itself. So program
 // versions with different sets of settings or grants can run in one cluster.
@@ -17,7 +17,7 @@ namespace crema::cluster {
 
 void layout(auto& io, is<shared_setting> auto& s) { io(s.name, s.detail, s.value, s.default_value, s.access); }
 
-/// The settings that a node sends in a handshake. FROZEN: docs/formats/peer-protocol.md.
+/// The settings that a node sends in a handshake. FROZEN: docs/internals/formats/peer-protocol.md.
 struct announced_settings {
   std::uint64_t up_ms = 0;  ///< the time since the node started
   std::vector<shared_setting> changed;

@@ -1,11 +1,11 @@
-// Splits a system into microservices: sets of contexts that have their own shards and nodes (docs/adr/0139). The split is a choice of the
+// Splits a system into microservices: sets of contexts that have their own shards and nodes (ADR 139). The split is a choice of the
 // deployment. It changes where contexts run, but not how the system responds. All functions are pure.
 //
 // A "group" is the text that lists the contexts of one microservice, such as "order+payment+sale". The first context gives the microservice
 // its name.
 //
 // The number of shards never changes. To allow for new microservices, a split has reserved shard ranges, which have no contexts and follow
-// all other shards. A microservice that is added later takes the next reserved range (docs/adr/0157).
+// all other shards. A microservice that is added later takes the next reserved range (ADR 157).
 #pragma once
 
 #include <optional>
@@ -49,7 +49,7 @@ inline shard_id untaken_microservices(const system_declaration& system) noexcept
 /// For each microservice, the stored names of its contexts, joined like "order+payment". Empty if the system is not split.
 std::vector<std::string> microservice_groups(const system_declaration& system);
 /// The result of microservice_groups(), joined with commas as in the setting. This text is stored, so its format is FROZEN
-/// (docs/formats/tables.md).
+/// (docs/internals/formats/tables.md).
 std::string split_text(const system_declaration& system);
 
 /// The index of the microservice that has exactly these contexts. If there is none, throws std::invalid_argument, whose message says how to

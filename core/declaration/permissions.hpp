@@ -13,7 +13,7 @@ std::vector<std::string> validate_grants(const system_declaration& system, const
 
 /// Lists each collection with its grants, such as {"orders": [{"role": "customer", "own": "customerId", "may": ["read", "create"]}]}.
 nlohmann::json permissions_of(const system_declaration& system);
-/// Parses grants in the format of permissions_of() (docs/access.md), and replaces the grants of the collections that the text names. Other
+/// Parses grants in the format of permissions_of() (permissions.md), and replaces the grants of the collections that the text names. Other
 /// collections keep their grants. Throws std::invalid_argument, whose message names the collection and the error.
 void set_permissions(system_declaration& system, const std::string& text);
 

@@ -1,6 +1,6 @@
 // A schema describes the types that a system stores, independently of the order in which they are declared. The schema is stored with the
-// data, so that a later version of the program can check whether it would read the data correctly. See docs/schema-evolution.md for the
-// rules and docs/formats/record.md for the format. All functions are pure and thread-safe.
+// data, so that a later version of the program can check whether it would read the data correctly. See how-to/change-a-schema.md for the
+// rules and docs/internals/formats/record.md for the format. All functions are pure and thread-safe.
 //
 // Views and finders are not part of a schema. They are derived data, and are rebuilt when they change.
 #pragma once

@@ -155,7 +155,7 @@ class placed_rows final : public checked_rows {
 
   [[noreturn]] void reject(const std::string& what) const {
     throw std::logic_error("in the view " + in_quotes(view_.name) + ", an event of aggregate " + std::to_string(aggregate_) + " " + what +
-                           ", but " + rule() + "; change the projection or the view's placement (docs/views.md)");
+                           ", but " + rule() + "; change the projection or the view's placement (docs/reference/views.md)");
   }
 
   const placement_declaration& placement_;

@@ -1,5 +1,5 @@
 // A view's placement is the rule that distributes its rows over shards. This file makes sure that a view with a placement returns the same
-// results for any number of shards (docs/adr/0094). Each shard projects only its own events into such a view, so the placement declares
+// results for any number of shards (ADR 94). Each shard projects only its own events into such a view, so the placement declares
 // which rows an event may use. The placement is checked when the system is built, and again for each event. The checks also run with a
 // single shard, so that a mistake appears during development. All functions are pure.
 #pragma once

@@ -1,4 +1,4 @@
-// The internal binary encoding of records, which the journal, state rows and messages use. docs/formats/record.md describes the format.
+// The internal binary encoding of records, which the journal, state rows and messages use. formats/record.md describes the format.
 //
 // A record is encoded as one (id, value) pair for each field. The id is a hash of the field's name. An absent field is read as its stored
 // default (field_spec::stored_default), which can differ from the member's current default. A field that the reader does not declare is an

@@ -1,5 +1,5 @@
 // Encodes a principal (who caused a change) as bytes and as JSON. The journal and other nodes use the binary format, which is FROZEN
-// (docs/formats/journal.md).
+// (docs/internals/formats/journal.md).
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // Encodes the replies and rejections of commands as bytes, to send them to a caller on another node, or to store them for a retry. The
-// format is FROZEN (docs/formats/peer-protocol.md).
+// format is FROZEN (docs/internals/formats/peer-protocol.md).
 #pragma once
 
 #include <string>

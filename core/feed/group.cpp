@@ -19,7 +19,7 @@ std::size_t bytes_of(const member& m) noexcept {
   return bytes;
 }
 
-// The key prefix under which a group's members are stored. It is FROZEN (must never change); see docs/formats/tables.md.
+// The key prefix under which a group's members are stored. It is FROZEN (must never change); see docs/internals/formats/tables.md.
 constexpr const char* members_prefix = "members/";
 
 std::size_t text_bytes_of(const offset_map& offsets) noexcept {
@@ -263,7 +263,7 @@ void group::resign() {
   for (auto& m : members_) m.reject_waiting(group_error::not_coordinator);
 }
 
-// This format is stored, so it is FROZEN (must never change); see docs/formats/tables.md.
+// This format is stored, so it is FROZEN (must never change); see docs/internals/formats/tables.md.
 std::string group::encode() const {
   std::string out;
   if (members_.empty()) return out;

@@ -57,7 +57,7 @@ class shard_cursor {
 
 }  // namespace
 
-// The key prefix is stored, so it is FROZEN (must never change); see docs/formats/tables.md.
+// The key prefix is stored, so it is FROZEN (must never change); see docs/internals/formats/tables.md.
 void merged_source::follow(std::string_view timeline) {
   auto prefix = "merged/" + std::to_string(range_.count) + "/" + std::string(timeline) + "/";
   if (std::exchange(notes_prefix_, prefix) != prefix) std::ranges::fill(ends_, 0);

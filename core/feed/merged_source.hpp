@@ -1,4 +1,4 @@
-// Merges the journals of several shards into one source for the event feed, for a topic with a single partition (docs/adr/0173).
+// Merges the journals of several shards into one source for the event feed, for a topic with a single partition (ADR 173).
 //
 // Records are ordered by their offsets in GET /events, which is the merged stream of all shards. This source reports those offsets as the
 // records' sequences (journal positions). That order puts each effect after its cause, and is the same on every node. So a shard_index can

@@ -20,7 +20,7 @@ bool is_topic_name(std::string_view name) {
 }
 
 // The key prefix of stored checkpoints. The prefix and the format that store() writes are FROZEN (must never change); see
-// docs/formats/tables.md.
+// docs/internals/formats/tables.md.
 constexpr std::string_view checkpoints_prefix = "checkpoint/";
 constexpr std::size_t sequence_digits = 20;
 

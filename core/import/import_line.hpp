@@ -1,4 +1,4 @@
-// Parses the lines of an import file (docs/import.md), such as {"command": "import_order", "id": 17, "fields": {…}}. The node, `crema
+// Parses the lines of an import file (reference/import.md), such as {"command": "import_order", "id": 17, "fields": {…}}. The node, `crema
 // import` and the simulation all use these pure functions, so they agree on which lines are valid.
 #pragma once
 

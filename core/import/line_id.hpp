@@ -1,4 +1,4 @@
-// Identifies one line of an import (docs/adr/0166). The id is passed as the idempotency key of the line's command, so that routing,
+// Identifies one line of an import (ADR 166). The id is passed as the idempotency key of the line's command, so that routing,
 // forwarding and retries treat the line like any other request. All functions are pure.
 #pragma once
 

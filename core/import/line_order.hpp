@@ -1,5 +1,5 @@
 // Proves that the order of some lines of an import cannot matter, so that different shards may execute them at the same time
-// (docs/adr/0166).
+// (ADR 166).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What the node that has received a batch of lines exchanges with the shards (docs/adr/0166).
+// What the node that has received a batch of lines exchanges with the shards (ADR 166).
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// Decides how long a queue may become (docs/adr/0115), so that work that could not finish in time is rejected when it arrives, and not
+// Decides how long a queue may become (ADR 115), so that work that could not finish in time is rejected when it arrives, and not
 // after it has waited. The queue feeds a fixed number of slots, each of which runs one piece of work at a time.
 //
 // Two rules limit the queue:

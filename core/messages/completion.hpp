@@ -1,5 +1,5 @@
 // Says whether a request was executed. The same value is used everywhere from the journal to the HTTP problem document, so that a client
-// knows whether a failed request had an effect (docs/adr/0082).
+// knows whether a failed request had an effect (ADR 82).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// A built-in event and command that every aggregate supports, so that consumers of events learn of an erasure (docs/erasure.md). Their
+// A built-in event and command that every aggregate supports, so that consumers of events learn of an erasure (forget-a-person.md). Their
 // names are stored, and are FROZEN.
 #pragma once
 

@@ -25,7 +25,7 @@ struct owner_claim {
 /// aggregate.
 using owner_claims = std::vector<owner_claim>;
 
-/// Encodes the claims for dead letters and forwarded commands. The format is FROZEN (docs/formats/journal.md).
+/// Encodes the claims for dead letters and forwarded commands. The format is FROZEN (docs/internals/formats/journal.md).
 std::string encode_owner_claims(const owner_claims& claims);
 /// Throws decode_error.
 owner_claims read_owner_claims(wire::reader& in);

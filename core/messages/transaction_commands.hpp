@@ -1,4 +1,4 @@
-// The asks (commands whose reply the sender awaits) that the runtime itself sends during a transaction (docs/adr/0001). No application rule
+// The asks (commands whose reply the sender awaits) that the runtime itself sends during a transaction (ADR 1). No application rule
 // handles them. They are sent between shards, so their names and fields are FROZEN.
 #pragma once
 

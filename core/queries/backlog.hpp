@@ -1,5 +1,5 @@
 // A backlog is a list of unfinished work: dead letters, calls or waiting messages. These types describe an operator's request to list,
-// retry or drop entries of a backlog. All three requests select entries with the same filter (docs/adr/0048).
+// retry or drop entries of a backlog. All three requests select entries with the same filter (ADR 48).
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// A barrier (docs/testing.md#integration-tests) waits until all changes that were acknowledged before it have had their effects. It probes
+// A barrier (test-a-system.md#integration-tests) waits until all changes that were acknowledged before it have had their effects. It probes
 // every shard in rounds, and has two stages:
 //
 // 1. Messages. All effects of a request share the request's trace id. A trace is in progress while any shard's outbox has a message or a

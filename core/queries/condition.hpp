@@ -1,5 +1,5 @@
 // A condition describes something that is wrong now, in words for an operator. The health probe, `crema health`, the alerts and the console
-// are all derived from the same list of conditions (docs/conditions.md, docs/adr/0152). All functions are pure.
+// are all derived from the same list of conditions (docs/reference/conditions.md, ADR 152). All functions are pure.
 #pragma once
 
 #include <compare>

@@ -1,4 +1,4 @@
-// Turns a context's constraints into searches (docs/searches.md). A running node performs them under range locks, and `crema verify`
+// Turns a context's constraints into searches (reference/searches.md). A running node performs them under range locks, and `crema verify`
 // performs them on stored data. Pure and thread-safe.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The waits after which a read shows one state that includes every acknowledged change (docs/adr/0179). HTTP, the C++ client and the
+// The waits after which a read shows one state that includes every acknowledged change (ADR 179). HTTP, the C++ client and the
 // simulation all use them. No function blocks, and each calls its callback once, on any thread.
 #pragma once
 

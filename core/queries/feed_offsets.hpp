@@ -1,7 +1,7 @@
 // Defines which partition of a topic an event belongs to, and how a consumer group's offsets are stored. The event feed (core/feed/) writes
 // these offsets, and a restore translates them.
 //
-// The assignment and the formats are FROZEN (docs/formats/tables.md).
+// The assignment and the formats are FROZEN (docs/internals/formats/tables.md).
 #pragma once
 
 #include <algorithm>

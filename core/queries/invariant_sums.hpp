@@ -88,7 +88,7 @@ class invariant_sums {
   /// it differs, except for a hash collision.
   std::uint64_t fingerprint(std::size_t place) const;
 
-  /// Encodes the sums in the format of docs/formats/tables.md.
+  /// Encodes the sums in the format of docs/internals/formats/tables.md.
   std::string encode() const;
   /// Loads the output of encode(). Returns false, and changes nothing, if the bytes were written for different invariants. Throws
   /// decode_error.

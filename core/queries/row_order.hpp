@@ -63,7 +63,7 @@ page select_page(std::vector<stored_row> rows, const page_request& request);
 rejection cursor_mismatch();
 rejection offset_too_high(std::uint64_t sort_rows_max);
 
-// The encoding for cursors and peer messages: docs/formats/peer-protocol.md. Reading throws decode_error.
+// The encoding for cursors and peer messages: docs/internals/formats/peer-protocol.md. Reading throws decode_error.
 void put_scalar(std::string& out, const scalar& s);
 scalar read_scalar(wire::reader& in);
 void put_positions(std::string& out, const std::vector<page_position>& positions);

@@ -151,7 +151,7 @@ class event_cursor {
 };
 
 /// Where a reader of events continues. One offset is enough, unless the reader has skipped an unavailable shard and must read that shard's
-/// events later (docs/adr/0153).
+/// events later (ADR 153).
 struct event_position {
   std::uint64_t from = 0;  ///< the first offset wanted
   /// For each skipped shard, the offset at which to continue in that shard; lower than `from`.

@@ -1,4 +1,4 @@
-// Computes totals by group, like SQL's GROUP BY, HAVING and ORDER BY (docs/queries.md). The shards scan their rows in pieces and return
+// Computes totals by group, like SQL's GROUP BY, HAVING and ORDER BY (queries.md). The shards scan their rows in pieces and return
 // partial groups. These functions merge the pieces on the caller's thread, so memory depends on the number of groups, and not of rows.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Writes a report for operators as JSON, reads it back, and merges it with the same report of another shard (docs/adr/0172).
+// Writes a report for operators as JSON, reads it back, and merges it with the same report of another shard (ADR 172).
 //
 // A report is a struct that lists its fields once, each with its name and its merge rule:
 //

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. The nodes detect problems themselves, and export them as conditions (docs/conditions.md). Each condition
+# Alert rules for Prometheus. The nodes detect problems themselves, and export them as conditions (docs/reference/conditions.md). Each condition
 # raises one alert, however many nodes report it, with the labels `type`, `subject` and `severity`. `runbook_url` is a page of this source
 # tree.
 #
@@ -12,7 +12,7 @@ groups:
         annotations: &condition
           summary: "{{ $labels.summary }}"
           description: "Run `crema health` at any node. It shows the details, the work that is delayed, and the remedy."
-          runbook_url: docs/conditions.md
+          runbook_url: docs/reference/conditions.md
 
       # The delay is longer than the chart's cluster.removeAfterMs, so that a node that was removed by scaling down raises no alert.
       - alert: CremaCondition
@@ -33,4 +33,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down"
           description: Restart the node. If it does not start, the last line on standard error has the cause.
-          runbook_url: docs/errors/node/README.md
+          runbook_url: docs/how-to/troubleshoot-a-node.md

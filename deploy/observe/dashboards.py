@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Generates the Grafana dashboards in dashboards/ from the list below. Run it after changing the list or docs/metrics.md.
+"""Generates the Grafana dashboards in dashboards/ from the list below. Run it after changing the list or docs/reference/metrics.md.
 
-Panel descriptions come from docs/metrics.md. Each expression is restricted to the jobs and instances that the user selected.
+Panel descriptions come from docs/reference/metrics.md. Each expression is restricted to the jobs and instances that the user selected.
 """
 
 import json
@@ -9,7 +9,7 @@ import pathlib
 import re
 
 HERE = pathlib.Path(__file__).resolve().parent
-METRICS = HERE.parents[1] / "docs" / "metrics.md"
+METRICS = HERE.parents[1] / "docs" / "reference" / "metrics.md"
 CONDITIONS = "crema_condition_since_timestamp_seconds"
 
 
@@ -121,7 +121,7 @@ METRIC = re.compile(r"\b(crema_\w+|up\b)(?:\{(.*?)\})?")
 
 
 def meanings():
-    """Returns each metric's description: the last column of its row in docs/metrics.md."""
+    """Returns each metric's description: the last column of its row in docs/reference/metrics.md."""
     rows = re.findall(r"^\| `(crema_\w+)` \|.*\| (.+) \|$", METRICS.read_text(encoding="utf-8"), re.MULTILINE)
     return dict(rows)
 

@@ -222,7 +222,7 @@ std::optional<problem> reject_foreign_request(const request& r, const server_set
   const auto foreign = foreign_source_of(r, settings, is_for_page);
   if (!foreign) return std::nullopt;
   return not_allowed("The request was rejected, because this node has no sign-in, and " + std::string(foreign->reason) +
-                     ". Set up sign-in (docs/access.md), or " + std::string(foreign->remedy) + ".");
+                     ". Set up sign-in (docs/how-to/sign-in.md), or " + std::string(foreign->remedy) + ".");
 }
 
 std::optional<problem> reject_foreign_change(const request& r, const server_settings& settings) {

@@ -1,5 +1,5 @@
 // Authenticates requests: users by token, machines by API key or client certificate, and operators by the management token. This file also
-// has the protections for browsers: the session cookie, the CSRF check and CORS. See docs/access.md.
+// has the protections for browsers: the session cookie, the CSRF check and CORS. See docs/how-to/sign-in.md.
 //
 // HTTP sessions, handlers and the Kafka listener call it, on any thread.
 #pragma once
@@ -25,7 +25,7 @@
 namespace crema::http {
 
 /// The names of the sign-in cookies. The session cookie carries the token itself, so any node can verify the cookie, and no node needs its
-/// own table of sessions (docs/adr/0059).
+/// own table of sessions (ADR 59).
 inline constexpr std::string_view session_cookie = "crema-session", attempt_cookie = "crema-sign-in";
 /// The size limit for a cookie's name and value together. Browsers silently drop larger cookies.
 inline constexpr std::size_t cookie_bytes_max = 4096;

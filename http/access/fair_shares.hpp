@@ -1,4 +1,4 @@
-// Divides a node's resources fairly among the clients that have no staff role (docs/quotas.md, ADR 126). HTTP sessions and the Kafka
+// Divides a node's resources fairly among the clients that have no staff role (reference/quotas.md, ADR 126). HTTP sessions and the Kafka
 // listener call it, on any thread. It reads no clock: the caller passes in the time.
 //
 // Usage is recorded in a tree of accounts. The leaves are clients, the inner accounts are groups such as IP networks, and each account

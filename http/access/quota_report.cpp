@@ -37,7 +37,7 @@ void quota_report::note(quota exceeded, std::string_view address, std::int64_t n
   e.count.add();
   if (show(e, address, now_ms, client))
     telemetry::log(telemetry::level::warn,
-                   "a quota is used up, so the node is rejecting the client that uses most of it; see docs/quotas.md",
+                   "a quota is used up, so the node is rejecting the client that uses most of it; see docs/reference/quotas.md",
                    {{"quota", names[static_cast<std::size_t>(exceeded)]},
                     {"client", std::string(client.empty() ? address : client)},
                     {"address", e.address}});

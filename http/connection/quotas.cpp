@@ -1,4 +1,4 @@
-// The part of a session that applies quotas (docs/quotas.md). It decides which client is charged for the connection, and rejects requests
+// The part of a session that applies quotas (quotas.md). It decides which client is charged for the connection, and rejects requests
 // when a quota is exceeded.
 #include <variant>
 

@@ -25,7 +25,7 @@ struct stored_session {
 /// Implemented by a module that stores sign-in sessions in aggregates. Called on any thread.
 ///
 /// The server reads the session's aggregate for each request, linearizably, so no node accepts a session after its revocation was
-/// acknowledged (docs/adr/0059). The aggregates must be declared as reference data, which is copied to every shard. If a session's own
+/// acknowledged (ADR 59). The aggregates must be declared as reference data, which is copied to every shard. If a session's own
 /// shard is unavailable, the server reads the newest copy. Changes to these aggregates are written to the audit log.
 class session_store {
  public:

@@ -1,4 +1,4 @@
-// Tracks a node's health conditions (current problems; docs/conditions.md) over time. It remembers when each condition began. It also keeps
+// Tracks a node's health conditions (current problems; conditions.md) over time. It remembers when each condition began. It also keeps
 // recent samples of the metrics, and derives the conditions about rates from them, such as a high share of failing requests. It exports the
 // conditions as the metric crema_condition_since_timestamp_seconds. Each served system has one monitor. Thread-safe.
 #pragma once

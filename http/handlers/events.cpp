@@ -1,5 +1,5 @@
 // The handlers for reading events: the streams of the whole system and of one aggregate, causal trees, and the batches of consumer groups.
-// See docs/http.md.
+// See docs/reference/events.md.
 #include <algorithm>
 #include <limits>
 #include <nlohmann/json.hpp>

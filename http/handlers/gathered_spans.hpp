@@ -1,5 +1,5 @@
 // Gathers tracing spans from the other nodes of a cluster, for a causal tree: the tree of all steps that followed from one aggregate's
-// commands (ADR 154). Format: docs/formats/peer-protocol.md.
+// commands (ADR 154). Format: docs/internals/formats/peer-protocol.md.
 //
 // The request has no HTTP path, so only another node can send it. The spans are not filtered by permissions here; the causal tree that
 // shows them is filtered later. Thread-safe. No function blocks while it waits for another node.

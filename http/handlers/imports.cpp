@@ -1,4 +1,4 @@
-// The handlers of /actuator/imports, which are the server side of `crema import` (docs/adr/0166). The node that receives a batch of lines
+// The handlers of /actuator/imports, which are the server side of `crema import` (ADR 166). The node that receives a batch of lines
 // passes them on to their shards. It keeps no state after the request, because the shards record which lines are done.
 #include <algorithm>
 #include <atomic>

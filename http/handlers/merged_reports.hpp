@@ -1,4 +1,4 @@
-// Merges the /actuator reports of several shards into one report about contexts and microservices (docs/adr/0172). core/reports/ defines
+// Merges the /actuator reports of several shards into one report about contexts and microservices (ADR 172). core/reports/ defines
 // how each field is merged. other_nodes.cpp calls these functions, which are pure.
 #pragma once
 

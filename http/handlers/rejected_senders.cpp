@@ -1,5 +1,5 @@
 // The handlers of /actuator/senders. A sender (a client) whose requests keep causing failures is blocked for a while
-// (docs/faults.md#senders). These handlers list the blocked senders, and unblock one. Each node keeps its own list, so both requests go to
+// (failures.md#senders). These handlers list the blocked senders, and unblock one. Each node keeps its own list, so both requests go to
 // all nodes.
 #include <algorithm>
 #include <charconv>

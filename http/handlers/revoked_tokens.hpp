@@ -1,4 +1,4 @@
-// Distributes the tokens of signed-out users to every node of a cluster (ADR 59). Format: docs/formats/peer-protocol.md.
+// Distributes the tokens of signed-out users to every node of a cluster (ADR 59). Format: docs/internals/formats/peer-protocol.md.
 //
 // A sign-out is sent to all reachable nodes. A node that has missed a sign-out, or has restarted, catches up by anti-entropy: it
 // periodically sends a digest of its list, and each node whose list differs responds with its whole list. The shards are not involved.

@@ -1,7 +1,7 @@
 // A tamper-evident log of management actions and denied requests.
 //
 // Each line includes the digest of the previous line. So changing, removing or inserting a line changes all later digests, and a copy of
-// the last digest, stored elsewhere, authenticates the whole file. The format is FROZEN: docs/formats/audit.md.
+// the last digest, stored elsewhere, authenticates the whole file. The format is FROZEN: docs/internals/formats/audit.md.
 #pragma once
 
 #include <cstdint>

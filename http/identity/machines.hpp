@@ -1,4 +1,4 @@
-// Machine clients, which authenticate by API key or certificate instead of a token. A file lists them: docs/access.md.
+// Machine clients, which authenticate by API key or certificate instead of a token. A file lists them: docs/how-to/sign-in.md.
 //
 // An entry has the claims of a token, and the machine's credential:
 //   {"machines": [{"sub": "till-3", "roles": ["barista"], "exp": 1830000000, "key": "sha256:…"},

@@ -1,4 +1,4 @@
-// Verifies signed tokens (JWT, RFC 7519), including the ID tokens of a sign-in. docs/access.md.
+// Verifies signed tokens (JWT, RFC 7519), including the ID tokens of a sign-in. docs/how-to/sign-in.md.
 //
 // Accepts only public-key signatures (RS, PS, ES, EdDSA). Rejects "none", and shared-secret algorithms, for which a public key could be
 // misused as the secret.

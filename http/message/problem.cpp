@@ -30,11 +30,11 @@ constexpr auto kinds = std::to_array<problem_kind>({
     {webhook_rejected, "webhook-rejected", 400, "Webhook rejected",
      "A request from an external service has a wrong or missing signature, or cannot be read. Nothing was recorded.",
      "Operators: compare the secret in the service's settings with the one that the service shows, and check the node's clock. A proxy "
-     "must not change the body. See docs/external-services.md."},
+     "must not change the body. See docs/how-to/call-a-service.md."},
     {unauthorized, "unauthorized", 401, "Unauthorized",
      "The request needs a token or an API key, and the credential is missing or invalid.",
      "Send `Authorization: Bearer <token>`. For management, use the value of http.managementToken, or a token with the role operator. "
-     "Operators: check security.keysFile, and see docs/access.md."},
+     "Operators: check security.keysFile, and see docs/how-to/sign-in.md."},
     {forbidden, "forbidden", 403, "Forbidden",
      "The request is not allowed, for one of three reasons. (1) The token's roles do not allow it, or the resource belongs or would belong "
      "to another user. (2) A web page sent a change with the cookie of /session, but from another origin or without `Crema-Page: 1`. (3) "
@@ -60,7 +60,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "The request needs an aggregate that is fenced: it rejects all commands, because a disk failure has lost a part of one of its "
      "transactions. The request has no effect. The detail names the open item that an operator must settle.",
      "The aggregate can still be read. Repeat the request once an operator has settled the item. Operators: run the command `losses list`, "
-     "and see docs/operate/recover.md."},
+     "and see docs/how-to/recover-a-shard.md."},
     {position_lost, "position-lost", 410, "Position lost",
      "The requested event offset belongs to another timeline (the data was restored or recovered), or lies beyond the end of the current "
      "timeline.",
@@ -88,7 +88,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
     {too_many_requests, "too-many-requests", 429, "Too many requests",
      "The node is short of a resource, and this address or user is using more than its share. Or its recent requests have caused errors in "
      "the application's code.",
-     "Wait as long as Retry-After says. Operators: see docs/quotas.md."},
+     "Wait as long as Retry-After says. Operators: see docs/reference/quotas.md."},
     {headers_too_large, "headers-too-large", 431, "Headers too large",
      "Request line and headers together are larger than the limit (8 KiB, and another 16 KiB for `Authorization` and `Cookie`).",
      "Send fewer or shorter headers."},
@@ -111,7 +111,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
     {being_built, "being-built", 503, "Being built",
      "The view or finder is being built, and cannot be read until it is complete. A build starts if the view or finder is new or has "
      "changed, if it could not apply an event, or if its context has a new version. The detail shows the progress.",
-     "Wait as long as Retry-After says, and repeat the request. Operators: the command `health` lists the builds; see docs/views.md."},
+     "Wait as long as Retry-After says, and repeat the request. Operators: the command `health` lists the builds; see reference/views.md."},
     {outcome_unknown, "outcome-unknown", 503, "Outcome unknown",
      "No response arrived within the time limit. The request may or may not have been executed.",
      "Repeat the request with the same Idempotency-Key, so that it is executed only once. If you sent no key, read the resource first to "
@@ -240,7 +240,7 @@ std::string problem_reference() {
   std::string out =
       "# Errors\n\nEvery error response is `application/problem+json`, and its `type` names one of the slugs below. `GET /problems/<slug>` "
       "returns the same text as this table.\nThis page is generated from the table in `http/message/problem.cpp`. To change it, edit that "
-      "table and run `CREMA_WRITE_DOCS=1 http_tests '[handbook]'`.\n\n| slug | status | [outcome](../http.md#request-outcomes) | what "
+      "table and run `CREMA_WRITE_DOCS=1 http_tests '[handbook]'`.\n\n| slug | status | [outcome](http.md#request-outcomes) | what "
       "happened | what to do |\n| --- | --- | --- | --- | --- |\n";
   for (const auto& k : kinds) {
     out.append("| `").append(k.slug).append("` | ").append(std::to_string(k.status)).append(" | ").append(name_of(k.outcome));

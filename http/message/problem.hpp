@@ -1,5 +1,5 @@
 // The one place that turns rejections and protocol errors into HTTP responses. The format is RFC 9457 (problem details), with some
-// additional fields. Each kind of error has a page under /problems/<slug>. A test checks that docs/errors/README.md lists the same kinds.
+// additional fields. Each kind of error has a page under /problems/<slug>. A test checks that reference/errors.md lists the same kinds.
 // All functions are pure.
 #pragma once
 
@@ -98,7 +98,7 @@ inline response render(const rejection& why, const request& r) { return render(t
 
 /// Returns the text of the page /problems/<slug>.
 std::string explanation(const problem_kind& kind);
-/// Returns the text of docs/errors/README.md.
+/// Returns the text of docs/reference/errors.md.
 std::string problem_reference();
 
 }  // namespace crema::http

@@ -1,4 +1,4 @@
-// Rows as CSV (RFC 4180) that a spreadsheet reads correctly with its default options. docs/http.md has the rules.
+// Rows as CSV (RFC 4180) that a spreadsheet reads correctly with its default options. docs/reference/http.md has the rules.
 #pragma once
 
 #include <span>

@@ -1,4 +1,4 @@
-// The parameter `expand`, which embeds the resources that a row refers to (docs/queries.md). It reads through the port that it is given,
+// The parameter `expand`, which embeds the resources that a row refers to (queries.md). It reads through the port that it is given,
 // and so may block.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Parses the filters in a query string, such as `amt[gte]=5000` or `address.country[in]=DE,FR` (docs/queries.md). Which filters exist
+// Parses the filters in a query string, such as `amt[gte]=5000` or `address.country[in]=DE,FR` (reference/queries.md). Which filters exist
 // follows from the table in core/queries/operators.hpp. Pure.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Parses the query string of a list: filters, order, and a page by its number or by a cursor (docs/queries.md). Pure.
+// Parses the query string of a list: filters, order, and a page by its number or by a cursor (docs/reference/queries.md). Pure.
 #pragma once
 
 #include <cstdint>

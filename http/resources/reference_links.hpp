@@ -1,4 +1,4 @@
-// The HAL links from a resource to the aggregates that its fields refer to (docs/http.md). The responses and the OpenAPI document both take
+// The HAL links from a resource to the aggregates that its fields refer to (http.md). The responses and the OpenAPI document both take
 // the names of these links from here. All functions are pure.
 #pragma once
 

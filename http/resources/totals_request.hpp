@@ -1,4 +1,4 @@
-// Parses the query string of GET /{collection}/totals (docs/queries.md). A column has the same name wherever a request or the response
+// Parses the query string of GET /{collection}/totals (reference/queries.md). A column has the same name wherever a request or the response
 // names it: `groupBy=month(orderDate)&totals=sum(freight)&sum(freight)[gt]=0&sort=sum(freight),desc`. Pure.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Connects plain CAF actors to a running system (docs/library.md). It is the only public header that needs CAF.
+// Connects plain CAF actors to a running system (docs/how-to/embed-a-node.md). It is the only public header that needs CAF.
 //
 //   const auto stocks = crema::spawn_gateway<stock, receive_goods, count_stock>(actors, node.client());
 //   self->request(stocks, 5s, row_address("A-17"), count_stock{12})

@@ -1,4 +1,4 @@
-// Calendar arithmetic and time zones, for rules, policies and views (docs/time.md). Pure and thread-safe.
+// Calendar arithmetic and time zones, for rules, policies and views (docs/reference/timers.md). Pure and thread-safe.
 //
 // A zone is a name in this machine's IANA time zone database, such as "Europe/Berlin". The functions throw std::invalid_argument for an
 // unknown zone, or for a date that does not exist. If a field contains a zone, declare the field with_format(text_format::time_zone), so

@@ -13,7 +13,7 @@
 //   return record_event<ordered>(c, create_time{g.now});
 //
 // The command and all its asks form one transaction: either the events of all participants are recorded, or none are. The data that an ask
-// has only read cannot change until the transaction ends (docs/transactions.md).
+// has only read cannot change until the transaction ends (docs/explanation/transactions.md).
 //
 // A decision may ask several participants concurrently. decide() runs again when all have replied:
 //
@@ -90,7 +90,7 @@ struct given {
   /// Returns all aggregates of this type, ordered by id. Their context must be declared with is_reference_data().
   ///
   /// A lookup is a read of the transaction: the rows are current, and no other transaction changes them, or adds a row, until this
-  /// transaction has ended (docs/transactions.md#lookups). The rows lack the steps of this transaction itself.
+  /// transaction has ended (docs/explanation/transactions.md#lookups). The rows lack the steps of this transaction itself.
   template <record State>
   reference_rows all() const {
     return look_up->rows_of(type_of<State>());
@@ -265,7 +265,7 @@ struct outcome {
   }
   /// Sets the reply to the sender of the command, whether or not the decision records events:
   /// - An aggregate that asked receives this reply instead of the first event.
-  /// - An HTTP client receives the reply instead of the resource (docs/http.md#answers), even if the rule was written for asks.
+  /// - An HTTP client receives the reply instead of the resource (docs/reference/http.md#answers), even if the rule was written for asks.
   /// - A system_client receives the reply in addition to the state.
   /// - A timer or a policy does not wait for a reply, and receives none.
   ///

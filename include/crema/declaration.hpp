@@ -142,7 +142,7 @@ struct verb_declaration {
   state_predicate is_possible{};
 };
 
-/// A role's permissions on the rows of a collection. Operations without a grant are restricted to managers. See docs/access.md.
+/// A role's permissions on the rows of a collection. Operations without a grant are restricted to managers. See reference/permissions.md.
 struct grant_declaration {
   std::string role;  ///< such as "barista"
   /// If set, the grant applies only to the user's own rows: those in which the field at this position matches the principal (the signed-in

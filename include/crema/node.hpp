@@ -1,4 +1,4 @@
-// Runs a Crema node inside your own program (docs/library.md):
+// Runs a Crema node inside your own program (docs/how-to/embed-a-node.md):
 //
 //   crema::node node(declare, {.settings = {{"data.directory", "data"}}});
 //   if (node.wait_until_ready(30s)) node.client().send<order>(place_order{…});

@@ -16,7 +16,7 @@
 
 namespace crema {
 
-/// A parameter of a query, with the name and the value that it has in a URL (docs/queries.md), but without percent-encoding:
+/// A parameter of a query, with the name and the value that it has in a URL (docs/reference/queries.md), but without percent-encoding:
 /// {"address.country[in]", "Germany,France"}, {"size", 10}.
 struct query_parameter {
   query_parameter(std::string its_name, std::string its_text) : name(std::move(its_name)), text(std::move(its_text)) {}

@@ -21,7 +21,7 @@
 //   };
 //
 // The runtime passes a record around as a `value`: a shared pointer to the immutable struct, together with its description, a
-// `record_type`. Any thread may read both. Fields are stored by name, so their order does not matter. docs/schema-evolution.md explains how
+// `record_type`. Any thread may read both. Fields are stored by name, so their order does not matter. change-a-schema.md explains how
 // to change a record after data has been stored.
 #pragma once
 
@@ -206,7 +206,7 @@ struct field_spec {
   field_spec&& mandatory() && { return with(required, true); }
   /// Omits the field from responses. It is still stored.
   field_spec&& hide() && { return with_flag(&field_spec::hidden); }
-  /// Marks the field as personal data, which `crema forget` erases (docs/erasure.md).
+  /// Marks the field as personal data, which `crema forget` erases (docs/how-to/forget-a-person.md).
   field_spec&& is_personal() && { return with_flag(&field_spec::personal); }
   /// Declares that the field identifies a person, as an email address does. Aggregates that were created with the same value in an
   /// identifying field belong to the same person, so an erasure that finds one of them also finds the others. Use it only for a value that

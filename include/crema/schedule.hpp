@@ -1,4 +1,4 @@
-// A schedule sends a command at the times of a cron expression, once in the whole cluster. See docs/external-services.md.
+// A schedule sends a command at the times of a cron expression, once in the whole cluster. See docs/reference/timers.md.
 //
 //   s.schedule<reconcile>("reconciliation", "30 4 * * *", [](const due_time& due) { return reconcile{due.at}; }).also_after_restore();
 #pragma once

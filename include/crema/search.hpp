@@ -1,4 +1,4 @@
-// The searches of a rule (docs/searches.md):
+// The searches of a rule (docs/reference/searches.md):
 //
 //   g.search<order>().where(&order::product_id, g.id).order_by(&order::placed_at).limit(10).rows()
 //

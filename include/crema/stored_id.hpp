@@ -1,6 +1,6 @@
 // The ids that represent names on disk and between nodes. Fields, values of enumerations, contexts, views and finders (declared queries)
 // are stored under a hash of their names. Their order in the source code therefore does not matter, and nodes need not agree on a
-// numbering. See docs/schema-evolution.md.
+// numbering. See docs/how-to/change-a-schema.md.
 #pragma once
 
 #include <cstdint>

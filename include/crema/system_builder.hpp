@@ -1,7 +1,7 @@
 // The builder API for declaring a system. It type-erases the rules and produces a system_declaration.
 //
 // Start with the example in behaviors/cafeteria/cafeteria.cpp. A call of a builder never silently overwrites an earlier call: a repeated or
-// misplaced call either adds to the earlier one, does not compile, or is reported by build() (docs/library.md).
+// misplaced call either adds to the earlier one, does not compile, or is reported by build() (docs/reference/declarations.md).
 #pragma once
 
 #include <algorithm>
@@ -138,7 +138,7 @@ class resource_builder : protected detail::builder_base {
     return sum(sum_name, {}, group_by...);
   }
   /// Allows the role these operations on every row. An operation is "read", "create", "replace", "change" or "remove", a status of
-  /// on_status(), or the name of an action. See docs/access.md.
+  /// on_status(), or the name of an action. See docs/reference/permissions.md.
   Self& permits(std::string_view role, std::vector<std::string> allowed_operations) {
     detail::add_grant(builder().resource(), role, std::nullopt, std::move(allowed_operations));
     return builder();
@@ -198,7 +198,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return *this;
   }
   /// Sets the version of the context's logic, which is 1 by default. Increase it when you change the logic of `evolve` or `archived`. The
-  /// node then rebuilds the states from their events while it serves (docs/schema-evolution.md).
+  /// node then rebuilds the states from their events while it serves (docs/how-to/change-a-schema.md).
   context_builder& version(std::uint32_t logic_version) {
     this->once("version");
     if (logic_version == 0) this->report("has version 0; versions begin at 1");
@@ -217,7 +217,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return on(verb::patch, status, type_of<Command>());
   }
   /// Makes `PATCH /orders/7` send this command, with the fields in the body. A field that the body leaves out gets the value of the
-  /// state's field of the same name and type (docs/http.md, "Partial updates"). See also on_status().
+  /// state's field of the same name and type (docs/reference/http.md, "Partial updates"). See also on_status().
   template <record Command>
   context_builder& on_patch() {
     return on(verb::patch, {}, type_of<Command>());
@@ -294,7 +294,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return colocated_with<Command...>(parent_id);
   }
   /// Declares that no two aggregates have the same values in all these members. A command that would cause a duplicate is rejected as a
-  /// conflict. An aggregate that is archived, or has null in one of the members, is no duplicate. See docs/searches.md.
+  /// conflict. An aggregate that is archived, or has null in one of the members, is no duplicate. See docs/reference/searches.md.
   template <class... Member>
   requires(sizeof...(Member) > 0) context_builder& unique(Member... members) {
     self().uniques.push_back({{detail::path_of<State>(members)...}, false});
@@ -342,14 +342,14 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// This is only a hint about speed, and never changes a result. If the second decision invalidates what the transaction has done, the
   /// transaction runs again without overlap.
   ///
-  /// See docs/transactions.md.
+  /// See docs/explanation/transactions.md.
   template <record... Command>
   context_builder& overlaps() {
     detail::add_types(self().overlapping, {&type_of<Command>()...});
     return *this;
   }
   /// Allows only `crema import` to send these commands. Their rules can therefore accept data that clients must not be able to set, such as
-  /// an order with last year's date. List the commands in handles(), too. See docs/import.md.
+  /// an order with last year's date. List the commands in handles(), too. See docs/reference/import.md.
   template <record... Command>
   context_builder& for_import_only() {
     detail::add_types(self().import_only, {&type_of<Command>()...});
@@ -483,7 +483,7 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
     return this->finder("findByKey", key);
   }
 
-  // Each of the next six methods declares a placement: how the view's rows are distributed among shards (docs/views.md). With a placement,
+  // Each of the next six methods declares a placement: how the view's rows are distributed among shards (views.md). With a placement,
   // each shard projects only its own events, and an event may use only certain rows. A projection that uses another row throws, even in a
   // system with one shard. Without a placement, an event may use any row, and one shard projects the events of all shards.
 
@@ -912,7 +912,7 @@ class system_builder {
   void needs_module(std::string name);
   /// Adds a boolean member with a constant value to every event in the event feed, for existing consumers that expect such a member.
   void add_event_attribute(std::string member, bool is);
-  /// Formats HTTP responses as Spring Data REST does, for a system that replaces such a service (docs/http.md).
+  /// Formats HTTP responses as Spring Data REST does, for a system that replaces such a service (docs/reference/http.md).
   void spring_compatible() { system_.is_spring_compatible = true; }
 
   /// Finds the receiving context of each policy, validates the whole declaration, and returns it. Throws std::logic_error with one line for

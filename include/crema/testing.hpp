@@ -1,5 +1,5 @@
 // Includes the whole test kit, which works with any test framework, or without one. Link the CMake target Crema::testing, and see
-// docs/testing.md.
+// docs/how-to/test-a-system.md.
 #pragma once
 
 #include <crema/testing/expect.hpp>

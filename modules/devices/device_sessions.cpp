@@ -81,7 +81,7 @@ collection_ref devices_of(const system_declaration& system) {
   const auto* const declared = system.receiver_of(type_of<invite_device>());
   if (declared == nullptr)
     throw std::invalid_argument("security.devices is set, but '" + system.name +
-                                "' declares no devices: add devices::declare to it, or use tokens (docs/access.md)");
+                                "' declares no devices: add devices::declare to it, or use tokens (docs/how-to/sign-in.md)");
   return {false, declared->index};
 }
 

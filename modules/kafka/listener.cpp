@@ -62,7 +62,7 @@ class connection : public std::enable_shared_from_this<connection> {
     close_after(limits().request_read_timeout_ms);
     is_authenticated_ = !owner_.shared.auth.requires_credentials();
     if (is_authenticated_ && !limits().insecure && !process::peer_is_own_user_or_root(socket_.socket().native_handle()))
-      return reject("this node has no sign-in, and the client is a program of another user; set up sign-in (docs/access.md)");
+      return reject("this node has no sign-in, and the client is a program of another user; set up sign-in (docs/how-to/sign-in.md)");
     if (!is_authenticated_ && limits().quota.enabled)
       charge_quota_of(http::client_at(client_->host));
     else if (!become_consumer())

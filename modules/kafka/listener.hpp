@@ -1,4 +1,4 @@
-// The TCP listener that serves the event feed to Kafka clients (docs/kafka.md). Start here.
+// The TCP listener that serves the event feed to Kafka clients (docs/reference/kafka.md). Start here.
 //
 // One thread serves the sockets and blocks on nothing else. Each request runs on the feed's thread (requests.hpp). As in Kafka, a
 // connection handles one request at a time. The certificate, authentication and timeouts are the HTTP server's.

@@ -1,7 +1,7 @@
 // Encodes events of one partition as a Kafka record batch: https://kafka.apache.org/documentation/#recordbatch. No I/O.
 //
 // The Rust crate kafka-protocol (see codec/) encodes all other parts of the protocol. Record batches are encoded here for speed, because
-// this code runs for each event (docs/adr/0077).
+// this code runs for each event (ADR 77).
 #pragma once
 
 #include <string>

@@ -34,7 +34,7 @@ class webhook_signer {
   std::vector<std::string> keys_;
 };
 
-/// Delivers each notification as a POST to an HTTP server. The body is JSON (docs/settings.md). The request has the headers
+/// Delivers each notification as a POST to an HTTP server. The body is JSON (how-to/notifications.md). The request has the headers
 /// `Idempotency-Key: <id>`, `traceparent` and `tracestate`, and is signed if a key is configured.
 ///
 /// A 2xx response means delivered. After 408, 425, 429, 5xx, an unfollowed redirect or no response, the notification is retried with the

@@ -1,5 +1,5 @@
 // The aggregate "checkout": the payment of one order at a provider. A checkout has the id of its order. A payment that belongs to no order
-// gets a separate checkout. docs/payments.md describes the life cycle.
+// gets a separate checkout. docs/reference/payments.md describes the life cycle.
 //
 // These are pure functions, which the checkout's entity calls for one message at a time. The provider's reports (statements, see
 // statement.hpp) may arrive twice, late and in any order.

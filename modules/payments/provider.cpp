@@ -156,7 +156,7 @@ std::string key_configuration_error(payment_mode of_key, const std::string& key_
   if (of_key == payment_mode::test)
     return is_of_mode ? "" : key_setting + " holds no live key, but payment.mode is live; change one of them";
   std::string needs;
-  if (!x.requires_sign_in) needs += "; configure sign-in (docs/access.md), or anybody can refund payments";
+  if (!x.requires_sign_in) needs += "; configure sign-in (docs/how-to/sign-in.md), or anybody can refund payments";
   if (is_on_this_machine(public_url(x.settings)))
     needs += "; set payment.publicUrl to an address that customers can reach, not to localhost";
   if (!is_of_mode) needs += "; set payment.mode=live to take real money";

@@ -530,7 +530,7 @@ std::string check_key(const secrets_context& x) {
 }  // namespace stripe
 
 void declare_stripe(service_builder service) {
-  service.secret("apiKey", "Stripe's secret key (sk_…), or a restricted key that may do what docs/payments.md lists.")
+  service.secret("apiKey", "Stripe's secret key (sk_…), or a restricted key that may do what docs/reference/payments.md lists.")
       .webhook_secret("webhookSecret", "The signing secret of the webhook endpoint (whsec_…).")
       .authorized_by([](const service_secrets& secrets) {
         return std::vector<http_header>{{"Authorization", "Bearer " + secrets.at("apiKey")}};

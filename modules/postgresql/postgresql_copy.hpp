@@ -1,4 +1,4 @@
-// Copies a system's aggregates, views and events to PostgreSQL tables. See docs/postgresql.md.
+// Copies a system's aggregates, views and events to PostgreSQL tables. See docs/how-to/copy-to-postgresql.md.
 //
 // Users read SQL views in a schema named after the system, such as "cafeteria". The tables are in a separate schema, "cafeteria_copy_1".
 // After a restore or a change of the columns, new tables are built in "cafeteria_copy_2", and the SQL views switch to them once they have

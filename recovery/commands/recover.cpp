@@ -34,7 +34,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // The new files of all shards are built in a work directory. They are in a folder that is renamed after each stage, so its name shows how
-// far the recovery has come. Each stage can be repeated after a crash. FROZEN: docs/formats/README.md.
+// far the recovery has come. Each stage can be repeated after a crash. FROZEN: docs/internals/formats/README.md.
 constexpr auto recovery_work_name = ".recover", stage_making = "making", stage_ready = "ready", stage_placing = "placing";
 constexpr storage::marker_file drops_log_marker{"drops-log"};
 

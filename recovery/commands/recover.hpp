@@ -1,5 +1,5 @@
 // `crema recover`: recovers lost or damaged shards in the directory of a stopped node, from the node's own data or from a backup
-// (docs/operate/recover.md).
+// (docs/how-to/recover-a-shard.md).
 //
 // The command works offline, without the other shards. The steps that need the other shards are done by the node after its next start
 // (recovery/protocol/shard_recovery.hpp).

@@ -1,5 +1,5 @@
 // Prevents a loss of records from doing further harm, until an operator has settled the open items: the inconsistencies that the loss has
-// left (docs/adr/0165). Each shard has one guard, which its actors consult for each delivery. Thread-safe.
+// left (ADR 165). Each shard has one guard, which its actors consult for each delivery. Thread-safe.
 //
 // The guard keeps the shard's open-item entries (recovery/tables/open_items.hpp) in memory, and enforces three rules:
 // - The aggregates of an incomplete transaction are fenced: they reject commands, and their durable messages wait.

@@ -1,5 +1,5 @@
 // Decides whether a shard is current, that is, whether it has all the records that other shards know of. A shard that is not current is
-// isolated from the other shards, which are called its partners (docs/adr/0089). Thread-safe.
+// isolated from the other shards, which are called its partners (ADR 89). Thread-safe.
 //
 // Every message between shards carries a header, called a stamp. The stamp says how far the sender's journal has come (its epoch history,
 // see recovery/tables/epoch_history.hpp). It also names the latest point of the receiver's journal that the sender knows of. With each

@@ -1,4 +1,4 @@
-// The messages between the shard_recovery actors of two shards. The format is FROZEN: docs/formats/peer-protocol.md.
+// The messages between the shard_recovery actors of two shards. The format is FROZEN: docs/internals/formats/peer-protocol.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The actor that greets the other shards, its partners, at each start. A shard that has lost records thereby finds out at once
-// (partner_shards.hpp). The actor also completes the work of `crema recover`, which could use only the shard's own data (docs/adr/0089):
+// (partner_shards.hpp). The actor also completes the work of `crema recover`, which could use only the shard's own data (ADR 89):
 //
 //   1. Each partner replies with what it knows about this shard. The journal and all ids resume beyond every value that a partner knows.
 //   2. Each partner reads its journal from the point of the loss. It sends the messages and commit decisions that it had already

@@ -1,4 +1,4 @@
-// Copies a backup's data files into a new data directory, on a background thread. Used by restore_by_copy(). See docs/adr/0130.
+// Copies a backup's data files into a new data directory, on a background thread. Used by restore_by_copy(). See ADR 130.
 #pragma once
 
 #include <deque>

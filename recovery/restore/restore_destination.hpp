@@ -1,6 +1,6 @@
 // The directory into which `crema restore` writes. Until the restore has finished, the directory contains the folder `.restoring` as a
 // mark. No node starts on a marked directory, or on a directory inside it, so a restore may safely be killed at any moment. Format:
-// docs/formats/README.md.
+// docs/internals/formats/README.md.
 #pragma once
 
 #include <filesystem>

@@ -2,7 +2,7 @@
 // disk was reverted uses the same sequences again. So each start of a shard's actors begins an epoch with a random id.
 //
 // Epoch histories can be compared only among shards with the same generation. A restore of all shards replaces the generation
-// (docs/adr/0089). Format: docs/formats/tables.md.
+// (ADR 89). Format: docs/internals/formats/tables.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // What a shard stores about the records that it has lost, if it was recovered while the other shards kept running. The entries are in the
-// table `meta`: docs/formats/tables.md.
+// table `meta`: docs/internals/formats/tables.md.
 #pragma once
 
 #include <optional>

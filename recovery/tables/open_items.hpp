@@ -1,5 +1,5 @@
-// Open items: the inconsistencies that a loss of records leaves for an operator to settle (docs/operate/recover.md). They are stored in the
-// table `meta`. Format: docs/formats/tables.md.
+// Open items: the inconsistencies that a loss of records leaves for an operator to settle (recover-a-shard.md). They are stored in the
+// table `meta`. Format: docs/internals/formats/tables.md.
 //
 // An entry stands for a surviving record that depends on a lost record. The entries of one conversation (all work that began at one
 // aggregate) form one open item. The item is named after that aggregate, such as "order/10". An entry is stored in the shard that lost the

@@ -1,7 +1,7 @@
-// The marks that a restore leaves in the table `meta` of each shard. Format: docs/formats/tables.md.
+// The marks that a restore leaves in the table `meta` of each shard. Format: docs/internals/formats/tables.md.
 //
 // A restore does not know the node's settings, so it only records that it happened. The first node that serves the data then pauses the
-// calls to the external services in use, and records which schedules must fire (docs/adr/0089).
+// calls to the external services in use, and records which schedules must fire (ADR 89).
 #pragma once
 
 #include <optional>

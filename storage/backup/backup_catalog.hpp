@@ -1,5 +1,5 @@
 // The objects of one shard's backup, and a catalog that is built from a listing of their keys. Start here. The format is FROZEN:
-// docs/formats/backup.md. ADR 130 gives the reasons.
+// docs/internals/formats/backup.md. ADR 130 gives the reasons.
 //
 // The key of each batch of commits names the previous batch and the latest base backup, so the batches form a chain. A listing alone
 // therefore shows what can be restored. If two nodes write, the chain splits into two branches, each of which is consistent. Many small

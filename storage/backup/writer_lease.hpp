@@ -1,4 +1,4 @@
-// Gives a shard's backup one live writer, with nothing but reads and writes of one object (docs/adr/0130).
+// Gives a shard's backup one live writer, with nothing but reads and writes of one object (ADR 130).
 //
 // The object names the writer. A node that wants to write replaces it with a claim, and waits. The current writer reads the object once a
 // second, and answers a claim by writing its own name back. If the claim still stands after the wait, no writer is alive. This is Fischer's

@@ -1,8 +1,8 @@
-// An erasure: a request to forget a person, and its progress (docs/adr/0128). Start here, then read person_search.hpp, personal_data.hpp
+// An erasure: a request to forget a person, and its progress (ADR 128). Start here, then read person_search.hpp, personal_data.hpp
 // and redaction.hpp.
 //
 // Every shard stores a copy of the erasure, and merges the copies that the other shards send. A shard works on a phase once all shards have
-// reached that phase. Format: docs/formats/tables.md.
+// reached that phase. Format: docs/internals/formats/tables.md.
 #pragma once
 
 #include <compare>

@@ -1,4 +1,4 @@
-// Deletes the stored data of removed fields, types and contexts, as a part of each erasure (docs/adr/0128).
+// Deletes the stored data of removed fields, types and contexts, as a part of each erasure (ADR 128).
 //
 // The declaration no longer says which of these data are personal, or whose they are. But nothing can read them again, because a removed
 // name can never be reused. So an erasure deletes them for everybody.

@@ -1,4 +1,4 @@
-// Wraps a store with a Bloom filter that rules out absent index keys without a read (docs/adr/0003).
+// Wraps a store with a Bloom filter that rules out absent index keys without a read (ADR 3).
 //
 // Creating an aggregate or a row often begins with a lookup by key or by finder (a declared query) that finds nothing. Without the filter,
 // each miss would descend the tree of a large table. The filter holds each "group" that may exist: a key prefix that the index entries of

@@ -1,4 +1,4 @@
-// Merges the journals of all shards into one order, for a reader that fetches them in batches (docs/adr/0137). Each shard's journal is a
+// Merges the journals of all shards into one order, for a reader that fetches them in batches (ADR 137). Each shard's journal is a
 // "source". The projector of a view that spans shards uses this class. It does no I/O, and is not thread-safe.
 //
 // Records are ordered by their timestamps. A record with events is released to the reader only when every other source has delivered all

@@ -1,5 +1,5 @@
 // The stored journal: blocks of records, chained by checksums. journal_writer commits a batch of steps and all data derived from them;
-// journal_reader reads the records. Format: docs/formats/journal.md.
+// journal_reader reads the records. Format: docs/internals/formats/journal.md.
 #pragma once
 
 #include <cstdint>

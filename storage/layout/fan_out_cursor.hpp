@@ -1,4 +1,4 @@
-// The contents of stored_message::fan_out_cursor. Format: docs/formats/journal.md.
+// The contents of stored_message::fan_out_cursor. Format: docs/internals/formats/journal.md.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // Tracks which lines of a file `crema import` has committed in a shard. Each line has one bit and a checksum, in the table `meta`
-// (docs/formats/tables.md). Both are written in the commit that stores the line's journal record, so a line is either imported and marked,
+// (formats/tables.md). Both are written in the commit that stores the line's journal record, so a line is either imported and marked,
 // or neither. An erasure of personal data removes the checksum, and leaves the bit.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The layout of all tables other than the journal: their keys, rows, index entries and stored responses. Format: docs/formats/tables.md.
+// The layout of all tables other than the journal: their keys, rows, index entries and stored responses. Format: formats/tables.md.
 //
 // This file also computes the changes that one step (the handling of one message by an aggregate or view) makes to these tables. A running
 // node (actors/entity) and the replay of a journal (recovery/restore/replay.cpp) both use it, so both produce the same bytes. Only the

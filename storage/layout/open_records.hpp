@@ -1,6 +1,6 @@
 // An "open record" is a journal record of a transaction across shards that is not finished yet (journal_record::is_open). It is either an
 // intent (a participant's provisional change) or a coordinator's commit decision. Each open record has an entry in the table `outbox`,
-// until a later record completes it. Format: docs/formats/tables.md.
+// until a later record completes it. Format: docs/internals/formats/tables.md.
 //
 // The keys of these entries sort after the keys of all messages. So a reader finds the intents of one aggregate, or the commit decisions of
 // a shard, without scanning messages or reading the journal.

@@ -1,5 +1,5 @@
 // Journal records and the durable messages that they carry. They are the source of truth: state rows, indexes, views, the outbox, timers
-// and idempotency keys can all be derived from them again. Byte format: docs/formats/journal.md.
+// and idempotency keys can all be derived from them again. Byte format: docs/internals/formats/journal.md.
 //
 // Start here. A record stores one step, which is the handling of one message by one aggregate. It holds the aggregate's new events, the
 // messages that these events cause, and references to the messages that the step consumed. The types in this file are plain data.
@@ -160,7 +160,7 @@ struct participant {
 };
 
 /// A participant's step that is stored but not committed, because its coordinator is in another shard and has not decided yet
-/// (docs/adr/0001). Its events have not taken effect, so no row reflects them.
+/// (ADR 1). Its events have not taken effect, so no row reflects them.
 struct intent {
   /// The transaction of this step. Nullopt if a restore has already found that the transaction committed; the node then applies the step
   /// when it starts.

@@ -1,4 +1,4 @@
-// The progress of each schedule, in the table `meta` of the shard that fires it. Format: docs/formats/tables.md.
+// The progress of each schedule, in the table `meta` of the shard that fires it. Format: docs/internals/formats/tables.md.
 #pragma once
 
 #include <optional>

@@ -52,12 +52,12 @@ class shard_map {
   bool is_old(std::uint16_t context, std::uint64_t id) const { return id <= allocated_before(context); }
 
   /// Stores in one shard which ids and idempotency keys a restore has assigned to it when the number of shards changed. FROZEN:
-  /// docs/formats/tables.md.
+  /// docs/internals/formats/tables.md.
   static void write(write_transaction& tx, const restored_placement& all, shard_id shard, const system_declaration& system);
   /// Copies the entries that write() has stored, for a restore that moves nothing between shards.
   static void copy(const snapshot& from, const type_catalog& of_from, write_transaction& to, const system_declaration& system);
   /// Stores in each shard the complete list of the ids and keys that a restore has assigned to any shard. Call it after write() or copy()
-  /// for every shard. FROZEN: docs/formats/tables.md.
+  /// for every shard. FROZEN: docs/internals/formats/tables.md.
   static void write_list(std::span<store* const> shards, const system_declaration& system);
 
   /// Returns the encoded list that gives the shard of each id and idempotency key from before the number of shards changed. The list is

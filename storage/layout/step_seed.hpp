@@ -1,4 +1,4 @@
-// Seeds make a repeated step repeat its idempotency keys and tokens (docs/adr/0089).
+// Seeds make a repeated step repeat its idempotency keys and tokens (ADR 89).
 //
 // After a restore, a message that waited in the backup is delivered again, although an external service may have seen the calls that it
 // caused. So each stored message has a seed, and its step derives all of its random values from that seed: the keys of its calls, the

@@ -1,5 +1,5 @@
 // Batches of records that pass through the pipeline of an offline job. Each record is decoded once, using several cores, and is then read
-// by every stage. See docs/adr/0130.
+// by every stage. See ADR 130.
 #pragma once
 
 #include <cstddef>

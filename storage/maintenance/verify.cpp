@@ -332,7 +332,7 @@ class invariants_check {
     if (stored_up_to_ != 0) compare_stored();
     in_.report.has_open_items = has_open_items(in_.now);
     if (in_.report.has_open_items) {
-      if (in_.report.clean()) in_.report.advice = "start the nodes and settle the open items; see docs/operate/recover.md";
+      if (in_.report.clean()) in_.report.advice = "start the nodes and settle the open items; see docs/how-to/recover-a-shard.md";
       in_.fault(describe_open_items());
     }
     if (!in_.report.clean() || has_dead_letter_ || in_.now.count(table::outbox) > 0 || in_.now.count(table::timers) > 0) return;
@@ -576,7 +576,7 @@ void add_violated_constraints(verify_report& report, std::span<const store* cons
                               const job_options& job) {
   auto found = verify_constraints(shards, system, job);
   if (report.clean() && !found.violations.empty())
-    report.advice = "correct these rows on a running node; see docs/errors/node/constraint-violated.md";
+    report.advice = "correct these rows on a running node; see docs/how-to/repair-data.md#constraints";
   report.faults_total += report.violated_constraints = found.violations.size();
   for (auto& violation : found.violations)
     if (report.faults.size() < verify_report::faults_max) report.faults.push_back(std::move(violation));
@@ -605,7 +605,7 @@ verify_report verify(const store& s, const system_declaration& system, const job
   in.guarded([&] { invariants.finish(); });
   for (const auto& [what, build] : in.builds) {
     if (!build.failed) continue;
-    if (report.clean()) report.advice = "the node's log has the error; see docs/errors/node/view-incomplete.md";
+    if (report.clean()) report.advice = "the node's log has the error; see docs/how-to/repair-data.md";
     in.fault("/" + build.name + " is incomplete, because a step of its build failed: " + build.progress() + ".");
     ++report.failed_builds;
   }

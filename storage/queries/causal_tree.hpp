@@ -5,7 +5,7 @@
 // message, and the coordinator and participants of a transaction refer to each other. From each of the aggregate's records, the search
 // climbs to the start of the conversation and then descends.
 //
-// A timer ends its conversation, and starts a new one when it fires (docs/adr/0016). Only the aggregate's own timers are followed.
+// A timer ends its conversation, and starts a new one when it fires (ADR 16). Only the aggregate's own timers are followed.
 //
 // Finding the cause of a record is a lookup. Finding the record that consumed a message needs a scan of the receiving partition's journal,
 // starting after the sender's record. A message to another shard is consumed by the actor that forwards it, and is then found in the other

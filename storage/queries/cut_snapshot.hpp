@@ -1,4 +1,4 @@
-// One shard's part of a consistent cut (docs/adr/0179): a snapshot that is rolled forward, in memory, to a given commit sequence.
+// One shard's part of a consistent cut (ADR 179): a snapshot that is rolled forward, in memory, to a given commit sequence.
 //
 // The *commit sequence* of a step is the sequence of the record that committed its transaction. It is the same for all steps of a
 // transaction, in all shards, and is higher than that of every cause. So the steps with a commit sequence below some number, the *cut*,

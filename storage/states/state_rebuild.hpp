@@ -1,4 +1,4 @@
-// Rebuilds stored states from their events, in bounded steps (docs/adr/0094).
+// Rebuilds stored states from their events, in bounded steps (ADR 94).
 //
 // A state row refers to its aggregate's last record, and each record refers to the previous one. These links are followed for all
 // aggregates of a batch together, from the newest record back, so a journal block that several aggregates share is decompressed only once.

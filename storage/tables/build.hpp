@@ -1,5 +1,5 @@
 // A build creates or removes one view or one index, or rebuilds one context's states. It works in bounded steps while the node continues to
-// handle commands (docs/adr/0094).
+// handle commands (ADR 94).
 //
 // Each step is one commit that also stores the build's progress, so a new object can resume after a crash at any point.
 // actors/background/builder.cpp drives the builds. Only one thread at a time may use an object.

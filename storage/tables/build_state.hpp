@@ -1,5 +1,5 @@
 // The stored state of each view and finder index: the declaration that it was built from, and its build progress. The state is part of the
-// shard's data, so it survives a crash, is replicated, and is in every backup. Format: docs/formats/tables.md.
+// shard's data, so it survives a crash, is replicated, and is in every backup. Format: docs/internals/formats/tables.md.
 #pragma once
 
 #include <compare>

@@ -1,5 +1,5 @@
 // How far the existing rows of a context have been checked against its constraints in one shard, and which rows violate them. The progress
-// is part of the shard's data, so it survives a crash and is replicated. Format: docs/formats/tables.md.
+// is part of the shard's data, so it survives a crash and is replicated. Format: docs/internals/formats/tables.md.
 //
 // A finished check stays valid, because each later step is checked before it is recorded. So a check begins again only if its *basis*
 // changes: the declaration, or the data by other means than a step.

@@ -1,6 +1,6 @@
 // Lists the derived data that a system declares: states, views and finder indexes. Each has a fingerprint of everything that its stored
 // form depends on. Comparing these fingerprints with the stored build states shows what has to be built, and what may be read
-// (docs/views.md).
+// (docs/reference/views.md).
 //
 // Immutable: any thread may use it.
 #pragma once

@@ -1,10 +1,10 @@
 // A global view is a view that is built from the events of all shards, because it declares no rule that would keep each row and its events
-// within one shard (docs/adr/0137). The first shard of the view's microservice stores all rows of the view, and builds them from the merged
+// within one shard (ADR 137). The first shard of the view's microservice stores all rows of the view, and builds them from the merged
 // journals.
 //
 // If records of different shards do not depend on each other, the order in which the view applies them depends on when they arrived. That
 // order cannot be derived again, so it is stored with the rows. Two readers need it to compute the same rows: `crema verify`, and the copy
-// of the view in another database. Format: docs/formats/tables.md.
+// of the view in another database. Format: docs/internals/formats/tables.md.
 #pragma once
 
 #include <cstdint>

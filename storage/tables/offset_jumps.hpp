@@ -1,5 +1,5 @@
 // Stores the points at which the event feed's offsets have jumped ahead in this shard after a recovery (feed::offset_jump). They are in the
-// table `meta`: docs/formats/tables.md.
+// table `meta`: docs/internals/formats/tables.md.
 #pragma once
 
 #include <vector>

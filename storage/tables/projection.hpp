@@ -72,7 +72,7 @@ class view_group {
         }
   }
 
-  /// Encodes the position as a checkpoint (docs/formats/tables.md).
+  /// Encodes the position as a checkpoint (docs/internals/formats/tables.md).
   std::string checkpoint() const;
   /// Sets the position from a stored checkpoint. Throws decode_error.
   void resume(std::string_view checkpoint) { position_ = wire::reader(checkpoint).varint(); }

@@ -1,8 +1,8 @@
-// Detects that a release has changed a projection without a new version of its view (docs/views.md).
+// Detects that a release has changed a projection without a new version of its view (docs/reference/views.md).
 //
 // Code cannot be compared, but its behavior can. A *sample* is one real run of a projection: its event, the rows that it read, and the rows
 // that it wrote. A new release repeats the stored samples. If its projection does anything else with the same inputs, the view is rebuilt.
-// Format: docs/formats/tables.md.
+// Format: docs/internals/formats/tables.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The changes between two versions of one shard's reference data: the aggregates that are copied to every shard, so that any command may
-// read them (ADR 167). Format: docs/formats/peer-protocol.md. FROZEN.
+// read them (ADR 167). Format: docs/internals/formats/peer-protocol.md. FROZEN.
 #pragma once
 
 #include <cstdint>

@@ -8,7 +8,7 @@
 // version, and makes the staged rows count. Finally the staged rows are moved to their places. So the stored copy is a whole version after
 // every commit.
 //
-// Not thread-safe. Format: docs/formats/tables.md. FROZEN.
+// Not thread-safe. Format: docs/internals/formats/tables.md. FROZEN.
 #pragma once
 
 #include <cstdint>

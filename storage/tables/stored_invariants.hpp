@@ -1,4 +1,4 @@
-// The checkpoint of a shard's invariants, which is stored under invariants_key(). Format: docs/formats/tables.md.
+// The checkpoint of a shard's invariants, which is stored under invariants_key(). Format: docs/internals/formats/tables.md.
 //
 // An invariant is a pair of sums that must be equal once all messages are delivered, such as the amounts ordered and the amounts paid.
 // Events add their amounts to these sums.

@@ -1,5 +1,5 @@
 // Stores the declaration under which a shard's data were last written (in the table `schemas`), and checks whether a new declaration is
-// compatible with those data. The rules are in core/declaration/schema.hpp. Format: docs/formats/tables.md.
+// compatible with those data. The rules are in core/declaration/schema.hpp. Format: docs/internals/formats/tables.md.
 #pragma once
 
 #include <cstdint>

@@ -160,7 +160,7 @@ class collection_check {
     std::set_difference(expected.begin(), expected.end(), answered.begin(), answered.end(), std::back_inserter(missing));
     found_.expect(extra.empty() && (missing.empty() || answered.size() == page_size_), target,
                   " depends on the number of shards: with several shards it returns ", extra.dump(), " where one shard would return ",
-                  missing.dump(), "; check the placement (docs/views.md)");
+                  missing.dump(), "; check the placement (docs/reference/views.md)");
   }
 
   const resource_declaration& resource_;

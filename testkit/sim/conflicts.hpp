@@ -1,4 +1,4 @@
-// Derives the order of transactions from what they have changed, read and looked up (docs/testing.md#serializability).
+// Derives the order of transactions from what they have changed, read and looked up (docs/how-to/simulate.md#serializability).
 //
 // The journal and the decision log sometimes allow several explanations of a run. An ordering constraint is then added only if it follows
 // from every explanation. A missing constraint can hide an anomaly in one run, but a wrong constraint would fail a correct system.

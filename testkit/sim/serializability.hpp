@@ -1,4 +1,4 @@
-// Checks that the committed transactions are strictly serializable (docs/testing.md#serializability).
+// Checks that the committed transactions are strictly serializable (docs/how-to/simulate.md#serializability).
 //
 // Start here. The check has two parts:
 // - Each step is decided again, on the state that the preceding steps produced, and with the answers that its participants give in this

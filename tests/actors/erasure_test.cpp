@@ -244,7 +244,7 @@ TEST_CASE("erasure: given a crash, a restore or a command after any commit, then
     n.run_until_idle();
     n.check_forgotten();
     CHECK((!sent || sent->ok()));
-    CHECK(n.rows<card>("card").size() <= (sent ? 2U : 1U));  // see docs/erasure.md
+    CHECK(n.rows<card>("card").size() <= (sent ? 2U : 1U));  // see docs/how-to/forget-a-person.md
   }
   CHECK(commits > 15);
 }

@@ -1,4 +1,4 @@
-// After a recovery, each transaction is whole, absent or fenced, and no durable message takes effect twice (docs/adr/0165).
+// After a recovery, each transaction is whole, absent or fenced, and no durable message takes effect twice (ADR 165).
 #include <crema/system_builder.hpp>
 #include <nlohmann/json.hpp>
 

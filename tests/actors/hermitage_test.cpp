@@ -1,5 +1,5 @@
 // Runs the interleavings of Kleppmann's Hermitage, compares each result with all serial orders, and generates the table in
-// docs/transactions.md. If that table differs, the failure shows the right one.
+// docs/explanation/transactions.md. If that table differs, the failure shows the right one.
 #include <algorithm>
 #include <crema/system_builder.hpp>
 #include <fstream>
@@ -178,7 +178,7 @@ std::string run_history(const std::string& history, shard_id shards) {
   return joined(observed, "; ") + (is_serial ? " | prevented" : " | **occurs**");
 }
 
-TEST_CASE("hermitage: no anomaly occurs, and docs/transactions.md has the results") {
+TEST_CASE("hermitage: no anomaly occurs, and docs/explanation/transactions.md has the results") {
   const auto shards = GENERATE(shard_id{1}, shard_id{3});
   const std::pair<std::string, std::string> anomalies[] = {
       {"G0, write cycle", "w1(x=11) w2(x=12) w1(y=21) c1 w2(y=22) c2"},
@@ -200,7 +200,7 @@ TEST_CASE("hermitage: no anomaly occurs, and docs/transactions.md has the result
     table += "| " + name + " | `" + history + "` | " + run_history(history, shards) + " |\n";
   }
   std::ostringstream page;
-  page << std::ifstream(source_directory() / "docs/transactions.md").rdbuf();
+  page << std::ifstream(source_directory() / "docs/explanation/transactions.md").rdbuf();
   INFO(table);
   CHECK(page.str().find(table + "\n") != std::string::npos);
 }

@@ -1,4 +1,4 @@
-// What crosses microservices, and what differs for them (docs/microservices.md).
+// What crosses microservices, and what differs for them (docs/explanation/microservices.md).
 #include "actors/messaging/timer_gate.hpp"
 #include "actors/supervision/services.hpp"
 #include "tests/actors/stepped_shards.hpp"

@@ -1,4 +1,4 @@
-// A shard that has gone back in time is noticed, and is recovered while the others run (docs/operate/recover.md).
+// A shard that has gone back in time is noticed, and is recovered while the others run (docs/how-to/recover-a-shard.md).
 #include <nlohmann/json.hpp>
 
 #include "actors/supervision/services.hpp"

@@ -1,4 +1,4 @@
-// The promises of docs/transactions.md, within one shard and across three. The accounts of a small bank run scripts of asks.
+// The promises of docs/explanation/transactions.md, within one shard and across three. The accounts of a small bank run scripts of asks.
 #include <caf/scheduler/test_coordinator.hpp>
 #include <caf/send.hpp>
 #include <crema/system_builder.hpp>

@@ -1,5 +1,5 @@
 // Nodes of two versions talk to each other during an upgrade, and read what the older one has stored. So these bytes never change:
-// docs/formats/peer-protocol.md and docs/formats/log.md.
+// docs/internals/formats/peer-protocol.md and docs/internals/formats/log.md.
 #include "cluster/byte_layout.hpp"
 
 #include <catch2/catch.hpp>

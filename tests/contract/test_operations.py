@@ -142,7 +142,7 @@ def test_the_last_hour_of_figures(node):
 
 
 def test_the_documented_limits_are_constants_with_those_values():
-    limits = re.findall(r"^\| `([\w.]+)` \| ([\d,]+) \|", (REPOSITORY / "docs/settings.md").read_text(), re.MULTILINE)
+    limits = re.findall(r"^\| `([\w.]+)` \| ([\d,]+) \|", (REPOSITORY / "docs/reference/limits.md").read_text(), re.MULTILINE)
     assert limits
     for name, value in limits:
         line = [BINARY, "config", "explain", "--set", f"{name.replace('SERVICE', 'kakaotalk')}=1"]

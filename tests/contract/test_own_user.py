@@ -1,4 +1,4 @@
-"""A listener without authentication serves only the node's user and root, and no page of another site (docs/access.md)."""
+"""A listener without authentication serves only the node's user and root, and no page of another site (docs/reference/permissions.md)."""
 
 import contextlib
 import http.client

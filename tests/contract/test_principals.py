@@ -1,4 +1,4 @@
-"""Every change names who made it, and a node that cannot know serves only its own machine: docs/access.md."""
+"""Every change names who made it, and a node that cannot know serves only its own machine: docs/reference/permissions.md."""
 
 import json
 

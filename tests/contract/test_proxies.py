@@ -1,4 +1,4 @@
-"""A node behind real proxies: configured as in docs/operate/proxies.md, and nginx with its defaults."""
+"""A node behind real proxies: configured as in docs/how-to/use-a-proxy.md, and nginx with its defaults."""
 
 import http.server
 import json
@@ -18,7 +18,7 @@ from certificates import make_certificate
 from crema import DEADLINE_S, REPOSITORY, await_listener, await_text, free_port, order_body, place, set_status, total, wait_until
 from people import People
 
-PAGE = REPOSITORY / "docs" / "operate" / "proxies.md"
+PAGE = REPOSITORY / "docs" / "how-to" / "use-a-proxy.md"
 AS_IT_COMES = "server { listen 80; location / { proxy_pass http://127.0.0.1:8080; } }"
 INSECURE = {"security.insecure": "true"}
 GZIP = "gzip on; gzip_types *; gzip_min_length 1;"

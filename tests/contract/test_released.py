@@ -1,4 +1,4 @@
-"""This version can use the data of each released version (docs/compatibility.md). released/make.py writes the archives."""
+"""This version can use the data of each released version (docs/reference/compatibility.md). released/make.py writes the archives."""
 
 import json
 import pathlib

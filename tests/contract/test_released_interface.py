@@ -1,4 +1,4 @@
-"""A setting, command, HTTP operation or metric of a release disappears only with an upgrade step (docs/compatibility.md)."""
+"""A setting, command, HTTP operation or metric of a release disappears only with an upgrade step (docs/reference/compatibility.md)."""
 
 import pathlib
 

@@ -1,4 +1,4 @@
-"""This version continues the unfinished work of a released version's cluster and microservices (docs/compatibility.md).
+"""This version continues the unfinished work of a released version's cluster and microservices (docs/reference/compatibility.md).
 
 released/unfinished.py describes the data. The nodes' clock is set to a minute after the kill, so the tests do not depend on today's date.
 """

@@ -1,4 +1,4 @@
-"""An operator lists the senders that are rejected for their failures, and lifts a rejection (docs/faults.md#senders)."""
+"""An operator lists the senders that are rejected for their failures, and lifts a rejection (docs/explanation/failures.md#senders)."""
 
 import pytest
 

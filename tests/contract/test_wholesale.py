@@ -1,4 +1,4 @@
-"""examples/wholesale imports its CSV files, answers each question of docs/move-from-sql.md with one request, and goes on trading."""
+"""examples/wholesale imports its CSV files, answers each question of docs/how-to/move-from-sql.md with one request, and goes on trading."""
 
 import concurrent.futures
 import json

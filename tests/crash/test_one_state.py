@@ -1,4 +1,4 @@
-"""Each response shows one state with every acknowledged change, in every layout (docs/http.md, "What a read shows")."""
+"""Each response shows one state with every acknowledged change, in every layout (docs/reference/http.md, "What a read shows")."""
 
 import contextlib
 import csv

@@ -1,4 +1,4 @@
-"""A node serves only on data that are current (docs/errors/node/not-current.md), and other data harm no healthy node."""
+"""A node serves only on data that are current (docs/how-to/recover-a-shard.md), and other data harm no healthy node."""
 
 import itertools
 import os

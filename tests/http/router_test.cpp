@@ -1042,8 +1042,8 @@ TEST_CASE("problems: request text that a response echoes cannot control a termin
   CHECK(body["message"] == body["detail"]);
 }
 
-TEST_CASE("problems: docs/errors/README.md matches the table", "[handbook]") {
-  const auto path = source_directory() / "docs/errors/README.md";
+TEST_CASE("problems: docs/reference/errors.md matches the table", "[handbook]") {
+  const auto path = source_directory() / "docs/reference/errors.md";
   if (std::getenv("CREMA_WRITE_DOCS") != nullptr) std::ofstream(path) << problem_reference();
   std::ostringstream written;
   written << std::ifstream(path).rdbuf();

@@ -15,7 +15,7 @@ namespace crema::kernel::rig::model_test {
 
 std::string text_of_model() {
   std::ostringstream text;
-  text << std::ifstream(source_directory() / "docs/adr/0001-transactions.pml").rdbuf();
+  text << std::ifstream(source_directory() / "docs/internals/adr/0001-transactions.pml").rdbuf();
   return text.str();
 }
 

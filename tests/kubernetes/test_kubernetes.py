@@ -218,5 +218,5 @@ def test_an_added_node_leads_a_shard_and_is_removed_after_it_was_scaled_away(pod
 
 def test_no_command_of_ours_changes_a_field_that_helm_owns():
     """Helm 4 would reject the next upgrade."""
-    page = REPOSITORY / "docs" / "operate" / "kubernetes.md"
+    page = REPOSITORY / "docs" / "how-to" / "deploy-on-kubernetes.md"
     assert not re.search(r"\b(scale|set,? image),? statefulset", page.read_text())

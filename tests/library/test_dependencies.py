@@ -1,4 +1,4 @@
-"""A program may have its own version of a library that Crema uses, unless docs/library.md lists it as shared."""
+"""A program may have its own version of a library that Crema uses, unless docs/how-to/use-the-library.md lists it as shared."""
 
 import contextlib
 import re
@@ -75,7 +75,7 @@ def symbols(installed):
 
 
 def test_the_documentation_lists_each_foreign_namespace(symbols):
-    section = (REPOSITORY / "docs/library.md").read_text().split("## Dependencies\n")[1].split("\n## ")[0]
+    section = (REPOSITORY / "docs/how-to/use-the-library.md").read_text().split("## Dependencies\n")[1].split("\n## ")[0]
     nested_names = (re.match(r"_ZNK?(\d+)(.*)", name) for binding, name in symbols if binding != "LOCAL")
     namespaces = {found[2][:int(found[1])] for found in nested_names if found}
     assert "crema" in namespaces

@@ -1,4 +1,4 @@
-"""Follows "Your own pages" of docs/pages.md against an installation, and then changes the pages as their author would."""
+"""Follows "Your own pages" of docs/how-to/add-web-pages.md against an installation, and then changes the pages as their author would."""
 
 import os
 import shutil
@@ -13,7 +13,7 @@ from page_fixtures import browser, visit  # noqa: F401
 
 pytestmark = pytest.mark.builds
 
-BLOCKS = [block for block in extract.blocks((crema.REPOSITORY / "docs/pages.md").read_text(encoding="utf-8")) if block.file]
+BLOCKS = [block for block in extract.blocks((crema.REPOSITORY / "docs/how-to/add-web-pages.md").read_text(encoding="utf-8")) if block.file]
 GIF = bytes.fromhex("47494638396101000100800000000000ffffff2c00000000010001000002024401003b")  # one pixel
 
 

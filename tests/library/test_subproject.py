@@ -1,4 +1,4 @@
-"""Crema as a subproject, following docs/library.md. The parent project is created by `crema new`."""
+"""Crema as a subproject, following docs/how-to/use-the-library.md. The parent project is created by `crema new`."""
 
 import json
 import os
@@ -14,7 +14,7 @@ from installation import run
 from terminal import Terminal
 
 WAYS = ("FetchContent", "add_subdirectory")
-LINES = [block.text for block in extract.blocks((REPOSITORY / "docs/library.md").read_text(encoding="utf-8")) if block.language == "cmake"]
+LINES = [block.text for block in extract.blocks((REPOSITORY / "docs/how-to/use-the-library.md").read_text(encoding="utf-8")) if block.language == "cmake"]
 # Target names that Crema's own build also uses.
 OWN_TARGETS = "".join(f"add_custom_target({name})\n" for name in ("core", "storage", "http", "config", "pages", "check", "bench", "crema"))
 # The parent's own versions of libraries that Crema also uses. Crema must not be compiled with them.

@@ -1,4 +1,4 @@
-"""Follows docs/tutorial.md against an installation (tests/support/terminal.py). The result is examples/tickets."""
+"""Follows docs/tutorial/ticket-sales.md against an installation (tests/support/terminal.py). The result is examples/tickets."""
 
 import os
 import re
@@ -12,7 +12,7 @@ import extract
 from crema import BINARY, DEADLINE_S, REPOSITORY
 from terminal import Terminal, agrees, steps
 
-BLOCKS = extract.blocks((REPOSITORY / "docs" / "tutorial.md").read_text(encoding="utf-8"))
+BLOCKS = extract.blocks((REPOSITORY / "docs" / "tutorial" / "ticket-sales.md").read_text(encoding="utf-8"))
 EXAMPLE = REPOSITORY / "examples" / "tickets"
 
 

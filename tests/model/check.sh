@@ -2,7 +2,7 @@
 # Checks every state of the model of transactions with Spin, and that Spin finds each of the model's deliberate bugs.
 set -euo pipefail
 
-model=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.." && pwd)/docs/adr/0001-transactions.pml
+model=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.." && pwd)/docs/internals/adr/0001-transactions.pml
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"

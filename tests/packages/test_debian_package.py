@@ -1,6 +1,6 @@
 """Tests the Debian package in a minimal Debian container, booted by systemd, without a network.
 
-Each test starts with the package installed; the last one removes it. The tests run the commands in docs/operate/.
+Each test starts with the package installed; the last one removes it. The tests run the commands in docs/how-to/.
 tools/package.sh packages the built binary, unless CREMA_PACKAGE names an existing package.
 """
 
@@ -89,7 +89,7 @@ class Machine:
 
 
 def blocks_of(page):
-    found = extract.blocks((REPOSITORY / "docs" / "operate" / page).read_text(encoding="utf-8"))
+    found = extract.blocks((REPOSITORY / "docs" / "how-to" / page).read_text(encoding="utf-8"))
     assert all(block.file or block.language == "console" for block in found), "a block that nobody types"
     return found
 
@@ -168,7 +168,7 @@ def test_the_symbols_resolve_the_stack_trace_of_a_crash(package, tmp_path):
     assert "crema::serve(" in Machine.run("addr2line", "-Cfip", "-e", symbols, *offsets)
 
 
-@pytest.mark.parametrize("page", ["install.md", "backup.md"])
+@pytest.mark.parametrize("page", ["install.md", "back-up-and-restore.md"])
 def test_what_operators_read_can_be_typed(machine, page):
     machine.order()
     machine.follow(blocks_of(page))

@@ -1,4 +1,4 @@
-"""`crema board`, and its output in docs/originals.md."""
+"""`crema board`, and its output in docs/explanation/spring-and-kafka.md."""
 
 import re
 
@@ -9,7 +9,7 @@ from samples import SYSTEMS
 
 
 def test_the_documented_board_is_current():
-    assert f"```mermaid\n{run_ok('board').stdout}```" in (REPOSITORY / "docs/originals.md").read_text(), "paste the output of: crema board"
+    assert f"```mermaid\n{run_ok('board').stdout}```" in (REPOSITORY / "docs/explanation/spring-and-kafka.md").read_text(), "paste the output of: crema board"
 
 
 @pytest.mark.parametrize("system", [name for name in SYSTEMS if name != "cafe"])

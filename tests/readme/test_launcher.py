@@ -1,4 +1,4 @@
-"""`crema launch` as a supervisor, and the end of a terminal (docs/launcher.md). tests/app/launch has its decisions."""
+"""`crema launch` as a supervisor, and the end of a terminal (docs/reference/launcher.md). tests/app/launch has its decisions."""
 
 import contextlib
 import fcntl

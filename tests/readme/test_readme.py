@@ -14,9 +14,9 @@ from terminal import typed_in
 README = (REPOSITORY / "README.md").read_text(encoding="utf-8")
 BREAKER_SECTION = re.search(r"^## Open the circuit breaker$.*?(?=^## )", README, re.MULTILINE | re.DOTALL)[0]  # it shows timeouts
 UNTIMED, BREAKER = typed_in(README.replace(BREAKER_SECTION, "")), typed_in(BREAKER_SECTION)
-SAGAS = (REPOSITORY / "docs/sagas.md").read_text(encoding="utf-8")
+SAGAS = (REPOSITORY / "docs/how-to/write-a-saga.md").read_text(encoding="utf-8")
 CAFE = typed_in((REPOSITORY / "examples/cafe/README.md").read_text(encoding="utf-8"))
-TESTING = typed_in((REPOSITORY / "docs/testing.md").read_text(encoding="utf-8"))
+TESTING = typed_in((REPOSITORY / "docs/how-to/test-a-system.md").read_text(encoding="utf-8"))
 # With a slow drink, a missing wait fails in every run. The page does not show the marks of that fault.
 SLOW_SAGAS = [("build/release/crema fault add drink --kind slow --delay 300", "Fault 1 is active…"),
               *((f"{command} | grep -v 'injected fault'" if command.startswith("crema trace") else command, shown) for command, shown in typed_in(SAGAS))]

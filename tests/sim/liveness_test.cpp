@@ -1,4 +1,4 @@
-// The rows of "Availability during failures" in docs/cluster.md, in virtual time.
+// The rows of "Availability during failures" in docs/explanation/clusters.md, in virtual time.
 #include "tests/sim/liveness.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-// A gate on the commits and network writes that an order causes when orders come one at a time (docs/adr/0151 lists what each is for).
+// A gate on the commits and network writes that an order causes when orders come one at a time (ADR 151 lists what each is for).
 #include <catch2/catch.hpp>
 
 #include "cluster/health/node_health_report.hpp"

@@ -1,4 +1,4 @@
-// A microservice is added to a running system, and one grows and shrinks (docs/adr/0157). Messages are lost, and nodes are killed
+// A microservice is added to a running system, and one grows and shrinks (ADR 157). Messages are lost, and nodes are killed
 // meanwhile.
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>

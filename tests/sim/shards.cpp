@@ -418,7 +418,7 @@ class replicated_shards final : public shard_site {
     return storage::open_state_store(directory / storage::name_of_shard(shard), simulated_cluster::store_options());
   }
 
-  // The first node bootstraps a cluster from restored data, as described in docs/cluster.md.
+  // The first node bootstraps a cluster from restored data, as described in docs/how-to/scale.md.
   void before_start(simulated_cluster::machine& m, cluster::node_dependencies& p) {
     if (!restored_.empty()) p.cluster.join.clear();
     for (shard_id shard = 0; const auto& data : std::exchange(restored_, {})) copy_rows(*data, *open_shard(p.directory, shard++));

@@ -76,7 +76,7 @@ def test_every_link_has_a_target(site, page):
     page.goto(site + "index.html")
     found = page.evaluate(CRAWL)
     assert found["broken"] == [], "\n".join(found["broken"])
-    assert {"docs/tutorial.html", "reference/settings.html", "api/classcrema_1_1system__builder.html", "source/LICENSE.html"} <= set(found["read"])
+    assert {"docs/tutorial/ticket-sales.html", "reference/settings.html", "api/classcrema_1_1system__builder.html", "source/LICENSE.html"} <= set(found["read"])
 
 
 def test_a_broken_link_is_found(page, tmp_path):
@@ -99,7 +99,7 @@ def test_search_leads_to_the_page(site, page, size, button):
     page.goto(site + "index.html")
     page.locator(button).click()
     search(page, "ticket sales").get_by_role("option").first.click()
-    page.wait_for_url(f"{site}docs/tutorial.html*")
+    page.wait_for_url(f"{site}docs/tutorial/ticket-sales.html*")
 
 
 @pytest.fixture(scope="module")
@@ -112,23 +112,23 @@ def searching(site, browser):
 
 
 @pytest.mark.parametrize("words, target", [
-    ("getting started", "docs/tutorial.html"),
-    ("change port", "docs/operate/run.html"),
-    ("stop a service", "docs/operate/run.html"),
-    ("where are the logs", "docs/operate/run.html"),
-    ("delete all data", "docs/operate/run.html"),
+    ("getting started", "docs/tutorial/ticket-sales.html"),
+    ("change port", "docs/how-to/run-a-node.html"),
+    ("stop a service", "docs/how-to/run-a-node.html"),
+    ("where are the logs", "docs/how-to/run-a-node.html"),
+    ("delete all data", "docs/how-to/run-a-node.html"),
     ("port already in use", "docs/errors/node/address-in-use.html"),
     ("disk full", "docs/errors/node/disk-full.html"),
-    ("liveness probe", "docs/conditions.html"),
-    ("saga", "docs/sagas.html"),
-    ("compensation", "docs/sagas.html"),
-    ("restore a backup", "docs/operate/backup.html"),
-    ("authentication", "docs/access.html"),
-    ("enable https", "docs/http.html"),
-    ("environment variables", "docs/settings.html"),
-    ("add a field", "docs/schema-evolution.html"),
-    ("add a node", "docs/cluster.html"),
-    ("unit test", "docs/testing.html"),
+    ("liveness probe", "docs/reference/conditions.html"),
+    ("saga", "docs/how-to/write-a-saga.html"),
+    ("compensation", "docs/how-to/write-a-saga.html"),
+    ("restore a backup", "docs/how-to/back-up-and-restore.html"),
+    ("authentication", "docs/how-to/sign-in.html"),
+    ("enable https", "docs/reference/http.html"),
+    ("environment variables", "docs/how-to/configure-a-node.html"),
+    ("add a field", "docs/how-to/change-a-schema.html"),
+    ("add a node", "docs/how-to/scale.html"),
+    ("unit test", "docs/how-to/test-a-system.html"),
     ("managementToken", "reference/settings.html"),
     ("cluster drain", "reference/commands.html"),
     ("crema_cluster_term", "reference/metrics.html"),
@@ -141,8 +141,8 @@ def test_the_page_is_among_the_first_three_results(searching, words, target):
 
 def test_search_leaves_out_the_internals(site):
     indexed = {item["location"].partition("#")[0] for item in json.loads((SITE / "search.json").read_bytes())["items"]}
-    assert {"docs/tutorial.html", "examples/bank/index.html", "README.ko.html"} <= indexed
-    assert [name for name in indexed if re.match("CHANGELOG|docs/adr/|docs/formats/|source/|storage/|tests/", name)] == []
+    assert {"docs/tutorial/ticket-sales.html", "examples/bank/index.html", "README.ko.html"} <= indexed
+    assert [name for name in indexed if re.match("CHANGELOG|docs/internals/adr/|docs/internals/formats/|source/|storage/|tests/", name)] == []
 
 
 def test_the_api_reference_has_a_search(site, page):
@@ -164,7 +164,7 @@ def test_every_diagram_is_drawn(site, page):
         expect(page.locator(".diagram svg[aria-roledescription]:not([aria-roledescription=error])")).to_have_count(count)
 
 
-@pytest.mark.parametrize("path", ["index.html", "docs/CONCEPTS.html", "docs/metrics.html", "reference/commands.html", "reference/settings.html"])
+@pytest.mark.parametrize("path", ["index.html", "docs/explanation/concepts.html", "docs/reference/metrics.html", "reference/commands.html", "reference/settings.html"])
 def test_a_page_is_as_wide_as_a_phone(site, page, path):
     page.set_viewport_size(PHONE)
     page.goto(site + path)

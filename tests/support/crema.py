@@ -46,7 +46,7 @@ def wait_until(condition, what="the condition", deadline_s=DEADLINE_S, pause_s=0
 
 
 def barrier(node, may_be_blocked=False, headers=None):
-    """Returns when all changes that were acknowledged so far have had their effects, in all shards (docs/testing.md#integration-tests).
+    """Returns when all changes that were acknowledged so far have had their effects, in all shards (docs/how-to/test-a-system.md#integration-tests).
 
     `may_be_blocked`: work for a stopped context or a paused service may remain; it is returned. `headers`: in place of the node's own."""
     def ask():

@@ -1,4 +1,4 @@
-"""`crema export`. tests/nested has its types and lists, and the café's tests have the questions of docs/sql.md."""
+"""`crema export`. tests/nested has its types and lists, and the café's tests have the questions of docs/how-to/use-duckdb.md."""
 
 import http.server
 import re

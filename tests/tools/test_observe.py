@@ -168,7 +168,7 @@ def test_an_alert_is_tested_and_says_what_to_do(rule):
 
 def test_the_runbook_has_every_type_of_condition(observed):
     types = observed.cafe.get("/openapi.json").json()["components"]["schemas"]["condition"]["properties"]["type"]["x-extensible-enum"]
-    assert sorted(re.findall(r"`([A-Z][a-z]\w+)`", "".join(re.findall(r"^\|[^|]+", (REPOSITORY / "docs/conditions.md").read_text(), re.MULTILINE)))) == sorted(types)
+    assert sorted(re.findall(r"`([A-Z][a-z]\w+)`", "".join(re.findall(r"^\|[^|]+", (REPOSITORY / "docs/reference/conditions.md").read_text(), re.MULTILINE)))) == sorted(types)
 
 
 def test_the_dashboards_are_those_of_the_list():

@@ -97,7 +97,7 @@ endif()
 # Hardening. Debian's gcc makes position-independent programs by itself.
 set(is_shipped $<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>)
 target_compile_options(crema_flags INTERFACE "$<${is_shipped}:-fstack-protector-strong;-fstack-clash-protection;-fcf-protection;-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=3>")
-# A release has -O1, and the inlining of -O2. Orders are as fast as with -O2, and the build is shorter (docs/adr/0068).
+# A release has -O1, and the inlining of -O2. Orders are as fast as with -O2, and the build is shorter (docs/internals/build.md).
 target_compile_options(crema_flags INTERFACE "$<${is_shipped}:-fdevirtualize;-findirect-inlining;-finline-small-functions;-fipa-sra>"
   "$<${is_shipped}:-foptimize-sibling-calls;-fpartial-inlining;-freorder-functions;-fstrict-aliasing>")
 # Symbols are bound at startup, so library calls do not need the PLT.

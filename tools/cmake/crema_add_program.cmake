@@ -5,7 +5,7 @@
 #
 # MODULES names the optional parts of Crema that the program has (modules/README.md). By default, it has none.
 #
-# The program serves the console and the generic pages below /ui/. PAGES adds the pages that <directory>/pages.ts lists (docs/pages.md).
+# The program serves the console and the generic pages below /ui/. PAGES adds the pages that <directory>/pages.ts lists (docs/how-to/add-web-pages.md).
 # Only PAGES needs Node.js and npm.
 function(crema_add_program name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;MODULES;PAGES")
@@ -75,7 +75,7 @@ function(_crema_bundle_pages target bundle modules)
   foreach(directory IN LISTS ARGN)
     cmake_path(ABSOLUTE_PATH directory NORMALIZE)
     if(NOT EXISTS ${directory}/pages.ts)
-      message(FATAL_ERROR "PAGES of ${target}: ${directory} has no pages.ts. That file lists the pages; see Crema's docs/pages.md.")
+      message(FATAL_ERROR "PAGES of ${target}: ${directory} has no pages.ts. That file lists the pages; see Crema's docs/how-to/add-web-pages.md.")
     endif()
     list(APPEND directories ${directory})
   endforeach()

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Links a static Rust library into one object whose only global symbols are the functions crema_*. Its standard library, allocator and panic
-# handler then cannot collide with those of another Rust library (docs/adr/0095). The other symbols keep their names, for stack traces.
+# handler then cannot collide with those of another Rust library (ADR 95). The other symbols keep their names, for stack traces.
 #   tools/cmake/isolate-rust.sh INPUT.a OUTPUT.a
 set -euo pipefail
 

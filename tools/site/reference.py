@@ -87,7 +87,7 @@ def commands():
 
 def settings():
     yield ("# All settings\n\nThis page is generated from `crema config explain --json`, for the cafeteria. Settings that begin with the name of a "
-           "context, such as `payment`, differ in other systems. [Settings](../docs/settings.md) explains how to set them.\n")
+           "context, such as `payment`, differ in other systems. [Settings](../docs/how-to/configure-a-node.md) explains how to set them.\n")
 
     def group_of(setting):
         return setting["name"].split(".")[0]
@@ -98,12 +98,12 @@ def settings():
             default = s["default"] if isinstance(s["default"], str) else json.dumps(s["default"])
             yield f"### {s['name']} {{#{s['name']}}}\n\n{escaped(s['meaning'])}\n"
             yield f"- Default: {f'`{default}`' if default else 'empty'}\n- Values: {escaped(s['bounds'])}\n- Environment: `{s['environment']}`"
-            yield "- It is a [secret](../docs/settings.md#secrets).\n" * s["secret"]
+            yield "- It is a [secret](../docs/how-to/configure-a-node.md#secrets).\n" * s["secret"]
 
 
 def metrics(get):
     yield ("# Metrics\n\nThis page is generated from `GET /actuator/prometheus` of a new node. Some metrics and labels appear only when a feature is "
-           "used. [Metrics explained](../docs/metrics.md) has those too, and the meaning of each label.\n")
+           "used. [Metrics explained](../docs/reference/metrics.md) has those too, and the meaning of each label.\n")
     text = get("/actuator/prometheus")
     for name, meaning, kind in sorted(re.findall(r"^# HELP (\w+) (.*)\n# TYPE \1 (\w+)$", text, re.MULTILINE)):
         series = "".join(re.findall(rf"^{name}(?:_count)?\{{(.*)\}}", text, re.MULTILINE))
@@ -113,7 +113,7 @@ def metrics(get):
 
 def errors(get):
     yield ("# Errors\n\nThis page is generated from `GET /problems`. Each heading is the `type` of an error response. "
-           "[Node errors](../docs/errors/node/README.md) covers a node that does not start, or stops.\n")
+           "[Node errors](../docs/how-to/troubleshoot-a-node.md) covers a node that does not start, or stops.\n")
     for path in get("/problems").split():
         title, _, text = escaped(get(path)).partition("\n")
         yield f"## {path.rpartition('/')[2]}\n\n**{title}**\n{text}\n"

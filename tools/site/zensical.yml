@@ -36,97 +36,35 @@ nav:
       - docs/README.md
       - Changelog: CHANGELOG.md
   - Getting started:
-      - docs/tutorial.md
+      - docs/tutorial/ticket-sales.md
       - Examples:
           - examples/README.md
           - /examples/*/README.md
           - /examples/*/docs/*.md
   - How-to guides:
-      - Build a system:
-          - docs/library.md
-          - docs/testing.md
-          - docs/nested-fields.md
-          - docs/searches.md
-          - docs/sagas.md
-          - docs/views.md
-          - docs/time.md
-          - docs/schema-evolution.md
-          - docs/external-services.md
-          - docs/payments.md
-          - docs/kakaotalk.md
-          - docs/pages.md
-          - /docs/*.md
-      - Read the data:
-          - docs/queries.md
-          - docs/sql.md
-          - docs/kafka.md
-          - docs/postgresql.md
-          - docs/other-languages.md
-      - Operate:
-          - docs/operate/README.md
-          - docs/operate/install.md
-          - docs/operate/run.md
-          - docs/operate/kubernetes.md
-          - docs/settings.md
-          - docs/access.md
-          - docs/operate/proxies.md
-          - docs/operate/backup.md
-          - docs/import.md
-          - docs/erasure.md
-          - docs/operate/upgrade.md
-          - docs/cluster.md
-          - docs/microservices.md
-          - docs/launcher.md
-          - docs/conditions.md
-          - docs/observe.md
-          - /docs/operate/*.md
-      - Handle incidents:
-          - docs/stuck.md
-          - docs/operate/recover.md
-          - docs/operate/recover-details.md
-          - docs/operate/crashes.md
-          - docs/drills.md
-          - Node errors:
-              - docs/errors/node/README.md
-              - /docs/errors/node/*.md
-      - Contribute:
-          - CONTRIBUTING.md
-          - docs/HACKING.md
+      - /docs/how-to/*.md
+      - /docs/operate/*.md
+      - /docs/errors/node/*.md
   - Reference:
-      - Program:
-          - reference/commands.md
-          - reference/settings.md
-          - reference/metrics.md
-          - Metrics explained: docs/metrics.md
-      - HTTP API:
-          - docs/http.md
-          - docs/operations.md
-          - reference/errors.md
-          - Errors in one table: docs/errors/README.md
-      - C++ library:
-          - include/README.md
-          - modules/README.md
-          - reference/api.md
-      - Project:
-          - docs/GLOSSARY.md
-          - docs/compatibility.md
-          - SECURITY.md
-          - docs/licenses.md
-          - Data formats:
-              - docs/formats/README.md
-              - /docs/formats/*.md
+      - reference/commands.md
+      - reference/settings.md
+      - reference/metrics.md
+      - reference/errors.md
+      - reference/api.md
+      - /docs/reference/*.md
+      - include/README.md
+      - modules/README.md
+      - SECURITY.md
   - Explanation:
-      - docs/CONCEPTS.md
-      - docs/transactions.md
-      - docs/ARCHITECTURE.md
-      - docs/faults.md
-      - docs/quotas.md
-      - docs/alternatives.md
-      - docs/originals.md
-      - docs/performance.md
-      - Internals:
-          - Design decisions:
-              - docs/adr/README.md
-              - /docs/adr/*.md
-          - Source folders:
-              - "*/README.md"
+      - /docs/explanation/*.md
+  - Internals:
+      - CONTRIBUTING.md
+      - /docs/internals/*.md
+      - Data formats:
+          - docs/internals/formats/README.md
+          - /docs/internals/formats/*.md
+      - Design decisions:
+          - docs/internals/adr/README.md
+          - /docs/internals/adr/*.md
+      - Source folders:
+          - "*/README.md"

@@ -5,7 +5,7 @@
 // machine), each tab has its own connection. A tab that gets neither events nor heartbeats steals the lock and reconnects: a proxy may have
 // stalled the stream, or the browser may have frozen the reading tab.
 //
-// Streams are partial (docs/adr/0153): a stream continues while a shard is unavailable. The events of that shard arrive later, after events
+// Streams are partial (ADR 153): a stream continues while a shard is unavailable. The events of that shard arrive later, after events
 // with higher offsets.
 
 import { addSource, CONFIRMED_FOR_MS, type Source, updateFreshness } from "./freshness";

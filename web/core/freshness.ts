@@ -1,4 +1,4 @@
-// Detects stale data. Within two heartbeats, a page either shows current data or warns that its data is out of date (docs/adr/0086).
+// Detects stale data. Within two heartbeats, a page either shows current data or warns that its data is out of date (ADR 86).
 //
 // All data on a page comes from a source: a stream or a read. A source is current only while the node keeps confirming it, so silent
 // failures are detected too. Times come from Date.now(), which keeps running while a device sleeps.

@@ -10,7 +10,7 @@ export class Problem extends Error {
     message: string,
     readonly field?: string,
     readonly retryAfterMs?: number,
-    /** "stopped", "overloaded": see docs/errors. Undefined: the answer is not a problem document of the node. */
+    /** "stopped", "overloaded": see docs/reference/errors.md. Undefined: the answer is not a problem document of the node. */
     readonly kind?: string,
     /** The whole response body. For example, health returns its report with a 503. */
     readonly answer?: unknown,

@@ -19,7 +19,7 @@
 
 namespace crema::actors {
 
-/// The values are FROZEN, because they are sent between nodes: see docs/formats/peer-protocol.md.
+/// The values are FROZEN, because they are sent between nodes: see docs/internals/formats/peer-protocol.md.
 enum class message_kind : std::uint8_t {
   // Sent by a node
   command,
@@ -51,7 +51,7 @@ enum class message_kind : std::uint8_t {
 };
 inline constexpr auto message_kind_count = static_cast<std::size_t>(message_kind::count);
 
-/// What the request layer must do to make it safe to send a request again (docs/adr/0082). The values are FROZEN.
+/// What the request layer must do to make it safe to send a request again (ADR 82). The values are FROZEN.
 enum class repetition : std::uint8_t {
   /// Repeating the request is harmless. Every copy reaches the handler, and the handler may also ignore a request.
   idempotent,

@@ -46,7 +46,7 @@ struct call_options {
   /// An optional shorter limit, which applies while the request has not been sent to any node, for example because there is no leader.
   std::optional<std::chrono::milliseconds> leader_wait_max = {};
   /// If true, the call fails at once if the shard is known to be down. During a planned restart of the shard, the call waits, and does not
-  /// time out (docs/adr/0156).
+  /// time out (ADR 156).
   bool follows_availability = false;
   /// If true, calls are batched as in Nagle's algorithm: while one batched call to another node is unanswered, later calls wait for its
   /// response or for the next tick, and are then sent together.

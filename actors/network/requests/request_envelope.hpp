@@ -1,4 +1,4 @@
-// A message of the request layer on its way between two nodes. Format: docs/formats/peer-protocol.md. FROZEN.
+// A message of the request layer on its way between two nodes. Format: docs/internals/formats/peer-protocol.md. FROZEN.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The request layer: the one way to send a request to another shard or node (docs/adr/0163). Start here.
+// The request layer: the one way to send a request to another shard or node (ADR 163). Start here.
 //
 //   request_endpoint ──▶ shard_route ──▶ shard_link ── peer connection ──▶ shard_route ──▶ the handler of a request_endpoint
 //                             └─────────── in the same process, without encoding ──────────▶

@@ -5,7 +5,7 @@
 // A request consists of *attempts*, and an attempt is sent as one or more *copies*. All copies of an attempt go to the same node, and carry
 // the same term. If the request changes state, that node executes the attempt once, and sends the same reply to further copies. A new
 // attempt begins when the leader changes, or after the node has declined. For a change, only the response to the latest attempt is
-// accepted, so a rejection is valid for all attempts (docs/adr/0082).
+// accepted, so a rejection is valid for all attempts (ADR 82).
 //
 // Thread-safe. The route runs no callback while it holds its mutex, except is_abandoned().
 #pragma once

@@ -1,5 +1,5 @@
 // The ask client is the actor that sends this shard's asks to participants in other shards. It also sends the commit decisions of the
-// transactions whose coordinators are in this shard, and the inquiries about the others (docs/adr/0001). One timer repeats all three. It
+// transactions whose coordinators are in this shard, and the inquiries about the others (ADR 1). One timer repeats all three. It
 // has a circuit breaker for each other shard, which opens when that shard stops responding.
 #pragma once
 

@@ -1,5 +1,5 @@
 // The encoding of the messages between shards (kernel/messages.hpp). The format is FROZEN, and is described in
-// docs/formats/peer-protocol.md.
+// docs/internals/formats/peer-protocol.md.
 #pragma once
 
 #include <cstdint>

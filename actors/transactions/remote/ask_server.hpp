@@ -1,5 +1,5 @@
 // The ask server is the actor that receives asks from other shards. It passes them to the bulkheads, replies once the intents are durable,
-// and applies the commit decisions (docs/adr/0001). kernel/ask_receiver.hpp says why an ask is executed at most once.
+// and applies the commit decisions (ADR 1). kernel/ask_receiver.hpp says why an ask is executed at most once.
 //
 // Repeating a commit decision is harmless. The first copy ends the transaction, so later copies change nothing. Each copy is confirmed only
 // after a commit of this shard's journal.

@@ -1,4 +1,4 @@
-// The search of one shard and its result, and their encoding in the asks between shards (docs/formats/peer-protocol.md).
+// The search of one shard and its result, and their encoding in the asks between shards (docs/internals/formats/peer-protocol.md).
 #pragma once
 
 #include <cstdint>

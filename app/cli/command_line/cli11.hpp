@@ -1,4 +1,4 @@
-// Includes CLI11 under a private namespace, so that a program can also link another version of CLI11 (docs/adr/0095).
+// Includes CLI11 under a private namespace, so that a program can also link another version of CLI11 (ADR 95).
 #pragma once
 
 #define CLI crema_cli11

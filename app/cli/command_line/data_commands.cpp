@@ -54,7 +54,7 @@ void add_export(command_line& line, data_arguments& args) {
   c.add_option("DIR", args.directory, "A new or empty directory")->required();
   c.add_option("--token", line.common().token, "A manager's token")->envname("CREMA_TOKEN");
   c.footer(
-      "Each list field becomes a separate table. All tables show one state. See docs/sql.md.\n"
+      "Each list field becomes a separate table. All tables show one state. See docs/how-to/use-duckdb.md.\n"
       "Examples:\n"
       "  crema export tables\n"
       "  duckdb -cmd \"IMPORT DATABASE 'tables'\"");
@@ -141,7 +141,7 @@ void add_recover(command_line& line, data_arguments& args) {
       "of other replicas, you do not need this command: move the node's directory away, and start the node.\n"
       "The command uses the node's data file and the intact part of its log, unless the backup has changes that they lack.\n"
       "The node becomes the only member of the shard, in a new timeline. The former files are kept in the folder 'replaced'.\n"
-      "Then start the node as usual, and settle what was lost with crema losses. See docs/operate/recover.md.\n"
+      "Then start the node as usual, and settle what was lost with crema losses. See docs/how-to/recover-a-shard.md.\n"
       "Exit code 1: nothing was recovered, because of an error or because --yes is missing.\n"
       "Examples:\n"
       "  crema recover --data ./data                   a damaged log, a reverted volume, or the last node of a cluster\n"

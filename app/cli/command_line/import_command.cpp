@@ -87,7 +87,7 @@ void add_import_command(command_line& line) {
   add_csv_options(c, args.csv);
   c.footer(
       "The whole file is checked first. Then each line is one transaction, with the result of the file's order.\n"
-      "After an interruption, repeat the command: no line is imported twice. See docs/import.md.\n"
+      "After an interruption, repeat the command: no line is imported twice. See docs/reference/import.md.\n"
       "Exit code 1: a line is invalid, or the import was interrupted; the message names the line and the reason.\n"
       "Examples:\n"
       "  crema import orders.csv --command import_order --id orderID --items lines=details.csv --currency EUR\n"

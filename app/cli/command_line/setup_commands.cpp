@@ -63,9 +63,9 @@ void add_serve(command_line& line) {
       "  crema serve --all                                 each system below /SYSTEM, with data in ./data/SYSTEM\n"
       "  CREMA_LOG__LEVEL=debug crema serve\n"
       "  crema serve --node n2 --cluster-listen 10.0.0.2:7000 --join 10.0.0.1:7000 --join 10.0.0.3:7000\n"
-      "                                                  one of several nodes: docs/cluster.md\n"
+      "                                                  one of several nodes: docs/how-to/run-a-cluster.md\n"
       "  crema serve --contexts {other} --node {other} --cluster-listen 10.0.0.4:7000 --join 10.0.0.1:7000 …\n"
-      "                                                  one context in a process of its own: docs/microservices.md\n"
+      "                                                  one context in a process of its own: docs/how-to/microservices.md\n"
       "Stop it with SIGTERM: requests in flight finish first.");
 }
 
@@ -88,7 +88,7 @@ void add_launch(command_line& line, setup_arguments& args) {
       ->type_name("HOST:PORT");
   c.footer(
       "A process that crashes, freezes or fails its liveness probe is restarted with a backoff. After SIGTERM, it is restarted at once,\n"
-      "from the program's current file. Ctrl-C, or closing the terminal, stops all nodes. See docs/launcher.md.\n"
+      "from the program's current file. Ctrl-C, or closing the terminal, stops all nodes. See docs/reference/launcher.md.\n"
       "Examples:\n"
       "  crema launch --services\n"
       "  crema launch --cluster 3 --listen 127.0.0.1:9090 --cluster-listen 127.0.0.1:9100\n"

@@ -60,7 +60,7 @@ def cost_alone_us(bench, side, kind):
 
 
 def result_of(bench, ours, theirs):
-    """The metrics are ratios. The notes have the figures of both sides, as a table for docs/performance.md."""
+    """The metrics are ratios. The notes have the figures of both sides, as a table for docs/explanation/performance.md."""
     goals = {} if bench.is_serializable else GOALS.get(bench.layout, {})
     metrics, table = [], ["| what | Crema | PostgreSQL | Crema / PostgreSQL |", "| --- | ---: | ---: | ---: |"]
     for name in ours:

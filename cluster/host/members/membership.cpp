@@ -15,7 +15,7 @@ namespace crema::cluster {
 namespace {
 
 constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.", chosen_leader_key = "chosenLeader",
-                           first_voters_key = "firstVoters";  // FROZEN: docs/formats/log.md
+                           first_voters_key = "firstVoters";  // FROZEN: docs/internals/formats/log.md
 
 // After this time without a message, a replica counts as not running, and a new replica with the same node name may replace it.
 constexpr std::chrono::seconds silent_after{5};

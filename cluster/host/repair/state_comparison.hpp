@@ -27,7 +27,7 @@ struct chunk_digest {
   friend bool operator==(const chunk_digest&, const chunk_digest&) = default;
 };
 
-/// Returns the write set that asks every replica for the digest of a chunk. FROZEN: docs/formats/log.md.
+/// Returns the write set that asks every replica for the digest of a chunk. FROZEN: docs/internals/formats/log.md.
 std::string put_state_chunk(const state_chunk& chunk);
 bool asks_for_digest(std::string_view changes) noexcept;
 /// Reads the chunk whose digest was requested last. If there was no request yet, returns the first chunk of the state.

@@ -1,5 +1,5 @@
 // Lets an idle shard stop sending Raft heartbeats, so that many idle shards cost little. Such a shard is quiescent: it relies on the
-// heartbeat of its node, and takes a step only at the interval of that heartbeat (docs/adr/0151). Part of shard_machine.
+// heartbeat of its node, and takes a step only at the interval of that heartbeat (ADR 151). Part of shard_machine.
 //
 // A node heartbeat (node_health_report) lists the term and the last index of each idle replica on the node. A follower treats the node
 // heartbeat of its leader as a Raft heartbeat. A leader sends no Raft heartbeats as long as node heartbeats arrive from all members. If a

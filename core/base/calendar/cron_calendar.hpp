@@ -1,5 +1,5 @@
 // Computes the due times of a cron expression in a time zone. The Rust crate croner parses the expression, and cctz supplies the rules of
-// the time zone (docs/adr/0101).
+// the time zone (ADR 101).
 //
 // A local time that is skipped when clocks go forward is due at the moment of the change. A local time that occurs twice when clocks go
 // back is due only the first time. All times are milliseconds since 1970. A calendar is immutable, so any thread may use it.

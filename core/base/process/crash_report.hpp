@@ -1,4 +1,4 @@
-// Prints a stack trace when the process crashes (docs/operate/crashes.md).
+// Prints a stack trace when the process crashes (docs/how-to/diagnose-a-crash.md).
 #pragma once
 
 namespace crema::process {

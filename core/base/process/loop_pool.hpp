@@ -1,4 +1,4 @@
-// Runs many event loops on a few threads (docs/adr/0138).
+// Runs many event loops on a few threads (ADR 138).
 //
 // The pool works in rounds. In each round, every loop that is due runs one step, in the order in which the loops became due. A step that
 // blocks delays only its own loop: the pool starts a replacement thread, and the blocked thread exits after that step.

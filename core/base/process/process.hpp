@@ -22,7 +22,7 @@ void open_standard_streams();
 
 /// Names this thread for `top -H` and debuggers. Linux keeps 15 characters.
 void name_thread(const std::string& name) noexcept;
-/// Gives this thread batch scheduling (docs/adr/0138): it may wait for a free core instead of preempting the thread that wakes it. Its CPU
+/// Gives this thread batch scheduling (ADR 138): it may wait for a free core instead of preempting the thread that wakes it. Its CPU
 /// share is unchanged. Does nothing if the OS rejects the change.
 void schedule_as_batch() noexcept;
 /// Gives this thread a smaller share of a busy core than the other threads. Does nothing if the OS rejects the change.

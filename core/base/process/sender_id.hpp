@@ -5,7 +5,7 @@
 
 namespace crema::process {
 
-/// Identifies the client whose request has caused some work (docs/faults.md#senders). The id is a hash, which is the same on every node.
+/// Identifies the client whose request has caused some work (failures.md#senders). The id is a hash, which is the same on every node.
 struct sender_id {
   std::uint64_t bits = 0;  ///< 0 if the sender is unknown, as on a node without sign-in
 

@@ -1,5 +1,5 @@
 // Tracks the senders (clients) whose commands are rejected because their earlier requests made application code fail
-// (docs/faults.md#senders). Staff are never rejected. The caller passes in the time, as returned by steady_ms(). Thread-safe.
+// (docs/explanation/failures.md#senders). Staff are never rejected. The caller passes in the time, as returned by steady_ms(). Thread-safe.
 //
 // A sender is rejected if one of its steps has crashed or timed out, or if more than `exceptions_max` of its steps have thrown an
 // exception. The rejection ends, and the failures are forgotten, `period_ms` after the sender's last failure. Nodes exchange these

@@ -1,5 +1,5 @@
 // A step is one call of application code, such as a rule, a policy, a projection or a reader. Start here to learn how the engine limits the
-// damage of a bug in such code (docs/adr/0136).
+// damage of a bug in such code (ADR 136).
 //
 // The watchdog detects a step that does not return, and the crash handler detects which step crashed. Both put the step into quarantine.
 // From then on, that step throws instead of running, so each caller needs only its usual exception handling.

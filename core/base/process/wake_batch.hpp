@@ -1,4 +1,4 @@
-// Coalesces the wake-ups of other threads (docs/adr/0138).
+// Coalesces the wake-ups of other threads (ADR 138).
 //
 // Suppose that a thread sends fifty messages to another thread. If it wakes the receiver for each message, the receiver finishes the first
 // message before the second arrives, and sleeps again. A wake-up or a socket write costs more than handling a message. So a thread that

@@ -1,9 +1,9 @@
 // A thread pool for jobs that run application code (step.hpp). Jobs belong to groups, and a slow group cannot occupy all threads
-// (docs/adr/0136).
+// (ADR 136).
 //
 // Workers share one FIFO queue. While the queue is empty, a worker continues with the job that it has just submitted, because waking
 // another thread takes longer than most jobs. Under load, the submitted job goes to the end of the queue. Sequences of jobs that start
-// together then advance together, while their code is in the processor's cache (docs/adr/0069).
+// together then advance together, while their code is in the processor's cache (ADR 69).
 //
 // A worker that spends 20 ms in the steps of one group is replaced by a new thread, and exits after its current job. The group is then
 // isolated: its jobs run on separate threads, until its steps have been fast for one second.

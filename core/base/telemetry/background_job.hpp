@@ -1,6 +1,6 @@
 // The status of background jobs, such as backups and view updates. Every job reports the same three facts: its age, its deadline and its
 // last error. A job is overdue if it has had work for too long without making progress. Before the job's first progress, that time counts
-// from the job's start. The health report shows an overdue job as unhealthy. docs/operations.md lists the background jobs.
+// from the job's start. The health report shows an overdue job as unhealthy. docs/reference/conditions.md lists the background jobs.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
 // Compiles spdlog and fmt from their headers into namespaces that only Crema uses. A program may link other versions of these libraries,
-// and the linker would otherwise mix functions that have the same name (docs/adr/0095). Include their headers only here.
+// and the linker would otherwise mix functions that have the same name (ADR 95). Include their headers only here.
 #pragma once
 
 #undef SPDLOG_COMPILED_LIB  // a parent project may define it for all of its directories

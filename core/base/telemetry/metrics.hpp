@@ -1,4 +1,4 @@
-// The node's metrics. prometheus-cpp stores them, and they are read in the Prometheus text format. docs/metrics.md lists their names and
+// The node's metrics. prometheus-cpp stores them, and they are read in the Prometheus text format. metrics.md lists their names and
 // labels.
 //
 // A component creates its handles (counter, gauge, histogram) once, when it starts. Any thread may then use them: counters and gauges are

@@ -31,7 +31,7 @@ namespace crema::telemetry {
 struct span {
   trace_context context;                 ///< the trace id, and the id of this span
   std::array<std::uint8_t, 8> parent{};  ///< the parent span's id; all zero for a root span
-  std::string_view kind;                 ///< such as "request" or "crash"; see docs/ARCHITECTURE.md
+  std::string_view kind;                 ///< such as "request" or "crash"; see docs/reference/spans.md
   std::string_view what;                 ///< the command, event or route
   std::string_view where;                ///< the name of the bounded context, or empty for the HTTP server
   std::uint64_t id = 0;                  ///< the aggregate's id

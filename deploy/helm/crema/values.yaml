@@ -1,4 +1,4 @@
-# docs/operate/kubernetes.md explains these values. examples/ has values for one node, a cluster, microservices, and all features.
+# docs/how-to/deploy-on-kubernetes.md explains these values. examples/ has values for one node, a cluster, microservices, and all features.
 
 # The system to serve: cafeteria, rewards, hotel, breakfast or preorder.
 system: cafeteria
@@ -52,7 +52,7 @@ cluster:
   secret: ""
 
 # If enabled, Kafka clients in this Kubernetes cluster can read the events at RELEASE:9092. That port has the same TLS certificate, token
-# keys and network policy as the HTTP API (docs/kafka.md).
+# keys and network policy as the HTTP API (docs/reference/kafka.md).
 kafka:
   enabled: false
 

@@ -1,4 +1,4 @@
-"""docs/errors/node/calls-wait.md: inspecting and managing calls, with the sandbox as the provider."""
+"""docs/how-to/unblock-calls.md: inspecting and managing calls, with the sandbox as the provider."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""Browsers that sign in by one-time links: docs/access.md."""
+"""Browsers that sign in by one-time links: docs/how-to/sign-in.md."""
 
 import json
 import secrets

@@ -85,7 +85,7 @@ def test_every_way_out_gives_the_same_figures(paying_node, sandbox, database, vi
     assert (total("days", "sales") - total("days", "refunds"), total("days", "tax"), len(files["other"])) == (SALES, TAX, 2)
 
     tables = exported(node, tmp_path / "tables", "--token", token)
-    questions = re.findall(r"### (.*?)\n\n```sql\n(.*?)```", (REPOSITORY / "docs" / "sql.md").read_text(), re.S)
+    questions = re.findall(r"### (.*?)\n\n```sql\n(.*?)```", (REPOSITORY / "docs" / "how-to" / "use-duckdb.md").read_text(), re.S)
     answers = {title: tables.execute(query).fetchall() for title, query in questions}
     assert all(hour is not None for hour, _, _ in answers["Sales by hour"])
     assert sum(sales for _, _, sales in answers["Sales by hour"]) == SALES + REFUNDS

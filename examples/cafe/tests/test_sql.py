@@ -1,4 +1,4 @@
-"""The questions of docs/sql.md, and the files for an accountant, after a day whose figures are known."""
+"""The questions of docs/how-to/use-duckdb.md, and the files for an accountant, after a day whose figures are known."""
 
 import csv
 import datetime
@@ -37,7 +37,7 @@ def after_a_day(make_node):
 
 def test_the_ten_questions_get_the_right_answers(make_node, tmp_path):
     database = exported(after_a_day(make_node), tmp_path / "tables")
-    questions = re.findall(r"### (.*?)\n\n```sql\n(.*?)```", (REPOSITORY / "docs" / "sql.md").read_text(), re.S)
+    questions = re.findall(r"### (.*?)\n\n```sql\n(.*?)```", (REPOSITORY / "docs" / "how-to" / "use-duckdb.md").read_text(), re.S)
     assert {title: database.execute(query).fetchall() for title, query in questions} == {
         "Sales by hour": [(8, 2, Decimal("14.99")), (14, 1, Decimal("2.14"))],
         "Net sales by payment method": [("Cash", Decimal("11.04")), ("Terminal", Decimal("3.95"))],

@@ -65,7 +65,7 @@ result<outcome> decide(const order& s, const pay_order&, const given& g) {
   return record_event<order_paid>(is_paid{true});
 }
 
-// Repairs the amounts that a faulty release has recorded (docs/move-from-sql.md). A correct order records nothing.
+// Repairs the amounts that a faulty release has recorded (docs/how-to/move-from-sql.md). A correct order records nothing.
 result<outcome> decide(const order& s, const correct_amounts&, const given& g) {
   if (!g.exists) return rejection::no_such("order");
   list_of<line> priced;

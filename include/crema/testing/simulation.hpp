@@ -7,7 +7,7 @@
 //
 // Each seed gives one run, and the same seed always gives the same run. In a run, eight clients send HTTP requests while actors are killed,
 // disks fail, clocks jump and connections between nodes are cut. Then the faults end, and all timers fire. Finally, the simulation checks
-// the runtime's guarantees, the system's invariants and your final checks; docs/testing.md has the list. Only one simulation can run in a
+// the runtime's guarantees, the system's invariants and your final checks; simulate.md has the list. Only one simulation can run in a
 // process at a time.
 //
 // Two environment variables take precedence over the code: CREMA_SEEDS=1-5000 chooses the seeds, and CREMA_REPLAY repeats one run.

@@ -1,5 +1,5 @@
 // The layout of a data directory: its file names, its lock, and the file `contents`, which records whether the directory holds one system
-// or several, and whether its creation has finished. Format: docs/formats/README.md.
+// or several, and whether its creation has finished. Format: docs/internals/formats/README.md.
 //
 // Without the file `contents`, a missing or empty data file would look like a new store, and `serve SYSTEM` and `serve --all` would each
 // regard the other's directory as unused. So `contents` is written first, and a new store is created only in a directory that never had a

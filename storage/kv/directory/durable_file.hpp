@@ -57,7 +57,7 @@ void remove_file(const std::filesystem::path& path);
 /// Gives a file its final name and makes that durable. Throws storage_error (io).
 void rename_durably(const std::filesystem::path& from, const std::filesystem::path& to);
 
-// The following functions write large amounts of data without delaying commits (docs/adr/0044).
+// The following functions write large amounts of data without delaying commits (ADR 44).
 //
 // A sync hands all dirty pages of its file to the device at once, and the next sync of the write-ahead log would wait behind them. To avoid
 // that, the pages are first written back in small chunks, one chunk at a time.

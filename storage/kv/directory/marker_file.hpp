@@ -1,6 +1,6 @@
 // A marker file records one fact about a data directory. The fact is stored outside the data file, because the data file may be missing,
 // damaged or replaced. A marker file is empty or contains one decimal number. Each fact has its own file, so writers need no common lock.
-// docs/formats/README.md explains each marker.
+// docs/internals/formats/README.md explains each marker.
 #pragma once
 
 #include <fstream>

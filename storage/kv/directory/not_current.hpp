@@ -1,5 +1,5 @@
 // The error with which a node rejects a data directory that is unexpectedly empty, was reverted to an older state, is only partly restored,
-// or belongs to another system (docs/adr/0089).
+// or belongs to another system (ADR 89).
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ namespace crema::storage {
 inline storage_error not_current(std::string_view cause,
                                  const std::string& fix = with_program_name("Start the node on its current data, or run 'crema recover'")) {
   return {storage_errc::outdated,
-          "The data directory is not current: " + std::string(cause) + ". " + fix + " (docs/errors/node/not-current.md)."};
+          "The data directory is not current: " + std::string(cause) + ". " + fix + " (docs/how-to/recover-a-shard.md)."};
 }
 
 inline storage_error unfinished_restore_error() {

@@ -44,7 +44,7 @@ std::uint64_t length_of(int file);
 std::uint64_t disk_bytes_free(int file);
 
 /// Every stored value is followed by a four-byte checksum of its table, key and contents. So a read detects flipped bits, and a value that
-/// is stored under the wrong key. FROZEN: docs/formats/tables.md.
+/// is stored under the wrong key. FROZEN: docs/internals/formats/tables.md.
 inline constexpr std::size_t check_bytes = 4;
 
 /// Sets `out` to the value followed by its checksum.
@@ -66,7 +66,7 @@ struct file_identity {
 /// Throws storage_error (io).
 file_identity identity_of(int file);
 
-/// Records in a data file whether it is open. Format: docs/formats/README.md.
+/// Records in a data file whether it is open. Format: docs/internals/formats/README.md.
 ///
 /// A copy that is taken while a process writes the file may mix pages from several commits, yet look normal. To detect this, a process's
 /// first commit stores this marker with the file's identity (inode and creation time), and closing resets the marker. If a file is marked

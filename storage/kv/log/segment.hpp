@@ -1,4 +1,4 @@
-// One log file: its header, entry headers, name and file handle. Private to storage/kv/log. FROZEN: docs/formats/log.md.
+// One log file: its header, entry headers, name and file handle. Private to storage/kv/log. FROZEN: docs/internals/formats/log.md.
 //
 // Each header's checksum covers its position. So stale data in a recycled file, or misplaced data, are never mistaken for an entry.
 #pragma once

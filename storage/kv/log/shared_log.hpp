@@ -1,5 +1,5 @@
 // The write-ahead log that all shards of a node share. Any thread may queue entries. One event loop writes all queued entries and syncs
-// them together (group commit, docs/adr/0138).
+// them together (group commit, ADR 138).
 //
 // These rules guarantee that a store never loses an entry that was reported as durable:
 // - Entries are written in the order of their tickets, and a ticket is durable only after its sync. So a crash loses only the newest

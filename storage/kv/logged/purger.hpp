@@ -1,6 +1,6 @@
 // A purge physically removes deleted and overwritten values from the files of one store, so that erased personal data leave the disk. It
 // covers the log, the unused parts of the data file, and old copies in the same directory. A purge request is stored in the data, so every
-// replica sees it, even after a crash. Formats: docs/formats/README.md.
+// replica sees it, even after a crash. Formats: docs/internals/formats/README.md.
 #pragma once
 
 #include <atomic>

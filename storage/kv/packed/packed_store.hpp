@@ -22,7 +22,7 @@
 
 namespace crema::storage {
 
-/// Adjacent table entries, encoded as one value (docs/formats/tables.md).
+/// Adjacent table entries, encoded as one value (docs/internals/formats/tables.md).
 ///
 /// Keys are prefix-compressed and numbers are delta-encoded. An entry that differs from an earlier entry only in its numbers stores a
 /// one-byte reference to that entry, plus its numbers. This shrinks an index entry from 40 bytes to five. Consecutive entries that have no

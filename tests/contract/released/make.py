@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Saves data of the current build, which later versions must be able to use (docs/compatibility.md).
+"""Saves data of the current build, which later versions must be able to use (docs/reference/compatibility.md).
 
     tests/contract/released/make.py 0.1       writes 0.1-cafeteria.tar.gz and so on, but never replaces a file
 

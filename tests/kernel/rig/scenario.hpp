@@ -1,4 +1,4 @@
-// The transactions that one run of the rig executes. The notation is that of docs/adr/0001-transactions.pml.
+// The transactions that one run of the rig executes. The notation is that of docs/internals/adr/0001-transactions.pml.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-"""Follows docs/operate/kubernetes.md on a real Kubernetes cluster. Each exercise continues from the previous one. run.sh runs them.
+"""Follows docs/how-to/deploy-on-kubernetes.md on a real Kubernetes cluster. Each exercise continues from the previous one. run.sh runs them.
 
 The commands come from that page. Not tested: NetworkPolicy, which this network does not enforce, and the autoscalers' metric.
 """
@@ -19,7 +19,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import extract  # noqa: E402
 from crema import DEADLINE_S, REPOSITORY, order_body, wait_until  # noqa: E402
 
-PAGE = (REPOSITORY / "docs" / "operate" / "kubernetes.md").read_text()
+PAGE = (REPOSITORY / "docs" / "how-to" / "deploy-on-kubernetes.md").read_text()
 SECTIONS = dict(re.findall(r"^##+ (.+?)\n(.*?)(?=^##|\Z)", PAGE, re.MULTILINE | re.DOTALL))
 ENDLESS = re.compile(r"kubectl (port-forward|get pods --watch)")
 ROLLED_OUT = "kubectl rollout status statefulset/crema --timeout=180s"

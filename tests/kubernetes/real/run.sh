@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts a real Kubernetes cluster on this machine, runs COMMAND in it, and removes the cluster. Requires root and Debian 12.
-#   tests/kubernetes/real/run.sh         follows docs/operate/kubernetes.md
+#   tests/kubernetes/real/run.sh         follows docs/how-to/deploy-on-kubernetes.md
 #   tests/kubernetes/real/run.sh bash    a shell with kubectl, helm and crema
 # The first run on a machine compiles Kubernetes: 10 minutes or more, with Go 1.20 or newer. Programs and images stay in build/kubernetes.
 # Networks, processes and mounts are in private namespaces, and end with COMMAND. No image registry is contacted.

@@ -4,8 +4,8 @@ export const say = texts({
   process: ["Process", "프로세스"],
   processes: ["Processes", "프로세스"],
   alone: [
-    "The system runs as one process. A cluster (docs/cluster.md) would keep serving when any one of its nodes fails.",
-    "시스템이 하나의 프로세스로 실행 중입니다. 클러스터(docs/cluster.md)에서는 언제든 노드 한 대가 멈춰도 괜찮습니다.",
+    "The system runs as one process. A cluster (docs/how-to/run-a-cluster.md) would keep serving when any one of its nodes fails.",
+    "시스템이 하나의 프로세스로 실행 중입니다. 클러스터(docs/how-to/run-a-cluster.md)에서는 언제든 노드 한 대가 멈춰도 괜찮습니다.",
   ],
   tryIt: ["Try it on this machine:", "이 컴퓨터에서 바로 해 보세요:"],
   startIt: ["Start it again:", "다시 시작하세요:"],

@@ -1,4 +1,4 @@
-// The fault kinds and their parameters, as in docs/faults.md. The node validates them again.
+// The fault kinds and their parameters, as in docs/reference/faults.md. The node validates them again.
 
 import type { Field } from "../../parts/form";
 import { say } from "./texts";

@@ -134,10 +134,10 @@ volumes:
 {{- end }}
 {{- if not (index $s "security.insecure") }}
 {{- if not (or (hasKey $f "security.keysFile") (hasKey $f "security.machinesFile") (index $s "security.keysUrl")) }}
-{{- fail "Others reach this node, and it cannot tell who they are: give security.keysFile in secretFiles (docs/access.md), or say security.insecure: true in settings where something in front takes care of that." }}
+{{- fail "Others reach this node, and it cannot tell who they are: give security.keysFile in secretFiles (docs/how-to/sign-in.md), or say security.insecure: true in settings where something in front takes care of that." }}
 {{- end }}
 {{- if not (hasKey $f "http.certificateFile") }}
-{{- fail "Others reach this node, and it has no TLS: give http.certificateFile and http.keyFile in secretFiles (docs/access.md), or say security.insecure: true in settings where something in front takes care of that." }}
+{{- fail "Others reach this node, and it has no TLS: give http.certificateFile and http.keyFile in secretFiles (docs/how-to/sign-in.md), or say security.insecure: true in settings where something in front takes care of that." }}
 {{- end }}
 {{- end }}
 {{- if ne (hasKey $f "http.certificateFile") (hasKey $f "http.keyFile") }}
@@ -147,11 +147,11 @@ volumes:
 {{- fail "With http.clientAuthorityFile, nobody gets in without a certificate, and the kubelet's probes have none. Let the Ingress ask for client certificates." }}
 {{- end }}
 {{- if and (or (gt (int .Values.nodes) 1) .Values.microservices) (not .Values.cluster.secret) }}
-{{- fail "Several nodes know each other by certificates: make them with 'crema certs', put them into a Secret, and name it in cluster.secret (docs/operate/kubernetes.md)." }}
+{{- fail "Several nodes know each other by certificates: make them with 'crema certs', put them into a Secret, and name it in cluster.secret (docs/how-to/deploy-on-kubernetes.md)." }}
 {{- end }}
 {{- $shards := int (include "crema.shards" .) }}
 {{- if and .Values.microservices .Values.autoscaling.enabled (not .Values.shards) }}
-{{- fail "An autoscaler needs a shard for each node of a microservice, and the default is one. Set shards when you install, for example to 3; later only a restore changes it (docs/operate/kubernetes.md)." }}
+{{- fail "An autoscaler needs a shard for each node of a microservice, and the default is one. Set shards when you install, for example to 3; later only a restore changes it (docs/how-to/deploy-on-kubernetes.md)." }}
 {{- end }}
 {{- /* Then an additional node leaves the cluster when it is stopped. Otherwise it keeps its vote for a while. */}}
 {{- $leaves := and .Values.microservices (not (index $s "cluster.replicas")) (ne (toString (index $s "cluster.removeAfterMs")) "0") }}

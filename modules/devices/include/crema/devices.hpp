@@ -1,4 +1,4 @@
-// Devices: browsers that sign in by a one-time link, without an OpenID provider. docs/access.md is the reference.
+// Devices: browsers that sign in by a one-time link, without an OpenID provider. docs/how-to/sign-in.md is the reference.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // Guests: people without an account. A guest's browser makes a random key, and sends it in the header Crema-Guest-Key. Such a request has
-// the role "anonymous", and owns the rows whose guestDigest is the digest of its key. docs/access.md is the reference.
+// the role "anonymous", and owns the rows whose guestDigest is the digest of its key. docs/how-to/sign-in.md is the reference.
 //
 //   struct place_order : command<"place_order", lines, guest_digest, guest_network> {};
 //   s.context<order>(…).permits_own(anonymous_role, &order::guest_digest, {"create", "read"});

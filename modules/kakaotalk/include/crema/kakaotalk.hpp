@@ -1,4 +1,4 @@
-// Notifications as KakaoTalk messages (AlimTalk), through the API v2.3 of NHN Cloud's KakaoTalk Bizmessage. docs/kakaotalk.md is the guide.
+// Notifications as KakaoTalk messages (AlimTalk), through the API v2.3 of NHN Cloud's KakaoTalk Bizmessage. notifications.md is the guide.
 #pragma once
 
 #include <crema/system_builder.hpp>

@@ -1,4 +1,4 @@
-// Payments through Stripe or Toss Payments, for any system. docs/payments.md is the reference.
+// Payments through Stripe or Toss Payments, for any system. docs/reference/payments.md is the reference.
 //
 //   payments::declare(s, "/shop/?order={id}");
 //   s.context<order>(…).asks<payments::open_checkout>();
