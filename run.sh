@@ -91,7 +91,7 @@ default_config=$source_dir/config/$system.json
 # of the modules that crema-cafeteria lacks, wait for the complete program.
 binary=$source_dir/build/release/$program
 if ! is_built; then
-  echo "Building $program. The first build takes 3 to 10 minutes on two cores." >&2
+  echo "Building $program. The first build takes several minutes." >&2
   if [[ $system == cafeteria && ${#layout[@]} == 0 ]]; then
     "$source_dir/tools/build.sh" release crema-cafeteria
     [[ -e $binary ]] || { cp "$stand_in" "$binary" && touch -d @1 "$binary"; }  # so old that ninja replaces it

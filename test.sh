@@ -55,13 +55,13 @@ test_and_exit() {
 if [[ -n $soak ]]; then skipped_label=none && unset CREMA_SKIP_NIGHTLY; else skipped_label=nightly && export CREMA_SKIP_NIGHTLY=yes; fi
 
 if [[ -z $all$soak ]]; then
-  say "Step 1 of 3: building. On two cores, the first run takes 3 to 9 minutes after ./run.sh, or up to 16 without it."
+  say "Step 1 of 3: building. The first build takes several minutes; README.md has the times."
   "$source_dir/tools/install-deps.sh" test
   "$source_dir/tools/build.sh" release default_tests
   test_and_exit "$build/release" -L default
 fi
 
-say "Step 1 of 3: building. On two cores, the first run of --all builds for 15 to 35 minutes, and --soak for about twice as long."
+say "Step 1 of 3: building. The first build for --all or --soak takes several times as long as that for the main tests."
 if [[ -n $soak ]]; then "$source_dir/tools/install-deps.sh" soak; else "$source_dir/tools/install-deps.sh" all; fi
 [[ ${#selection[@]} -gt 0 ]] || "$source_dir/tools/with-progress.sh" "Linting the new files" "$source_dir/tools/lint.sh"
 "$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh" &

@@ -264,6 +264,7 @@ crema_pytest(crash:node 200 --rounds 4 ONLY ${default_crash})
 set_tests_properties(contract:api contract:operations drills:cluster crash:node PROPERTIES LABELS default)
 
 crema_pytest(scripts 60)
+crema_pytest(manual 60)
 crema_pytest(bench 60)
 file(GLOB contracts CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/test_*_contract.py)
 crema_pytest(contract 1000 ${contracts} EXCEPT ${default_api} ${default_operations})

@@ -6,7 +6,7 @@ here=$(dirname -- "$(readlink -f -- "$0")")
   command=()
   for word in "${@:1:2}"; do [[ $word == -* ]] || command+=("$word"); done
   [[ $("$here/crema-cafeteria" "${command[@]}" --help 2>&1) != *--url* ]] || exec "$here/crema-cafeteria" "$@"
-  echo "This command needs the complete program. The rest of its build takes up to 3 minutes on two cores." >&2
+  echo "This command needs the complete program. The rest of its build may take a few minutes." >&2
   "$here/../../tools/build.sh" release crema >&2 && exec "$here/crema" "$@"
   exit 1
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the documentation site in build/site, with Zensical and Doxygen. It installs what is missing, and builds the program unless CREMA_BIN
-# names one. A broken link, or a page that is not in the navigation (tools/site/zensical.yml), fails the build.
+# Builds the documentation site in build/site, with Zensical and Doxygen. It installs what is missing.
+# A broken link, or a page that is not in the navigation (tools/site/zensical.yml), fails the build.
 #   tools/site.sh            builds the site
 #   tools/site.sh --serve    also serves it on http://127.0.0.1:8000
 set -euo pipefail
@@ -8,12 +8,9 @@ set -euo pipefail
 mermaid=12.4.1 # the major version that Zensical expects
 
 [[ $# -eq 0 || $* == --serve ]] || { sed -n '2,/^[^#]/s/^# //p' "${BASH_SOURCE[0]}" >&2 && exit 2; }
-[[ -z ${CREMA_BIN:-} ]] || CREMA_BIN=$(realpath -e -- "$CREMA_BIN")
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
 
 tools/install-deps.sh site
-[[ -n ${CREMA_BIN:-} ]] || tools/build.sh release crema
-export CREMA_BIN=${CREMA_BIN:-$PWD/build/release/crema}
 
 tools=build/site-tools
 locks=$({ cat tools/site/requirements.txt && echo "$mermaid" && pwd; } | sha256sum) # a venv is not relocatable

@@ -13,16 +13,9 @@ jobs:
     timeout-minutes: 60
     container: debian:12
     permissions: { contents: read, pages: read }
-    env:
-      CCACHE_DIR: ${{ github.workspace }}/.ccache
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git chromium-headless-shell
       - uses: actions/checkout@v4
-      - uses: actions/cache@v4
-        with:
-          path: .ccache
-          key: site-ccache-${{ github.sha }}
-          restore-keys: site-ccache-
       - run: git config --global --add safe.directory "$PWD"
       - id: pages
         uses: actions/configure-pages@v5

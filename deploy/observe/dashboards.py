@@ -121,8 +121,8 @@ METRIC = re.compile(r"\b(crema_\w+|up\b)(?:\{(.*?)\})?")
 
 
 def meanings():
-    """Returns each metric's description: the last column of its row in docs/reference/metrics.md."""
-    rows = re.findall(r"^\| `(crema_\w+)` \|.*\| (.+) \|$", METRICS.read_text(encoding="utf-8"), re.MULTILINE)
+    """Returns each metric's description: its entry in docs/reference/metrics.md."""
+    rows = re.findall(r"^- `(crema_\w+)`[^:]*: (.+)$", METRICS.read_text(encoding="utf-8"), re.MULTILINE)
     return dict(rows)
 
 

@@ -1,6 +1,6 @@
-"""The README's experiments and the commands of docs/explanation/spring-and-kafka.md, as microservices with default settings.
+"""The README's experiments and the commands of docs/how-to/rehearse-failures.md, as microservices with default settings.
 
-test_readme.py has the experiments that name their layout. test_drill_command.py has the drills that docs/explanation/spring-and-kafka.md names."""
+test_readme.py has the experiments that name their layout. test_drill_command.py has the drills that docs/how-to/rehearse-failures.md names."""
 
 import concurrent.futures
 import contextlib
@@ -21,7 +21,7 @@ from siege import under_siege
 from terminal import typed_in
 
 README = (REPOSITORY / "README.md").read_text(encoding="utf-8")
-ORIGINALS = (REPOSITORY / "docs/explanation/spring-and-kafka.md").read_text(encoding="utf-8")
+ORIGINALS = (REPOSITORY / "docs/how-to/rehearse-failures.md").read_text(encoding="utf-8")
 CAFE = (REPOSITORY / "examples/cafe/README.md").read_text(encoding="utf-8")
 PATH = typed_in(README)[0]
 

@@ -54,7 +54,7 @@ def test_the_printed_microservices_run_and_the_hint_starts_one_again(checkout, c
 
 
 def test_the_self_healing_of_the_originals_prints_what_is_shown(checkout):
-    page = (REPOSITORY / "docs/explanation/spring-and-kafka.md").read_text(encoding="utf-8")
+    page = (REPOSITORY / "docs/how-to/rehearse-failures.md").read_text(encoding="utf-8")
     typed = typed_in(re.search(r"^## Self-healing$.*?(?=^## )", page, re.MULTILINE | re.DOTALL)[0])
     assert len(typed) > 3
     for command, shown in typed:

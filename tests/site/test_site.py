@@ -4,14 +4,13 @@ import contextlib
 import functools
 import http.server
 import json
-import os
 import re
 import subprocess
 import threading
 
 import pytest
 from chromium import DESK, PHONE, expect
-from crema import BINARY, REPOSITORY
+from crema import REPOSITORY
 
 SITE = REPOSITORY / "build" / "site"
 
@@ -55,7 +54,7 @@ def served(directory):
 
 @pytest.fixture(scope="module")
 def site():
-    subprocess.run([REPOSITORY / "tools" / "site.sh"], env={**os.environ, "CREMA_BIN": str(BINARY)}, check=True)
+    subprocess.run([REPOSITORY / "tools" / "site.sh"], check=True)
     with served(SITE) as address:
         yield address
 
@@ -76,7 +75,7 @@ def test_every_link_has_a_target(site, page):
     page.goto(site + "index.html")
     found = page.evaluate(CRAWL)
     assert found["broken"] == [], "\n".join(found["broken"])
-    assert {"docs/tutorial/ticket-sales.html", "reference/settings.html", "api/classcrema_1_1system__builder.html", "source/LICENSE.html"} <= set(found["read"])
+    assert {"docs/tutorial/ticket-sales.html", "docs/reference/settings.html", "api/classcrema_1_1system__builder.html", "source/LICENSE.html"} <= set(found["read"])
 
 
 def test_a_broken_link_is_found(page, tmp_path):
@@ -117,22 +116,22 @@ def searching(site, browser):
     ("stop a service", "docs/how-to/run-a-node.html"),
     ("where are the logs", "docs/how-to/run-a-node.html"),
     ("delete all data", "docs/how-to/run-a-node.html"),
-    ("port already in use", "docs/errors/node/address-in-use.html"),
-    ("disk full", "docs/errors/node/disk-full.html"),
+    ("port already in use", "docs/how-to/troubleshoot-a-node.html"),
+    ("disk full", "docs/how-to/troubleshoot-a-node.html"),
     ("liveness probe", "docs/reference/conditions.html"),
     ("saga", "docs/how-to/write-a-saga.html"),
     ("compensation", "docs/how-to/write-a-saga.html"),
     ("restore a backup", "docs/how-to/back-up-and-restore.html"),
     ("authentication", "docs/how-to/sign-in.html"),
-    ("enable https", "docs/reference/http.html"),
+    ("enable https", "docs/how-to/sign-in.html"),
     ("environment variables", "docs/how-to/configure-a-node.html"),
     ("add a field", "docs/how-to/change-a-schema.html"),
     ("add a node", "docs/how-to/scale.html"),
     ("unit test", "docs/how-to/test-a-system.html"),
-    ("managementToken", "reference/settings.html"),
-    ("cluster drain", "reference/commands.html"),
-    ("crema_cluster_term", "reference/metrics.html"),
-    ("idempotency-key-reused", "reference/errors.html"),
+    ("managementToken", "docs/reference/settings.html"),
+    ("cluster drain", "docs/reference/commands.html"),
+    ("crema_cluster_term", "docs/reference/metrics.html"),
+    ("idempotency-key-reused", "docs/reference/errors.html"),
 ])
 def test_the_page_is_among_the_first_three_results(searching, words, target):
     expect(search(searching, "").get_by_role("option")).to_have_count(0)
@@ -164,7 +163,7 @@ def test_every_diagram_is_drawn(site, page):
         expect(page.locator(".diagram svg[aria-roledescription]:not([aria-roledescription=error])")).to_have_count(count)
 
 
-@pytest.mark.parametrize("path", ["index.html", "docs/explanation/concepts.html", "docs/reference/metrics.html", "reference/commands.html", "reference/settings.html"])
+@pytest.mark.parametrize("path", ["index.html", "docs/explanation/concepts.html", "docs/reference/metrics.html", "docs/reference/commands.html", "docs/reference/settings.html"])
 def test_a_page_is_as_wide_as_a_phone(site, page, path):
     page.set_viewport_size(PHONE)
     page.goto(site + path)

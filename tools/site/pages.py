@@ -15,8 +15,6 @@ import sys
 import yaml
 from pygments.lexers import find_lexer_class_for_filename
 
-import reference
-
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TRACKED = sorted(name for name in subprocess.check_output(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
                                                           cwd=ROOT, text=True).split("\0") if (ROOT / name).is_file())
@@ -25,7 +23,18 @@ PICTURES = [name for name in TRACKED if name.endswith((".png", ".svg")) and "doc
 # The first alternative skips code, where C++ lambdas look like links.
 LINK = re.compile(r"(?P<ticks>`+).*?(?P=ticks)|\]\((?P<path>[^)\s:#]+)(?P<anchor>#[^)\s]*)?\)", re.DOTALL)
 # Entries of the navigation that the search leaves out. They use the same words as the guides, and would displace them.
-NOT_SEARCHED = {"Changelog", "Data formats", "Design decisions", "Source folders"}
+NOT_SEARCHED = {"Changelog", "Data formats", "Design decisions", "Source folders", "Moved pages"}
+API = """# C++ API
+
+The <a href="../api/index.html">API reference</a> is generated from the comments in the public headers of the library and its modules. It has
+a search of its own, for the names of types and functions.
+
+- <a href="../api/files.html">Headers</a>: each begins with an overview.
+- <a href="../api/namespacecrema.html">Namespace <code>crema</code></a>: functions, concepts and aliases.
+- <a href="../api/annotated.html">Classes</a>
+
+[The public interface](../include/README.md) says in which order to read the headers.
+"""
 
 
 def listed(entry, without=()):
@@ -119,7 +128,7 @@ def main(project):
 
     config = yaml.safe_load((ROOT / "tools/site/zensical.yml").read_text(encoding="utf-8"))
     config.update(nav=expanded(config["nav"]), site_url=os.getenv("CREMA_SITE_URL"), repo_url=os.getenv("CREMA_REPOSITORY_URL"))
-    generated = reference.pages()
+    generated = {"reference/api.md": API}
     # Zensical does not check the navigation. The translation is linked from the first page.
     if differing := listed(config["nav"]) ^ ({*PAGES, *generated} - {"README.ko.md"}):
         sys.exit(f"The navigation in tools/site/zensical.yml must list exactly the pages that exist. Add or remove: {', '.join(sorted(differing))}")
