@@ -49,9 +49,10 @@ def options_in(help_text: str) -> Iterator[Option]:
             name, *rest = head.split()
             value = rest[0] if name.startswith("-") and rest and not re.match(r"TEXT|U?INT|FLOAT|Needs|Excludes", rest[0]) else ""
             default = re.search(r"\b(?:TEXT|U?INT|FLOAT)[^=]*=(\S+)", head)
-            notes = ["required"] * ("REQUIRED" in rest) + ([f"default: {default[1]}"] if default else [])
+            notes = ["required"] if "REQUIRED" in rest else []
             choices = re.search(r"\{(.*)\}", head)
             notes += [choices[1].replace(",", ", ")] if choices and choices[1].split(",")[0] not in meaning else []
+            notes += [f"default: {default[1]}"] if default else []
             notes += [f"`{variable}`" for variable in re.findall(r"Env:(\w+)", head)]
             if name != "-h,--help":
                 yield Option(f"{name} {value}".strip(), escaped(meaning.strip()) + (f" ({'; '.join(notes)})" if notes else ""))
@@ -104,28 +105,35 @@ def generic_settings(found: list[dict[str, Any]]) -> dict[str, dict[str, Any]]:
 def describe_setting(name: str, setting: dict[str, Any]) -> str:
     default = setting["default"] if isinstance(setting["default"], str) else json.dumps(setting["default"])
     bounds = re.sub(r"^(a string|true or false)$|^(a whole number, |one of )", "", setting["bounds"])
-    facts = [f"`{default}`"] * (default not in ("", "[]")) + [escaped(bounds.replace(" … ", "…"))] * bool(bounds)
-    facts += ["secret"] * setting["secret"]
-    return f"- `{name}`" + (f" ({'; '.join(facts)})" if facts else "") + f": {escaped(setting['meaning'])}"
+    sentences = [escaped(setting["meaning"])]
+    if default not in ("", "[]"):
+        sentences.append(f"Default: `{default}`.")
+    if bounds:
+        sentences.append(f"Values: {escaped(bounds.replace(' … ', '…'))}.")
+    if setting["secret"]:
+        sentences.append("It is a secret.")
+    return f"\n### {name}\n\n{' '.join(sentences)}"
 
 
 def settings(program: pathlib.Path) -> Iterator[str]:
     by_name = generic_settings(json.loads(output_of(program, "config", "explain", "--json")))
     yield f"# Settings\n\n{GENERATED}\n"
     yield (
-        "[Configure a node](../how-to/configure-a-node.md) says how to set these. The parentheses have the default and the valid values. "
+        "[Configure a node](../how-to/configure-a-node.md) says how to set these. "
         "`CONTEXT` and `SERVICE` stand for the name of a context and of an external service. A system can declare further settings, as "
-        "[payments](payments.md#settings) do, and other defaults for its services. `crema config explain` lists those too."
+        "[payments](payments.md#settings) and [devices](../how-to/sign-in.md#devices) do, and other defaults for its services. "
+        "The command `config explain` of its program lists those too."
     )
+    other_defaults = []
     for group, names in itertools.groupby(sorted(by_name, key=lambda name: name.split(".")[0].swapcase()), lambda name: name.split(".")[0]):
-        yield f"\n## {group}\n"
+        yield f"\n## {group}"
         for name in names:
             twin = name.replace("SERVICE.", "CONTEXT.")
             if twin == name or twin not in by_name:
                 yield describe_setting(name, by_name[name])
             elif by_name[name]["default"] != by_name[twin]["default"]:
-                yield f"- `{name}` (`{by_name[name]['default']}`)"
-    yield "\nA service also has the other `bulkhead` settings of a context."
+                other_defaults.append(f"`{name.rpartition('.')[2]}={by_name[name]['default']}`")
+    yield f"\n### SERVICE.bulkhead\n\nA service has the `bulkhead` settings of a context, with the defaults {', '.join(other_defaults)}."
 
 
 class Metric(NamedTuple):

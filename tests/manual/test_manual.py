@@ -4,8 +4,8 @@ import pathlib
 import re
 
 import pytest
-
 import reference
+
 from cluster import Cluster
 from crema import BINARY, REPOSITORY, barrier, free_port, place
 
