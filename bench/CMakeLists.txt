@@ -12,12 +12,17 @@ crema_bench(bulk_load behaviors actors)
 crema_bench(embedded behaviors)
 crema_link_node(embedded MODULES ${modules_of_crema})
 
+# tests/bench runs the row `reads`, so the tests build its program.
+crema_bench(embedded_reads behaviors)
+crema_link_node(embedded_reads MODULES ${modules_of_crema})
+set_target_properties(embedded_reads PROPERTIES EXCLUDE_FROM_ALL $<NOT:$<BOOL:${CREMA_TESTS}>>)
+
 # tests/bench runs the row `tpcc`, so the tests build its driver.
 add_executable(tpcc_driver tpcc/main.cpp tpcc/population.cpp tpcc/terminals.cpp)
 target_link_libraries(tpcc_driver PRIVATE crema_flags)
 set_target_properties(tpcc_driver PROPERTIES UNITY_BUILD ${CREMA_UNITY} EXCLUDE_FROM_ALL $<NOT:$<BOOL:${CREMA_TESTS}>>)
 
-add_custom_target(bench DEPENDS bare_server backup_day bulk_load embedded tpcc_driver)
+add_custom_target(bench DEPENDS bare_server backup_day bulk_load embedded embedded_reads tpcc_driver)
 
 # The allocator that crema itself is linked with.
 if(NOT CREMA_SANITIZE)

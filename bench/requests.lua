@@ -5,6 +5,7 @@
 --   address CUSTOMERS   a new e-mail address for one of the wholesaler's first CUSTOMERS customers (tests/support/wholesale.hpp)
 --   search CATEGORIES   a job of the wholesaler that searches for the five dearest products in one of CATEGORIES categories
 --   orders PATH COUNT [PHONES]   COUNT orders at PATH; with PHONES, that many customers take turns in a fixed, scattered order
+--   varied PATH COUNT   COUNT orders with random products, quantities and amounts
 -- ORDER in the environment replaces the body of the cafeteria's order.
 -- The last line of output is JSON, with latencies in ms. Errors are responses with status 400 or higher, and failed connections.
 local headers = { ["Content-Type"] = "application/json" }
@@ -24,13 +25,23 @@ local function stop_if_all_answered()
   ffi.C.kill(ffi.C.getpid(), SIGINT)
 end
 
+local function order_body()
+  return string.format(body, phones and sent * 7919 % phones or math.random(0, 99999999))
+end
+
+local products = { "Espresso", "Iced latte", "Green tea", "Caramel macchiato", "카페 모카" }
+local function varied_body()
+  return string.format('{"phoneNumber":"010%08d","productName":"%s %d","qty":%d,"amt":%d}', math.random(0, 9999),
+                       products[math.random(#products)], math.random(40), math.random(100), math.random(100000))
+end
+
 local function counted_order()
   if sent >= 0 and is_over() then
     stop_if_all_answered()
     return ""
   end
   sent = sent + 1
-  return wrk.format("POST", path, headers, string.format(body, phones and sent * 7919 % phones or math.random(0, 99999999)))
+  return wrk.format("POST", path, headers, order_body())
 end
 
 local function count_answer()
@@ -46,6 +57,7 @@ local ask = {
     return wrk.format("POST", "/orders", headers, string.format(body, math.random(0, highest - 1)))
   end,
   orders = counted_order,
+  varied = counted_order,
   address = function()
     local email = string.format('{"email":"c%d.%d@a.org"}', math.random(0, 9999999), math.random(0, 99999999))
     return wrk.format("PUT", "/customers/" .. math.random(1, highest), headers, email)
@@ -64,7 +76,8 @@ function init(arguments)
   math.randomseed(tonumber(arguments[1]))
   request = assert(ask[arguments[2]], "the head of this file lists the generators")
   highest, path, express = tonumber(arguments[3]) or 1, arguments[3], arguments[4]
-  if arguments[2] == "orders" then
+  if arguments[2] == "varied" then order_body = varied_body end
+  if request == counted_order then
     phones = tonumber(arguments[5])
     response, is_over = count_answer, function() return sent >= tonumber(arguments[4]) end
   end

@@ -31,7 +31,7 @@ def options_of(arguments):
     parser.add_argument("--before", type=pathlib.Path, metavar="PROGRAM",
                         help="another build to compare with: a crema for count, export, isolation, processor, recover, restore and scale, or a cafe for reconcile")
     parser.add_argument("--layout", choices=("process", "cluster", "microservices"), default="process",
-                        help="for tpcc: Crema as one process, on three nodes, or as microservices")
+                        help="for tpcc and reads: Crema as one process, on three nodes, or as microservices")
     parser.add_argument("--serializable", action="store_true", help="for tpcc: PostgreSQL at SERIALIZABLE, in place of READ COMMITTED")
     options = parser.parse_args(arguments)
     if options.before and not options.before.is_file():

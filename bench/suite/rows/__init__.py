@@ -1,10 +1,11 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import (backup, cluster, count, embedded, export, feed, growth, isolation, kafka, lone, microservices, post, ready,
-                        reconcile, recover, restore, rival, scale, searches, tpcc, transactions)
+from suite.rows import (backup, cluster, count, embedded, export, feed, growth, isolation, kafka, lone, microservices, post, reads,
+                        ready, reconcile, recover, restore, rival, scale, searches, tpcc, transactions)
 
 ROWS = {
     "tpcc": tpcc.measure,
+    "reads": reads.measure,
     "post": post.measure,
     "rival": rival.measure,
     "embedded": embedded.measure,

@@ -1,0 +1,1 @@
+"""The queries and the sides of the row `reads`."""
