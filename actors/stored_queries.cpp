@@ -26,16 +26,25 @@ class abandonable_cursor final : public storage::cursor {
   std::string_view key() const override { return at_->key(); }
   std::string_view value() const override { return at_->value(); }
   void stop_at(std::string_view end) override { at_->stop_at(end); }
+  storage::scan_end scan(storage::scan_bound until, const storage::run_visitor& visit) override {
+    return at_->scan(until, [&](std::span<const storage::entry_view> run) {
+      counted(run.size());
+      return visit(run);
+    });
+  }
 
  private:
-  storage::cursor& counted() {
-    constexpr std::uint32_t steps_per_check = 8192;  // a few milliseconds
-    if (++steps_ % steps_per_check == 0) abandonable_read::check();
+  storage::cursor& counted(std::size_t steps = 1) {
+    constexpr std::size_t steps_per_check = 8192;  // a few milliseconds
+    if ((steps_ += steps) >= steps_per_check) {
+      steps_ = 0;
+      abandonable_read::check();
+    }
     return *at_;
   }
 
   const std::unique_ptr<storage::cursor> at_;
-  std::uint32_t steps_ = 0;
+  std::size_t steps_ = 0;
 };
 
 struct checked_snapshot final : storage::wrapping_snapshot {

@@ -34,7 +34,7 @@ class stored_queries {
         store_(store),
         sort_rows_max_(like.sort_rows_max_),
         rebuild_on_read_max_(like.rebuild_on_read_max_),
-        last_sort_(std::make_shared<storage::sorted_ids>()) {}
+        last_sort_(std::make_shared<storage::kept_sort>()) {}
 
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
   /// Like get(), but reads from the snapshot `now`, and returns the row without decoding it.
@@ -77,7 +77,7 @@ class stored_queries {
   const storage::store& store_;
   const std::uint64_t sort_rows_max_;
   const std::uint32_t rebuild_on_read_max_;
-  const std::shared_ptr<storage::sorted_ids> last_sort_;  // null unless the store is a pinned snapshot
+  const std::shared_ptr<storage::kept_sort> last_sort_;  // null unless the store is a pinned snapshot
 };
 
 }  // namespace crema::actors

@@ -16,6 +16,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <stdexcept>
 #include <stop_token>
 #include <string>
@@ -74,6 +75,26 @@ inline bool is_valid_key(std::string_view key) noexcept { return !key.empty() &&
                                                      std::to_string(max_key_bytes) + " bytes.");
 }
 
+struct entry_view {
+  std::string_view key, value;
+};
+/// Receives consecutive entries, which are valid only during the call. Returns false to end the scan.
+using run_visitor = std::function<bool(std::span<const entry_view>)>;
+
+/// Where a scan ends: before the first key ≥ `key`, or if it runs backwards, before the first key < `key`.
+struct scan_bound {
+  std::string_view key;
+  bool is_backwards = false;
+
+  bool admits(std::string_view other) const noexcept { return (other < key) != is_backwards; }
+};
+
+enum class scan_end : std::uint8_t {
+  stopped,  ///< the visitor has returned false; the cursor must not be used again
+  bound,    ///< the cursor is on the first entry beyond the bound
+  table,    ///< the table has no further entry
+};
+
 /// Iterates over the entries of one table in key order. A new cursor is positioned before the first key, and returns there when prev()
 /// fails; next() then moves to the first key. The cursor of a transaction stays valid after a put or erase: it continues from its current
 /// key, even if that key was erased.
@@ -95,6 +116,16 @@ class cursor {
   /// A hint that the caller reads only forward, and needs no key ≥ `end`. The cursor may then stop at `end`, which saves it from skipping
   /// over the erased keys that follow.
   virtual void stop_at(std::string_view /*end*/) {}
+  /// Visits the current entry and those that follow it, up to the bound. The cursor must be on an entry. A run of entries passes each layer
+  /// of the store in one call, so this is faster than next() and value(). It may read beyond the entry at which the visitor stops.
+  virtual scan_end scan(scan_bound until, const run_visitor& visit) {
+    while (until.admits(key())) {
+      const entry_view current{key(), value()};
+      if (!visit({&current, 1})) return scan_end::stopped;
+      if (!(until.is_backwards ? prev() : next())) return scan_end::table;
+    }
+    return scan_end::bound;
+  }
 };
 
 /// A consistent, read-only view of all tables as of one commit. If a store limits how much old data it retains for readers, a snapshot that

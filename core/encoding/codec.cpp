@@ -117,6 +117,10 @@ payload read_payload(wire::reader& in, unsigned kind) {
   }
 }
 
+[[noreturn, gnu::noinline]] void reject_stored_type(const field_spec& f) {
+  throw decode_error("field '" + std::string(f.name) + "' was stored with a different type than this version declares");
+}
+
 // Converts the payload to the field's type. Throws decode_error, since the bytes may have been written for another type.
 scalar to_scalar(const field_spec& f, const payload& p) {
   if (p.kind == wire_varint) {
@@ -136,10 +140,10 @@ scalar to_scalar(const field_spec& f, const payload& p) {
   } else if (f.nullable) {
     return {};
   }
-  throw decode_error("field '" + std::string(f.name) + "' was stored with a different type than this version declares");
+  reject_stored_type(f);
 }
 
-void decode_nested(const field_spec& f, void* object, std::string_view bytes, newer_data newer);
+[[gnu::noinline]] void decode_nested(const field_spec& f, void* object, std::string_view bytes, newer_data newer);
 
 void decode_field(const field_spec& f, void* object, const payload& p, newer_data newer = newer_data::reject) {
   if (p.kind == wire_bytes && f.has_parts())
@@ -170,8 +174,8 @@ void decode_field(const field_spec& f, void* object, const payload& p, newer_dat
 
 // Decodes the fields of a record. They usually arrive in declaration order, so the search for each field's id starts after the previous
 // match.
-void decode_record(std::string_view record, const field_list& fields, std::span<const std::string_view> removed, void* object,
-                   std::string_view bytes, newer_data newer) {
+[[gnu::flatten]] void decode_record(std::string_view record, const field_list& fields, std::span<const std::string_view> removed,
+                                    void* object, std::string_view bytes, newer_data newer) {
   auto next = fields.begin();
   for (wire::reader in(bytes); !in.done();) {
     const auto head = read_fixed16(in);
@@ -184,15 +188,6 @@ void decode_record(std::string_view record, const field_list& fields, std::span<
     else
       decode_former_field(record, fields, removed, object, id, p, newer);
   }
-}
-
-[[gnu::flatten]] std::optional<payload> find_payload(std::string_view bytes, stored_id id) {
-  for (wire::reader in(bytes); !in.done();) {
-    const auto head = read_fixed16(in);
-    const auto p = read_payload(in, head & 3U);
-    if (static_cast<stored_id>(head >> 2U) == id) return p;
-  }
-  return std::nullopt;
 }
 
 // Decodes a record or a list. The declaration bounds the depth, and the input size bounds the number of items. max_items is not checked,
@@ -208,6 +203,21 @@ void decode_nested(const field_spec& f, void* object, std::string_view bytes, ne
   }
   for (const auto& part : f.parts) part.set(value, part.stored_default);
   decode_record(f.name, f.parts, f.removed_parts, value, bytes, newer);
+}
+
+// Reads up to the end of the field with this id. Returns false if there is no such field.
+bool find_payload(wire::reader& in, stored_id id, payload& found) {
+  while (!in.done()) {
+    const auto head = read_fixed16(in);
+    found = read_payload(in, head & 3U);
+    if (static_cast<stored_id>(head >> 2U) == id) return true;
+  }
+  return false;
+}
+
+[[gnu::noinline]] void decode_with_upcasters(const record_type& type, std::uint16_t version, std::string_view bytes, const field_spec& f,
+                                             void* object) {
+  f.set(object, f.get(decode_fields(type, version, bytes).data()));
 }
 
 struct skipped_type {
@@ -348,14 +358,20 @@ value decode_fields(const record_type& type, std::uint16_t version, std::string_
   return {type, std::move(object)};
 }
 
-void decode_some_fields(const record_type& type, std::uint16_t version, std::string_view bytes, std::span<const field_spec* const> wanted,
-                        void* object) {
+[[gnu::flatten]] void decode_some_fields(const record_type& type, std::uint16_t version, std::string_view bytes,
+                                         std::span<const field_spec* const> wanted, void* object) {
+  wire::reader in(bytes);
   for (const auto* const f : wanted) {
-    const auto found = find_payload(bytes, f->id);
-    if (version != type.version || (!found && !f->former_types.empty()))  // an upcaster may be needed
-      f->set(object, f->get(decode_fields(type, version, bytes).data()));
-    else if (found)
-      decode_field(*f, object, *found);
+    // Fields are usually stored in declaration order, so the search continues after the previous field.
+    const auto searched = bytes.substr(0, bytes.size() - in.rest().size());
+    wire::reader rest = in, again(searched);
+    payload found;
+    const bool is_ahead = find_payload(rest, f->id, found), is_stored = is_ahead || find_payload(again, f->id, found);
+    if (is_ahead) in = rest;
+    if (version != type.version || (!is_stored && !f->former_types.empty()))
+      decode_with_upcasters(type, version, bytes, *f, object);
+    else if (is_stored)
+      decode_field(*f, object, found);
     else
       f->set(object, f->stored_default);
   }

@@ -25,7 +25,7 @@ void require_encodable(const value& v);
 /// Decodes `bytes` into a new object. `version` is the version of the type that wrote the bytes. Throws decode_error.
 value decode_fields(const record_type& type, std::uint16_t version, std::string_view bytes, newer_data newer = newer_data::reject);
 /// Decodes only the `wanted` fields, into an existing object. The other fields are neither checked nor changed, which makes scans faster.
-/// Throws decode_error.
+/// It is fastest if `wanted` is in declaration order. Throws decode_error.
 void decode_some_fields(const record_type& type, std::uint16_t version, std::string_view bytes, std::span<const field_spec* const> wanted,
                         void* object);
 

@@ -1,9 +1,11 @@
 #include "core/queries/group_table.hpp"
 
+#define XXH_INLINE_ALL  // a key is so short that a call would cost as much as its hash
+#include <xxhash.h>
+
 #include <algorithm>
 #include <utility>
 
-#include <crema/calendar.hpp>
 #include <crema/money.hpp>
 #include "core/encoding/json.hpp"
 #include "core/queries/row_order.hpp"
@@ -15,7 +17,6 @@ namespace {
 using step_list = std::vector<const field_spec*>;
 
 constexpr std::uint64_t encoded_total_bytes = 24, group_overhead_bytes = 128;
-constexpr std::size_t cached_days_max = 10'000;
 
 bool is_list_step(const field_spec* f) { return f->kind == field_kind::list; }
 
@@ -133,9 +134,11 @@ void merge_total(const total_spec& total, partial_total& into, const partial_tot
 }
 
 group_table::group_table(const record_type& row, const grouping& by, std::span<const row_filter> filters)
-    : row_(row), by_(by), steps_to_items_(steps_to_grouped_list(row, by)), values_(by.totals.size()) {
+    : row_(row), by_(by), steps_to_items_(steps_to_grouped_list(row, by)), local_(by.time_zone) {
   for (const auto& key : by.keys) key_readers_.push_back(reader_of(key.of));
   for (const auto& total : by.totals) total_readers_.push_back(reader_of(total.of.value_or(field_ref{id_field})));
+  for (std::size_t i = 0; i < by.totals.size(); ++i)
+    if (is_money_total(row, by.totals[i])) money_totals_.push_back(i);
   std::vector<row_filter> of_items;
   for (const auto& filter : filters)
     if (!steps_to_items_.empty() && steps_to(row, filter.ref()).front() == steps_to_items_.front()) of_items.push_back(filter);
@@ -146,11 +149,15 @@ group_table::value_reader group_table::reader_of(const field_ref& at) const {
   if (at.field == id_field) return {.field = &spec_at(row_, at)};
   const auto steps = steps_to(row_, at);
   const auto skipped = std::ssize(steps_to_list(row_, at));
-  return {static_cast<std::size_t>(std::ranges::count_if(steps, is_list_step)), {steps.begin() + skipped, steps.end()}, steps.back()};
+  return {static_cast<std::size_t>(std::ranges::count_if(steps, is_list_step)),
+          {steps.begin() + skipped, steps.end()},
+          steps.back(),
+          steps.size() == 1 && steps.back()->kind != field_kind::date};
 }
 
 scalar group_table::read(const value_reader& reader, std::uint64_t id, const void* row) const {
   if (reader.steps.empty()) return static_cast<std::int64_t>(id);
+  if (reader.is_plain) return reader.field->get(row);
   auto s = reader.steps.front()->get(reader.lists > 0 ? chosen_[reader.lists - 1].holder : row);
   for (const auto* const step : std::span(reader.steps).subspan(1)) {
     const auto* const outer = std::get_if<nested>(&s);
@@ -160,7 +167,7 @@ scalar group_table::read(const value_reader& reader, std::uint64_t id, const voi
   return is_shown_as_null(*reader.field, s) ? scalar() : s;
 }
 
-void group_table::add(std::uint64_t id, const void* row) { add_items(id, row, 0, row); }
+void group_table::add(std::uint64_t id, const void* row) { steps_to_items_.empty() ? add_current(id, row) : add_items(id, row, 0, row); }
 
 void group_table::add_items(std::uint64_t id, const void* row, std::size_t step, const void* holder) {
   if (step == steps_to_items_.size()) {
@@ -179,16 +186,15 @@ void group_table::add_items(std::uint64_t id, const void* row, std::size_t step,
   }
 }
 
-void group_table::add_current(std::uint64_t id, const void* row) {
+[[gnu::flatten]] void group_table::add_current(std::uint64_t id, const void* row) {
   key_.clear();
   for (std::size_t i = 0; i < key_readers_.size(); ++i) append_key(by_.keys[i], *key_readers_[i].field, read(key_readers_[i], id, row));
-  for (std::size_t i = 0; i < values_.size(); ++i) values_[i] = read(total_readers_[i], id, row);
-  append_currencies();
-  auto& group = group_with(key_);
-  for (std::size_t i = 0; i < values_.size(); ++i) {
-    if (std::holds_alternative<std::monostate>(values_[i])) continue;
-    const auto* const m = money_of(values_[i]);
-    const auto s = m != nullptr ? scalar(m->amount) : values_[i];
+  if (!money_totals_.empty()) append_currencies(id, row);
+  auto& group = group_with(key_.view());
+  for (std::size_t i = 0; i < total_readers_.size(); ++i) {
+    auto s = read(total_readers_[i], id, row);
+    if (std::holds_alternative<std::monostate>(s)) continue;
+    if (const auto* const m = money_of(s)) s = m->amount;
     auto& total = group.totals[i];
     ++total.count;
     switch (const auto is = by_.totals[i].is) {
@@ -214,7 +220,7 @@ void group_table::keep_extreme(total_function is, partial_total& total, const sc
 void group_table::append_key(const group_key& key, const field_spec& f, const scalar& s) {
   const auto* const number = std::get_if<std::int64_t>(&s);
   if (number == nullptr) return put_scalar(key_, s);
-  const auto yyyymmdd = [&] { return f.kind == field_kind::time ? local_day(*number) : *number; };
+  const auto yyyymmdd = [&] { return f.kind == field_kind::time ? day_of(local_.of({*number})).yyyymmdd : *number; };
   switch (key.unit) {
     case time_unit::exact: return put_scalar(key_, f.kind == field_kind::literal ? std::int64_t{to_number(stored_id_of(f, *number))} : s);
     case time_unit::day: return put_scalar(key_, yyyymmdd());
@@ -225,41 +231,23 @@ void group_table::append_key(const group_key& key, const field_spec& f, const sc
 
 // An amount without a currency takes the first currency among the other totals. So an order without a refund is in the same group as the
 // orders with one.
-void group_table::append_currencies() {
-  const auto has_currency = [this](std::size_t i) {
-    return total_readers_[i].field->is_money && by_.totals[i].is != total_function::count;
-  };
+void group_table::append_currencies(std::uint64_t id, const void* row) {
   scalar first;
-  for (std::size_t i = 0; i < values_.size() && first.index() == 0; ++i)
-    if (has_currency(i)) first = binding_currency(values_[i]);
-  for (std::size_t i = 0; i < values_.size(); ++i) {
-    if (!has_currency(i)) continue;
-    const auto own = binding_currency(values_[i]);
+  for (const auto i : money_totals_)
+    if (first.index() == 0) first = binding_currency(read(total_readers_[i], id, row));
+  for (const auto i : money_totals_) {
+    const auto own = binding_currency(read(total_readers_[i], id, row));
     put_scalar(key_, own.index() == 0 ? first : own);
   }
 }
 
-// A lookup in the time zone costs more than the rest of a row, so the offset is cached for each day on which it does not change.
-std::int64_t group_table::local_day(std::int64_t ms) {
-  constexpr std::int64_t day_ms = 86'400'000;
-  const auto offset_at = [this](std::int64_t at) { return to_local({at}, by_.time_zone).ms - at; };
-  ms = std::clamp(ms, first_timestamp_ms, last_timestamp_ms);
-  const auto day = (ms - first_timestamp_ms) / day_ms;
-  if (offsets_ms_.size() == cached_days_max) offsets_ms_.clear();
-  const auto [cached, is_new] = offsets_ms_.try_emplace(day);
-  if (const auto begin_ms = first_timestamp_ms + day * day_ms; is_new)
-    if (const auto offset_ms = offset_at(begin_ms); offset_ms == offset_at(begin_ms + day_ms - 1)) cached->second = offset_ms;
-  const auto known_ms = cached->second;
-  return day_of({ms + (known_ms ? *known_ms : offset_at(ms))}).yyyymmdd;
-}
+std::size_t group_table::key_hash::operator()(std::string_view key) const noexcept { return XXH3_64bits(key.data(), key.size()); }
 
-partial_group& group_table::group_with(const std::string& key) {
-  const auto [at, is_new] = positions_.try_emplace(key, groups_.size());
-  if (is_new) {
-    groups_.push_back({key, std::vector<partial_total>(by_.totals.size())});
-    text_bytes_ += key.size();
-  }
-  return groups_[at->second];
+partial_group& group_table::group_with(std::string_view key) {
+  if (const auto known = positions_.find(key); known != positions_.end()) return groups_[known->second];
+  positions_.emplace(key, groups_.size());
+  text_bytes_ += key.size();
+  return groups_.emplace_back(partial_group{std::string(key), std::vector<partial_total>(by_.totals.size())});
 }
 
 void group_table::merge(const partial_group& more) {
@@ -279,7 +267,7 @@ std::uint64_t group_table::memory_bytes() const noexcept {
 }
 
 std::vector<partial_group> group_table::take() && {
-  positions_ = {};
+  positions_.clear();
   return std::move(groups_);
 }
 

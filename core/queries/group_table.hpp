@@ -2,15 +2,17 @@
 // piece of its scan, and the node that serves the request uses one for the result. Pure; one thread at a time.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
+#include "core/encoding/wire.hpp"
 #include "core/queries/row_matcher.hpp"
+#include "core/values/local_times.hpp"
 
 namespace crema {
 
@@ -45,6 +47,13 @@ class group_table {
     std::size_t lists = 0;                   ///< how many lists are on the way. The steps begin at the item of the last one
     std::vector<const field_spec*> steps{};  ///< empty for the id
     const field_spec* field = nullptr;
+    bool is_plain = false;  ///< a field of the row itself, whose value needs no conversion
+  };
+
+  struct key_hash {
+    using is_transparent = void;
+    using is_avalanching = void;
+    std::size_t operator()(std::string_view key) const noexcept;
   };
 
   value_reader reader_of(const field_ref& at) const;
@@ -52,25 +61,23 @@ class group_table {
   void add_items(std::uint64_t id, const void* row, std::size_t step, const void* holder);
   void add_current(std::uint64_t id, const void* row);
   void append_key(const group_key& key, const field_spec& f, const scalar& s);
-  void append_currencies();
-  std::int64_t local_day(std::int64_t ms);
-  partial_group& group_with(const std::string& key);
+  void append_currencies(std::uint64_t id, const void* row);
+  partial_group& group_with(std::string_view key);
   void keep_extreme(total_function is, partial_total& total, const scalar& s);
 
   const record_type& row_;
   const grouping& by_;
   std::vector<value_reader> key_readers_, total_readers_;
   std::vector<const field_spec*> steps_to_items_;  ///< ends with the innermost list; empty if rows are grouped
+  std::vector<std::size_t> money_totals_;          ///< the positions of the totals that have a currency
   std::optional<row_matcher> item_matcher_;
   std::vector<partial_group> groups_;
-  std::unordered_map<std::string, std::size_t> positions_;
+  boost::unordered_flat_map<std::string, std::size_t, key_hash, std::equal_to<>> positions_;
   std::uint64_t text_bytes_ = 0;  ///< of all keys, minima and maxima
-  /// The zone's UTC offset during a UTC day, by the day's number; absent if the offset changes on that day.
-  std::unordered_map<std::int64_t, std::optional<std::int64_t>> offsets_ms_;
+  local_times local_;
   // The remaining members describe the current row or item. They are members so that their memory is reused.
   std::vector<chosen_item> chosen_;
-  std::vector<scalar> values_;  ///< one for each total
-  std::string key_;
+  wire::writer key_;
 };
 
 }  // namespace crema

@@ -1,6 +1,8 @@
 #include "core/queries/row_order.hpp"
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
 #include <functional>
 
 #include "core/queries/group_table.hpp"
@@ -26,6 +28,45 @@ bool precedes(const auto& a, const auto& b, const std::vector<sort_key>& keys) {
   for (std::size_t i = 0; i + 1 < keys.size(); ++i)
     if (const auto x = sort_value(a, keys[i], i), y = sort_value(b, keys[i], i); x != y) return keys[i].descending ? y < x : x < y;
   return keys.back().descending ? sort_number(b) < sort_number(a) : sort_number(a) < sort_number(b);
+}
+
+constexpr std::uint64_t with_ordered_sign(std::int64_t n) { return static_cast<std::uint64_t>(n) ^ 1ULL << 63U; }
+
+std::uint64_t abbreviated(const scalar& s) {
+  if (const auto* const n = std::get_if<std::int64_t>(&s)) return with_ordered_sign(*n);
+  if (const auto* const d = std::get_if<decimal>(&s)) return with_ordered_sign(d->whole);
+  const auto* const text = std::get_if<std::string_view>(&s);
+  std::uint64_t first_bytes = 0;
+  for (std::size_t i = 0; text != nullptr && i < sizeof first_bytes; ++i)
+    first_bytes = first_bytes << 8U | (i < text->size() ? static_cast<unsigned char>((*text)[i]) : 0U);
+  return first_bytes;
+}
+
+void append_big_endian(std::uint64_t n, bool inverted, wire::writer& out) {
+  if (inverted) n = ~n;
+  if (std::endian::native == std::endian::little) n = __builtin_bswap64(n);
+  std::memcpy(out.extend(sizeof n), &n, sizeof n);
+}
+
+// No encoding is a prefix of another one, so further values can follow, and inverted bytes sort in the opposite order.
+void append_ordered(const scalar& s, bool inverted, wire::writer& out) {
+  const auto put = [&](auto byte) { out.byte(inverted ? ~static_cast<unsigned>(byte) : static_cast<unsigned>(byte)); };
+  put(s.index());
+  if (const auto* const n = std::get_if<std::int64_t>(&s)) {
+    append_big_endian(with_ordered_sign(*n), inverted, out);
+  } else if (const auto* const d = std::get_if<decimal>(&s)) {
+    append_big_endian(with_ordered_sign(d->whole), inverted, out);
+    append_big_endian(d->millionths, inverted, out);
+  } else if (const auto* const yes = std::get_if<bool>(&s)) {
+    put(*yes);
+  } else if (const auto* const text = std::get_if<std::string_view>(&s)) {
+    for (const char c : *text) {
+      put(c);
+      if (c == '\0') put(1);
+    }
+    put(0);
+    put(0);
+  }
 }
 
 page_position position_beside(const stored_row& row, const std::vector<sort_key>& keys, bool is_above) {
@@ -75,6 +116,16 @@ bool row_order::fits(const page_position& at, const record_type& row) const {
 bool row_order::operator()(const stored_row& a, const stored_row& b) const { return precedes(a, b, keys_); }
 bool row_order::operator()(const page_position& a, const page_position& b) const { return precedes(a, b, keys_); }
 bool row_order::operator()(const page_position& a, const stored_row& b) const { return precedes(a, b, keys_); }
+
+[[gnu::flatten]] void row_order::append_key(const stored_row& row, wire::writer& out) const {
+  for (std::size_t i = 0; i + 1 < keys_.size(); ++i) append_ordered(sort_value(row, keys_[i], i), keys_[i].descending, out);
+  append_big_endian(row.id, keys_.back().descending, out);
+}
+
+[[gnu::flatten]] std::uint64_t row_order::abbreviation_of(const stored_row& row) const {
+  const auto ascending = keys_.size() == 1 ? row.id : abbreviated(sort_value(row, keys_.front(), 0));
+  return keys_.front().descending ? ~ascending : ascending;
+}
 
 void row_order::set_bounds(page& found, const page_request& request) const {
   found.begin = found.rows.empty() ? request.after : std::vector{before(found.rows.front())};
@@ -130,15 +181,21 @@ rejection offset_too_high(std::uint64_t sort_rows_max) {
 }
 
 // The first byte is the variant index.
-void put_scalar(std::string& out, const scalar& s) {
-  out += static_cast<char>(s.index());
-  if (const auto* n = std::get_if<std::int64_t>(&s)) wire::put_varint(out, wire::zigzag(*n));
+void put_scalar(wire::writer& out, const scalar& s) {
+  out.byte(s.index());
+  if (const auto* n = std::get_if<std::int64_t>(&s)) out.varint(wire::zigzag(*n));
   if (const auto* d = std::get_if<decimal>(&s)) {
-    wire::put_varint(out, wire::zigzag(d->whole));
-    wire::put_varint(out, d->millionths);
+    out.varint(wire::zigzag(d->whole));
+    out.varint(d->millionths);
   }
-  if (const auto* yes = std::get_if<bool>(&s)) out += static_cast<char>(*yes);
-  if (const auto* text = std::get_if<std::string_view>(&s)) wire::put_bytes(out, *text);
+  if (const auto* yes = std::get_if<bool>(&s)) out.byte(*yes);
+  if (const auto* text = std::get_if<std::string_view>(&s)) out.bytes(*text);
+}
+
+void put_scalar(std::string& out, const scalar& s) {
+  wire::writer one;
+  put_scalar(one, s);
+  out.append(one.view());
 }
 
 scalar read_scalar(wire::reader& in) {

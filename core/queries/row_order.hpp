@@ -32,6 +32,11 @@ class row_order {
   bool operator()(const page_position& a, const page_position& b) const;
   bool operator()(const page_position& a, const stored_row& b) const;
 
+  /// Appends bytes that sort like the row. They end with the row's id, so no two rows have the same bytes.
+  void append_key(const stored_row& row, wire::writer& out) const;
+  /// An abbreviation of the first sort key: a row with a lower abbreviation comes first. It is much cheaper than append_key().
+  std::uint64_t abbreviation_of(const stored_row& row) const;
+
   /// Sets the page's `begin` and `end` from its rows and its `stopped_at`. An empty page begins at the requested position.
   void set_bounds(page& found, const page_request& request) const;
 
@@ -64,6 +69,7 @@ rejection cursor_mismatch();
 rejection offset_too_high(std::uint64_t sort_rows_max);
 
 // The encoding for cursors and peer messages: docs/internals/formats/peer-protocol.md. Reading throws decode_error.
+void put_scalar(wire::writer& out, const scalar& s);
 void put_scalar(std::string& out, const scalar& s);
 scalar read_scalar(wire::reader& in);
 void put_positions(std::string& out, const std::vector<page_position>& positions);

@@ -396,7 +396,9 @@ T from_scalar(const scalar& s) {
 
 template <class T>
 void write_member([[maybe_unused]] const field_spec& f, void* member, const scalar& s) {
-  if constexpr (!is_nested<T>)
+  if constexpr (std::is_same_v<T, std::string>)
+    static_cast<T*>(member)->assign(std::get<std::string_view>(s));  // a scan reuses the member's memory
+  else if constexpr (!is_nested<T>)
     *static_cast<T*>(member) = from_scalar<T>(s);
   else if (const auto* const from = std::get_if<nested>(&s))
     copy_nested(f, member, *from);

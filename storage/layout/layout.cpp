@@ -213,7 +213,8 @@ stored_row decode_row(const record_type& type, std::uint64_t id, std::string_vie
   return {id, header.version, decode_fields(type, type_version, in.rest(), newer), header.created};
 }
 
-row_header decode_part_of_row(const record_type& type, std::string_view bytes, std::span<const field_spec* const> wanted, void* object) {
+[[gnu::flatten]] row_header decode_part_of_row(const record_type& type, std::string_view bytes, std::span<const field_spec* const> wanted,
+                                               void* object) {
   wire::reader in(bytes);
   row_header header;
   const auto type_version = read_row_header(in, header);

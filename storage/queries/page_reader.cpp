@@ -26,20 +26,12 @@ namespace {
 constexpr std::uint64_t first_row_budget = 1000, row_budget_factor = 10;
 constexpr std::uint64_t index_entries_per_row = 100;  // how many index entries cost as much of the budget as one row
 constexpr std::uint64_t held_bytes_per_row = 1024;    // a row that is held in memory costs one more row of the budget for each such size
-constexpr std::uint64_t sort_bytes_max = 64U << 20U;  // for the texts by which the rows of a page, and those before it, are sorted
 constexpr std::uint64_t scanned_rows_per_lookup = 2;  // how many rows a scan of the collection reads in the time of one lookup by id
 
 // Within a shard, ids are in order of creation, so a walk by id finds the oldest or newest of any number of rows. But a restore into a
 // different number of shards mixes ids that were allocated independently. So a result of up to this many rows is sorted by its actual
 // creation times.
 constexpr std::uint64_t sorted_by_creation_max = 1000;
-
-std::uint64_t text_bytes_of(const page_position& at) {
-  std::uint64_t bytes = 0;
-  for (const auto& v : at.values)
-    if (const auto s = v.view(); std::holds_alternative<std::string_view>(s)) bytes += std::get<std::string_view>(s).size();
-  return bytes;
-}
 
 // Decodes only the fields that a query compares or groups, into one object that it reuses.
 class row_probe {
@@ -53,6 +45,7 @@ class row_probe {
     for (const auto& key : sort) add(key.field.value_or(id_field));
     for (const auto& key : by.keys) add(key.of.field);
     for (const auto& total : by.totals) add(total.of ? total.of->field : id_field);
+    std::ranges::sort(fields_);
   }
 
   /// Decodes the compared fields of a row. The result is valid until the next call.
@@ -112,7 +105,7 @@ class page_reader {
   // The filters that are tested on each row. A finder that searches inside a record or a list is always read through its own index, which
   // has checked its arguments.
   std::span<const row_filter> tested_conditions() const { return std::span(conditions_).subspan(checked_by_index_); }
-  bool matches(const stored_row& r) const { return matcher_->matches(r); }
+  bool matches(const stored_row& r) const { return conditions_.empty() || matcher_->matches(r); }
 
   // Returns the position of the first sort key, from `from` on, in which matching rows can differ. A key that an equality filter fixes is
   // skipped.
@@ -171,13 +164,33 @@ class page_reader {
   // Calls visit(cursor) for each key in the range. Returns false if `visit` has ended the scan by returning false.
   template <class Visit>
   bool scan(const access_path& path, const key_range& range, bool backwards, const Visit& visit) const {
-    if (range.first >= range.end) return true;
-    const auto c = path.finder != nullptr ? open_index(s_, resource_, *path.finder, range.leading) : s_.open(table_of(resource_.id));
-    const auto inside = [&] { return backwards ? c->key() >= range.first : c->key() < range.end; };
-    bool there = backwards ? c->seek_before(range.end) : c->seek(range.first);
-    for (; there && inside(); there = backwards ? c->prev() : c->next())
+    const auto c = open_at(path, range, backwards);
+    const scan_bound until{backwards ? range.first : range.end, backwards};
+    for (bool there = c != nullptr; there && until.admits(c->key()); there = backwards ? c->prev() : c->next())
       if (!visit(*c)) return false;
     return true;
+  }
+
+  // Like scan(), but calls visit(key, stored row). Use it only if most rows of the range are needed, because it reads ahead.
+  template <class Visit>
+  bool scan_rows(const access_path& path, const key_range& range, bool backwards, const Visit& visit) const {
+    if (path.finder != nullptr)
+      return scan(path, range, backwards, [&](const cursor& at) {
+        const auto bytes = bytes_of_row(path, at, tail_number(at.key()));
+        return !bytes || visit(at.key(), *bytes);
+      });
+    const auto visit_run = [&](std::span<const entry_view> run) {
+      return std::ranges::all_of(run, [&](const entry_view& e) { return visit(e.key, e.value); });
+    };
+    const auto c = open_at(path, range, backwards);
+    return !c || c->scan({backwards ? range.first : range.end, backwards}, visit_run) != scan_end::stopped;
+  }
+
+  // Returns null if no entry follows the beginning of the range.
+  std::unique_ptr<cursor> open_at(const access_path& path, const key_range& range, bool backwards) const {
+    if (range.first >= range.end) return nullptr;
+    auto c = path.finder != nullptr ? open_index(s_, resource_, *path.finder, range.leading) : s_.open(table_of(resource_.id));
+    return (backwards ? c->seek_before(range.end) : c->seek(range.first)) ? std::move(c) : nullptr;
   }
 
   std::optional<std::string_view> bytes_of_row(const access_path& path, const cursor& at, std::uint64_t id) const {
@@ -200,16 +213,31 @@ class page_reader {
   }
   std::uint64_t row_count() const { return read_number(s_, table::meta, row_count_key(resource_.id)).value_or(0); }
 
-  // Reads the rows with these ids onto the page, until the page has reached its limit in bytes.
-  void fill(page& found, std::span<const std::uint64_t> ids) const {
+  // Puts the rows after the offset onto the page, until the page has reached its limit in bytes.
+  void fill(page& found, const auto& sorted, const auto& read) const {
     page_budget budget(request_);
-    for (auto i = request_.offset; i < ids.size(); ++i) {
+    for (auto i = request_.offset; i < sorted.size(); ++i) {
       if (budget.is_spent()) {
         found.has_more = true;
         return;
       }
-      budget.add(found.rows.emplace_back(read_row(s_, *resource_.row, resource_.id, ids[i]).value()));
+      budget.add(found.rows.emplace_back(read(sorted[i])));
     }
+  }
+  stored_row row_with(std::uint64_t id) const { return read_row(s_, *resource_.row, resource_.id, id).value(); }
+  stored_row row_in(const row_sorter& sorted, const row_sorter::entry& e) const {
+    const auto stored = sorted.stored_of(e);
+    return stored.empty() ? row_with(e.id) : decode_row(*resource_.row, e.id, stored);
+  }
+  page page_of(const row_sorter& sorted, std::span<const row_sorter::entry> rest, std::uint64_t total) const {
+    const auto end = std::min<std::size_t>(rest.size(), request_.offset + request_.limit);
+    page found{.rows = {}, .total = total, .has_more = sorted.has_more() || end < rest.size()};
+    fill(found, rest.first(end), [&](const row_sorter::entry& e) {
+      constexpr std::ptrdiff_t ahead = 8;  // the copies are in the order of the scan, so each would be a cache miss
+      if (std::to_address(rest.end()) - &e > ahead) __builtin_prefetch(sorted.stored_of((&e)[ahead]).data());
+      return row_in(sorted, e);
+    });
+    return found;
   }
 
   // Reads and sorts the path with the fewest rows. Returns nullopt if every path has more rows than the budget, or if the rows that the
@@ -222,52 +250,26 @@ class page_reader {
         budget = size;
       }
     if (narrowest == nullptr) return std::nullopt;
-    auto end = request_.offset + request_.limit;
-    page found;
-    std::vector<page_position> first;  // the first `end` rows seen so far. Once a row must go, a heap with the last of them on top
-    std::uint64_t held_bytes = 0;
-    bool is_heap = false;
-    const auto make_heap = [&] {
-      if (!std::exchange(is_heap, true)) std::make_heap(first.begin(), first.end(), std::cref(order_));
-    };
-    const auto drop_last = [&] {
-      make_heap();
-      std::pop_heap(first.begin(), first.end(), std::cref(order_));
-      held_bytes -= text_bytes_of(first.back());
-      first.pop_back();
-      found.has_more = true;
-    };
+    const bool is_kept = context_.last_sort != nullptr && request_.limit > first_row_budget;
+    row_sorter sorted(order_, request_.offset + 1, request_.offset + request_.limit);
+    std::uint64_t total = 0;
     row_probe probe(*resource_.row, tested_conditions(), order_.keys());
-    const auto visit = [&](const cursor& at) {
-      const auto id = tail_number(at.key());
-      const auto bytes = bytes_of_row(*narrowest, at, id);
-      if (!bytes || !matches(probe.read(id, *bytes))) return true;
-      ++found.total;
-      const auto& row = probe.last();
-      if (!is_ahead(row)) return true;
-      if (first.size() == end) {
-        found.has_more = true;
-        make_heap();
-        if (first.empty() || order_(first.front(), row)) return true;
-        drop_last();
-      }
-      held_bytes += text_bytes_of(first.emplace_back(page_position{id, order_.behind(row).values}));
-      if (is_heap) std::push_heap(first.begin(), first.end(), std::cref(order_));
-      for (; held_bytes > sort_bytes_max && first.size() > request_.offset + 1; end = first.size()) drop_last();
-      return held_bytes <= sort_bytes_max || request_.offset == 0;
+    const auto visit = [&](std::string_view key, std::string_view stored) {
+      const auto& row = probe.read(tail_number(key), stored);
+      if (!matches(row)) return true;
+      ++total;
+      return !is_ahead(row) || sorted.add(row, is_kept ? stored : std::string_view());
     };
-    // Scans in the direction of the sort order, so that few rows enter the heap. That helps when sorting by a time, because times usually
-    // grow with the ids.
+    // Scans in the direction of the sort order, so that the sorter can reject most rows at once. That helps when sorting by a time, because
+    // times usually grow with the ids.
     for (const auto& range : narrowest->ranges())
-      if (!scan(*narrowest, range, order_.keys().front().descending, visit)) return std::nullopt;
-    std::sort(first.begin(), first.end(), std::cref(order_));
-    std::vector<std::uint64_t> ids(first.size());
-    std::ranges::transform(first, ids.begin(), &page_position::id);
-    if (context_.last_sort != nullptr && ids.size() > first_row_budget)
+      if (!scan_rows(*narrowest, range, order_.keys().front().descending, visit)) return std::nullopt;
+    if (!sorted.finish()) return std::nullopt;
+    auto found = page_of(sorted, sorted.entries(), total);
+    if (is_kept && found.has_more)
       *context_.last_sort = {
-          &resource_, finder_,     conditions_,   order_.keys(), after() != nullptr ? std::optional(*after()) : std::nullopt,
-          ids,        found.total, found.has_more};
-    fill(found, ids);
+          &resource_,        finder_, conditions_, order_.keys(), after() != nullptr ? std::optional(*after()) : std::nullopt,
+          std::move(sorted), total};
     return found;
   }
 
@@ -282,12 +284,11 @@ class page_reader {
         last->order != order_.keys() || !std::ranges::equal(last->conditions, conditions_, is_same) ||
         (last->after && order_(*after(), *last->after)))
       return std::nullopt;
-    const auto is_behind = [&](std::uint64_t id) { return !is_ahead(read_row(s_, *resource_.row, resource_.id, id).value()); };
-    const std::span rest(std::ranges::partition_point(last->ids, is_behind), last->ids.end());
-    if (rest.empty() && last->has_more) return std::nullopt;
-    page found{.rows = {}, .total = last->total, .has_more = last->has_more || rest.size() > request_.limit};
-    fill(found, rest.first(std::min<std::size_t>(rest.size(), request_.limit)));
-    return found;
+    const auto& sorted = last->rows.value();
+    const auto is_behind = [&](const row_sorter::entry& e) { return !is_ahead(row_in(sorted, e)); };
+    const std::span rest(std::ranges::partition_point(sorted.entries(), is_behind), sorted.entries().end());
+    if (rest.empty() && sorted.has_more()) return std::nullopt;
+    return page_of(sorted, rest, last->total);
   }
 
   // Sorts the narrowest path without a budget. Returns nullopt if the offset is so high that the skipped rows would take too much memory.
@@ -316,7 +317,7 @@ class page_reader {
       return ++found.total <= entries_max && first.size() <= request_.limit + sort_rows_max_;
     });
     if (found.total > entries_max || first.size() > request_.limit + sort_rows_max_) return std::nullopt;
-    fill(found, std::vector(first.begin(), first.end()));
+    fill(found, std::vector(first.begin(), first.end()), [this](std::uint64_t id) { return row_with(id); });
     return found;
   }
 
@@ -501,17 +502,16 @@ class page_reader {
     row_probe probe(*resource_.row, tested_conditions(), {}, by);
     page found;
     std::uint64_t scanned = 0;
-    const auto visit = [&](const cursor& at) {
+    const auto visit = [&](std::string_view key, std::string_view stored) {
       if (scanned++ > sort_rows_max_ || table.encoded_bytes() > request_.bytes_max) {
-        found.end = {{path->branches.empty() ? 0U : 1U, {owned_scalar(name_of(*path)), owned_scalar(at.key())}}};
+        found.end = {{path->branches.empty() ? 0U : 1U, {owned_scalar(name_of(*path)), owned_scalar(key)}}};
         return false;
       }
-      const auto id = tail_number(at.key());
-      if (const auto bytes = bytes_of_row(*path, at, id); bytes && matches(probe.read(id, *bytes))) table.add(id, probe.last().row.data());
+      if (const auto& row = probe.read(tail_number(key), stored); matches(row)) table.add(row.id, row.row.data());
       return true;
     };
     found.has_more = !std::ranges::all_of(path->ranges(), [&](const key_range& range) {
-      return scan(*path, {std::max(range.first, from), range.end, range.leading}, false, visit);
+      return scan_rows(*path, {std::max(range.first, from), range.end, range.leading}, false, visit);
     });
     found.groups = std::move(table).take();
     return found;

@@ -12,7 +12,7 @@
 #include "core/queries/stored.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/record.hpp"
-#include "storage/queries/sorted_ids.hpp"
+#include "storage/queries/row_sorter.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -23,7 +23,7 @@ struct query_context {
   /// Returns a rejection if the index of this finder (a declared query) cannot be used yet, for example because it is being built.
   std::function<std::optional<rejection>(const finder_declaration&)> unfinished{};
   /// Where a query of a snapshot that no longer changes may keep its sort for the next query; may be null.
-  sorted_ids* last_sort = nullptr;
+  kept_sort* last_sort = nullptr;
 };
 
 /// Returns one page of a collection. `sort_rows_max` limits the rows that a plan may scan before another plan is used. It is also the

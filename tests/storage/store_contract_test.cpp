@@ -190,6 +190,42 @@ TEMPLATE_TEST_CASE("store: a range is counted exactly up to a limit, also after 
       }
 }
 
+TEMPLATE_TEST_CASE("store: a scan visits the entries of its range in either direction, also after recent changes", "", EVERY_STORE) {
+  TestType bed;
+  std::mt19937 random(136);
+  const auto some_key = [&] { return std::to_string(1000 + random() % 600) + std::string(random() % 2, '\0'); };
+  model expected;
+  for (int round = 0; round < 6; ++round) {
+    if (round == 1) bed.reopen();  // so the first entries are no longer in a memtable
+    const auto tx = bed.s->write();
+    for (int left = round == 0 ? 500 : 10; left > 0; --left) {
+      const auto key = some_key();
+      const bool erases = round > 0 && random() % 2 == 0;
+      erases ? tx->erase(table::state, key) : tx->put(table::state, key, expected[key] = std::to_string(random()));
+      if (erases) expected.erase(key);
+    }
+    tx->commit();
+    const auto now = bed.s->read();
+    for (int scans = 0; scans < 40; ++scans) {
+      const auto [first, end] = scans < 2 ? std::pair<std::string, std::string>("0", "9")
+                                          : std::pair<std::string, std::string>(std::minmax({some_key(), some_key()}));
+      const bool backwards = scans % 2 == 1;
+      std::vector<std::pair<std::string, std::string>> seen, wanted(expected.lower_bound(first), expected.lower_bound(end));
+      if (backwards) std::ranges::reverse(wanted);
+      const auto at = now->open(table::state);
+      if (!(backwards ? at->seek_before(end) : at->seek(first))) continue;
+      const auto ended = at->scan({backwards ? first : end, backwards}, [&](std::span<const entry_view> run) {
+        for (const auto& e : run) seen.emplace_back(e.key, e.value);
+        return true;
+      });
+      REQUIRE(seen == wanted);
+      const auto beyond = expected.lower_bound(backwards ? first : end);
+      REQUIRE(ended == (beyond == (backwards ? expected.begin() : expected.end()) ? scan_end::table : scan_end::bound));
+      if (ended == scan_end::bound) REQUIRE(at->key() == (backwards ? std::prev(beyond) : beyond)->first);
+    }
+  }
+}
+
 TEMPLATE_TEST_CASE("store: a transaction sees its own changes, nobody else does before its commit", "", EVERY_STORE) {
   TestType bed;
   put_all(*bed.s, table::index, {{"a", "1"}, {"b", "2"}});

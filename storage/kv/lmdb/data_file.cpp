@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+#define XXH_INLINE_ALL  // most keys and values are so short that a call would cost as much as their hash
 #include <xxhash.h>
 
 #include <algorithm>
@@ -212,6 +213,10 @@ std::string corruption_message(table t, const std::string& what, const std::stri
          (is_truth ? "a backup" : "this directory, which rebuilds the damaged data from the journal");
 }
 
+[[gnu::flatten]] void check_values(table t, std::span<entry_view> entries, entry_namer name_entry) {
+  for (auto& e : entries) e.value = checked_value(t, e.key, e.value, name_entry);
+}
+
 void append_check(table t, std::string_view key, std::string_view value, std::string& out) {
   const auto check = check_of(t, key, value);
   out.assign(value).append(check.data(), check.size());
@@ -221,8 +226,7 @@ std::string_view checked_value(table t, std::string_view key, std::string_view s
   if (stored.size() < check_bytes) reject_value(t, name_entry(t, key), "it is too short");
   const auto value = stored.substr(0, stored.size() - check_bytes);
   const auto check = check_of(t, key, value);
-  if (stored.substr(value.size()) != std::string_view(check.data(), check.size()))
-    reject_value(t, name_entry(t, key), "it does not match its checksum");
+  if (std::memcmp(value.end(), check.data(), check.size()) != 0) reject_value(t, name_entry(t, key), "it does not match its checksum");
   return value;
 }
 

@@ -51,6 +51,8 @@ inline constexpr std::size_t check_bytes = 4;
 void append_check(table t, std::string_view key, std::string_view value, std::string& out);
 /// Returns the value without its checksum. On a mismatch, throws storage_error (corrupt), naming the table and key.
 std::string_view checked_value(table t, std::string_view key, std::string_view stored, entry_namer name_entry = name_by_table);
+/// Replaces the stored value of each entry with its checked_value().
+void check_values(table t, std::span<entry_view> entries, entry_namer name_entry);
 /// Returns the error message for damaged data: what is damaged, how that was detected, and what the operator should do.
 std::string corruption_message(table t, const std::string& what, const std::string& why);
 

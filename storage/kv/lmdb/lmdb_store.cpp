@@ -36,7 +36,7 @@ auto reporting_damage(const environment& env, const auto& read) try { return rea
 bool finds(const environment& env, const char* doing, const auto& lookup) {
   return reporting_damage(env, [&] {
     const int rc = lookup();
-    if (rc != MDB_NOTFOUND) check(rc, doing);
+    if (rc != 0 && rc != MDB_NOTFOUND) check(rc, doing);
     return rc == 0;
   });
 }
@@ -69,6 +69,24 @@ class lmdb_cursor : public cursor {
   }
   std::string_view key() const override { return to_view(key_); }
   std::string_view value() const override { return checked(key(), stored()); }
+  // The values of a run are checked together, after the cursor has passed them. The processor can then overlap their cache misses.
+  [[gnu::flatten]] scan_end scan(scan_bound until, const run_visitor& visit) override {
+    std::array<entry_view, 64> room;
+    const auto is_inside = [&, end = key_prefix::of(until.key)] {
+      const auto own = key_prefix::of(to_view(key_));
+      return own == end ? until.admits(to_view(key_)) : (own < end) != until.is_backwards;
+    };
+    for (bool there = true; there;) {
+      std::size_t size = 0;
+      for (; there && size < room.size() && is_inside(); there = until.is_backwards ? lmdb_cursor::prev() : lmdb_cursor::next())
+        room[size++] = {to_view(key_), stored()};
+      if (size == 0) return scan_end::bound;
+      const auto run = std::span(room).first(size);
+      reporting_damage(env_, [&] { check_values(table_, run, env_.name_entry()); });
+      if (!visit(run)) return scan_end::stopped;
+    }
+    return scan_end::table;
+  }
   bool is_of(table t) const noexcept { return t == table_; }
 
  protected:
@@ -154,6 +172,9 @@ class writing_cursor final : public lmdb_cursor {
   }
   std::string_view key() const override { return saved_key_; }
   std::string_view value() const override { return checked(saved_key_, saved_stored_); }
+  scan_end scan(scan_bound until, const run_visitor& visit) override {
+    return cursor::scan(until, visit);
+  }  // NOLINT(*-parent-virtual-call)
 
  private:
   bool moved_away() const { return place_ == place::on_entry && owner_ != nullptr && owner_->changes != seen_; }

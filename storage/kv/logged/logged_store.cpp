@@ -64,6 +64,12 @@ class ageing_cursor final : public cursor {
   std::string_view key() const override { return at_->key(); }
   std::string_view value() const override { return at_->value(); }
   void stop_at(std::string_view end) override { at_->stop_at(end); }
+  scan_end scan(scan_bound until, const run_visitor& visit) override {
+    return at_->scan(until, [&](std::span<const entry_view> run) {
+      age_.check();
+      return visit(run);
+    });
+  }
 
  private:
   const std::unique_ptr<cursor> at_;

@@ -66,6 +66,25 @@ class merged_cursor final : public cursor {
   std::string_view key() const override { return key_; }
   std::string_view value() const override { return here_ != nullptr ? *here_->value() : below_.at->value(); }
   void stop_at(std::string_view end) override { end_ = end; }
+  // Between two changed keys, the state store scans by itself.
+  scan_end scan(scan_bound until, const run_visitor& visit) override {
+    const auto w = until.is_backwards ? way::down : way::up;
+    if (changing_ || way_ != w) return cursor::scan(until, visit);
+    while (until.admits(key_)) {
+      if (here_ != nullptr) {
+        const entry_view changed{key_, value()};
+        if (!visit({&changed, 1})) return scan_end::stopped;
+        pass_key(w);
+      } else {
+        const auto unchanged_end = end_of_unchanged(until);
+        const auto end = below_.at->scan({unchanged_end, until.is_backwards}, visit);
+        if (end == scan_end::stopped) return end;
+        below_.found = end == scan_end::bound;
+      }
+      if (!finish(w)) return scan_end::table;
+    }
+    return scan_end::bound;
+  }
 
  private:
   enum class place : std::uint8_t { before_first, on_entry, at_end };
@@ -83,6 +102,15 @@ class merged_cursor final : public cursor {
       else
         walk.prev();
     });
+  }
+
+  // Narrows a bound, so that it admits no key of a layer.
+  std::string end_of_unchanged(scan_bound until) const {
+    const std::string_view given = until.key;
+    for (const auto& walk : over_)
+      if (walk.there() && until.admits(walk.key())) until.key = walk.key();
+    const bool is_narrowed = until.key.data() != given.data();
+    return until.is_backwards && is_narrowed ? std::string(until.key) + '\0' : std::string(until.key);
   }
 
   // Moves to the nearest key in this direction that is not erased. The newest layer with the key wins.
@@ -195,6 +223,34 @@ const skip_list::version* skip_list::make_version(std::optional<std::string_view
   add_to_filter(key);
 }
 
+void skip_list::prefetch_paths(std::span<const change> to) noexcept {
+  struct search {
+    key_prefix wanted;
+    node* at;
+    std::size_t level;
+  };
+  std::array<search, prefetched_max> searches;
+  std::size_t open = 0, top = 0;
+  while (top + 1 < height_max && head_->link(top + 1).load(std::memory_order_relaxed) != nullptr) ++top;
+  // Two keys that differ only in their last byte are close to each other, and so share most of their path.
+  const auto without_last_byte = [](const change& c) { return c.key.substr(0, c.key.size() - 1); };
+  for (std::size_t i = 0; i < to.size(); ++i)
+    if (i == 0 || without_last_byte(to[i]) != without_last_byte(to[i - 1])) searches[open++] = {key_prefix::of(to[i].key), head_, top};
+  for (std::size_t i = 0; open > 0; i = i + 1 < open ? i + 1 : 0) {
+    auto& s = searches[i];
+    const auto next = [&s] { return s.at->link(s.level).load(std::memory_order_relaxed); };
+    const auto moves_on = [&] { return next() != nullptr && s.at->next_prefix(s.level) < s.wanted; };
+    while (s.level > 0 && !moves_on()) --s.level;
+    if (moves_on()) {
+      s.at = next();
+      __builtin_prefetch(s.at);
+      __builtin_prefetch(&s.at->next_prefix(s.level).second);
+    } else {
+      s = searches[--open];
+    }
+  }
+}
+
 // A finger search: it starts at the position of the previously inserted key, and climbs only as many levels as it needs. So a key that
 // closely follows the previous key needs no search from the top level.
 skip_list::node* skip_list::find(std::string_view key, key_prefix wanted) {
@@ -263,8 +319,20 @@ const skip_list::node* skip_list::first_from(std::string_view key) const noexcep
   return at;
 }
 
+// The keys of the other tables mostly ascend, so their paths are in the cache anyway.
 void memtable::insert_all(std::string_view changes, std::uint64_t number) {
-  visit_changes(changes, [&](const change& c) { insert(c.where, c.key, c.value, number); });
+  std::array<change, skip_list::prefetched_max> group;
+  std::size_t size = 0;
+  const auto insert_group = [&] {
+    const auto all = std::span(group).first(std::exchange(size, 0));
+    if (all.size() > 2 && has_point_reads(all[0].where)) lists_[static_cast<std::size_t>(all[0].where)].prefetch_paths(all);
+    for (const auto& c : all) insert(c.where, c.key, c.value, number);
+  };
+  visit_changes(changes, [&](const change& c) {
+    if (size == group.size() || (size > 0 && group[0].where != c.where)) insert_group();
+    group[size++] = c;
+  });
+  insert_group();
 }
 
 const skip_list::version* find_in(const layers& over, table t, std::string_view key) noexcept {
