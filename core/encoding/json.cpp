@@ -42,27 +42,36 @@ broken_down break_down(timestamp t) {
   return out;
 }
 
-void put_iso(text_appender& out, timestamp t, time_format form) {
-  const auto b = break_down(t);
+void put_up_to_seconds(text_appender& out, const broken_down& b) {
   put_digits(out, b.year, 4).push_back('-');
   put_digits(out, b.month, 2).push_back('-');
   put_digits(out, b.day, 2).push_back('T');
   put_digits(out, b.hour, 2).push_back(':');
   put_digits(out, b.minute, 2).push_back(':');
-  put_digits(out, b.second, 2).push_back('.');
+  put_digits(out, b.second, 2);
+}
+
+void put_iso(text_appender& out, timestamp t, time_format form) {
+  const auto b = break_down(t);
+  put_up_to_seconds(out, b);
+  out.push_back('.');
   put_digits(out, b.ms, 3).append(form == time_format::rfc3339 ? "Z" : "+0000");
 }
 
-void put_date(text_appender& out, std::int64_t yyyymmdd) {
-  if (yyyymmdd <= 0 || yyyymmdd > 99991231) {
-    out.append("null");
-    return;
-  }
+bool is_set_date(std::int64_t yyyymmdd) { return yyyymmdd > 0 && yyyymmdd <= 99991231; }
+
+void put_plain_date(text_appender& out, std::int64_t yyyymmdd) {
   const auto v = static_cast<unsigned>(yyyymmdd);
-  out.push_back('"');
   put_digits(out, v / 10000, 4).push_back('-');
   put_digits(out, v / 100 % 100, 2).push_back('-');
-  put_digits(out, v % 100, 2).push_back('"');
+  put_digits(out, v % 100, 2);
+}
+
+void put_date(text_appender& out, std::int64_t yyyymmdd) {
+  if (!is_set_date(yyyymmdd)) return void(out.append("null"));
+  out.push_back('"');
+  put_plain_date(out, yyyymmdd);
+  out.push_back('"');
 }
 
 [[gnu::noinline]] void put_escaped(std::string& out, char c) {
@@ -171,12 +180,24 @@ time_format time_format_of(const system_declaration& system) noexcept {
   return system.is_spring_compatible ? time_format::spring : time_format::rfc3339;
 }
 
+void append_plain_text(text_appender& out, const field_spec& f, const scalar& s) {
+  if (const auto* const text = std::get_if<std::string_view>(&s)) return void(out.append(*text));
+  const auto* const n = std::get_if<std::int64_t>(&s);
+  if (n == nullptr || f.kind == field_kind::integer) {
+    if (!std::holds_alternative<std::monostate>(s)) put_scalar(out, f, s, time_format::rfc3339);
+  } else if (f.kind == field_kind::time) {
+    put_iso(out, timestamp{*n}, time_format::rfc3339);
+  } else if (f.kind == field_kind::date) {
+    if (is_set_date(*n)) put_plain_date(out, *n);
+  } else if (static_cast<std::size_t>(*n) < f.literals.size()) {
+    out.append(f.literals[static_cast<std::size_t>(*n)]);
+  }
+}
+
+[[gnu::flatten]] void append_up_to_seconds(text_appender& out, timestamp t) { put_up_to_seconds(out, break_down(t)); }
+
 std::string to_text(const field_spec& f, const void* object) {
-  const auto s = f.get(object);
-  if (const auto* text = std::get_if<std::string_view>(&s)) return std::string(*text);
-  const auto json = to_json_text(f, s);
-  if (json == "null") return {};
-  return json.front() == '"' ? json.substr(1, json.size() - 2) : json;
+  return text_by([&](text_appender& out) { append_plain_text(out, f, f.get(object)); });
 }
 
 std::string to_json_text(const field_spec& f, const scalar& s, time_format times) {

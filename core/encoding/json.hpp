@@ -52,6 +52,9 @@ void append_json_text(std::string& out, std::string_view text);
 
 /// A field's value as plain text, such as "Made", "2021-05-05" or "2.5". A record or a list is written as JSON. Null is the empty string.
 std::string to_text(const field_spec& f, const void* object);
+void append_plain_text(text_appender& out, const field_spec& f, const scalar& s);
+/// Appends a time without milliseconds and zone, such as "2021-02-25T04:28:24".
+void append_up_to_seconds(text_appender& out, timestamp t);
 
 /// A value of the field `f` as JSON text.
 std::string to_json_text(const field_spec& f, const scalar& s, time_format times = time_format::rfc3339);

@@ -175,7 +175,7 @@ action rows_as_csv(list_call l) {
       const auto& found = read->found;
       if (one_page && found.is_cut) return page_too_large();  // a file has no link to the rest
       if (std::exchange(is_first, false)) format->append_names(out);
-      for (const auto& row : found.rows) format->append_row(out, row);
+      format->append_rows(out, found.rows);
       rest.after = found.end;
       return !one_page && found.has_more;
     };
@@ -341,8 +341,7 @@ action totals_as_csv(const totals_call& t) {
       const auto columns = t.columns();
       const bool one_page = t.c->target.parameter("page") || t.c->target.parameter("size");
       format->append_names(out, columns);
-      for (const auto& line : one_page ? page_of_lines(*lines, t.asked.paged) : std::span(*lines))
-        format->append_totals(out, columns, line);
+      format->append_totals(out, columns, one_page ? page_of_lines(*lines, t.asked.paged) : std::span(*lines));
       return false;
     };
     return chunked_plan{csv_head(t.entry.declared->collection + "-totals"), std::move(whole)};

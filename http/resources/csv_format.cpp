@@ -3,24 +3,15 @@
 #include <algorithm>
 #include <string_view>
 
-#include <crema/calendar.hpp>
 #include "core/encoding/spreadsheet_text.hpp"
 #include "core/queries/declared_sums.hpp"
+#include "core/values/local_times.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/totals_body.hpp"
 
 namespace crema::http {
 
 namespace {
-
-// Keeps the T between date and time. With a space instead, LibreOffice 7.4 reads the cell as text, and not as a time.
-std::string local_time_cell(std::int64_t ms, const std::string& time_zone) {
-  const auto text = to_iso_text(to_local({ms}, time_zone));
-  return text.substr(0, text.find('.'));
-}
-
-// Replaces the separator after the last cell.
-void end_csv_line(std::string& out) { out.replace(out.size() - 1, 1, "\r\n"); }
 
 rejection unknown_list(const std::vector<flat_table>& tables) {
   std::string lists;
@@ -59,75 +50,121 @@ void csv_format::omit_unused(const record_type& row, const finder_declaration& s
       std::erase_if(table_.columns, [&](const auto& c) { return !c.is_key() && c.path.front() == &row.fields[at]; });
 }
 
-void csv_format::begin_file(std::string& out) const {
-  if (has_byte_order_mark_) out += "\xEF\xBB\xBF";
-}
+// Writes cells without an allocation for each, because an export has millions of them.
+class csv_format::line_writer {
+ public:
+  line_writer(const csv_format& format, std::string& out) : format_(format), out_(out), local_(format.time_zone_) {}
+
+  void begin_file() {
+    if (format_.has_byte_order_mark_) out_.append("\xEF\xBB\xBF");
+  }
+  void end_line() {
+    out_.append("\r\n");
+    is_first_cell_ = true;
+  }
+  void flush() { out_.flush(); }
+
+  // Quotes a cell that contains a comma, a semicolon or a tab. A spreadsheet may split at any of these, whichever separator the file uses.
+  // An import keeps spaces at the ends of a cell only inside quotes.
+  void add_text(std::string_view text) {
+    static constexpr byte_set need_quotes(",;\t\"\r\n");
+    auto& out = begin_cell();
+    if (!need_quotes.has_any_of(text) && !text.starts_with(' ') && !text.ends_with(' ')) return void(out.append(text));
+    out.push_back('"');
+    for (const char c : text) {
+      if (c == '"') out.push_back(c);
+      out.push_back(c);
+    }
+    out.push_back('"');
+  }
+
+  void add_number(std::string text) {
+    if (format_.has_decimal_comma_) std::ranges::replace(text, '.', ',');
+    add_text(text);
+  }
+
+  // A local time keeps the T between date and time. With a space instead, LibreOffice 7.4 reads the cell as text, and not as a time.
+  void add_value(const field_spec& f, const scalar& s) {
+    if (std::holds_alternative<std::monostate>(s)) return void(begin_cell());
+    if (f.kind == field_kind::time && format_.has_local_times_)
+      return append_up_to_seconds(begin_cell(), local_.of({std::get<std::int64_t>(s)}));
+    if (f.kind != field_kind::text && f.kind != field_kind::literal && f.kind != field_kind::decimal)
+      return append_plain_text(begin_cell(), f, s);
+    cell_.clear();
+    text_appender cell(cell_);
+    f.kind == field_kind::text ? append_spreadsheet_text(cell, std::get<std::string_view>(s), f.format != nullptr)
+                               : append_plain_text(cell, f, s);
+    f.kind == field_kind::decimal ? add_number(cell.flush()) : add_text(cell.flush());
+  }
+
+  [[gnu::flatten]] void add_line(const flat_table::line& line) {
+    for (const auto& c : format_.table_.columns) {
+      if (c.is_key())
+        begin_cell().append_number(line.levels[c.depth].key);
+      else if (c.is == flat_table::role::plain)
+        add_value(*c.path.back(), line.get(c));
+      else if (c.is == flat_table::role::amount)
+        add_number(line.text(c).value_or(""));
+      else
+        add_text(line.text(c).value_or(""));
+    }
+    end_line();
+  }
+
+  void add_total(const totals_column& c, const total_cell& cell) {
+    const auto s = cell.value.view();
+    if (!c.is_money) return c.is_month && s != scalar() ? add_text(cell_text(c, cell)) : add_value(c.field, s);
+    const auto total = s == scalar() ? std::nullopt : std::optional(money_in_cell(cell));
+    add_number(total ? in_major_units(*total) : "");
+    add_text(total ? total->currency : "");
+  }
+
+ private:
+  text_appender& begin_cell() {
+    if (!std::exchange(is_first_cell_, false)) out_.push_back(format_.has_decimal_comma_ ? ';' : ',');
+    return out_;
+  }
+
+  const csv_format& format_;
+  text_appender out_;
+  local_times local_;
+  std::string cell_;
+  bool is_first_cell_ = true;
+};
 
 void csv_format::append_names(std::string& out) const {
-  begin_file(out);
+  line_writer file(*this, out);
+  file.begin_file();
   std::set<std::string> taken;
-  for (const auto& c : table_.columns) append_cell(out, distinct_name(c.prefix + c.name, taken));
-  end_csv_line(out);
+  for (const auto& c : table_.columns) file.add_text(distinct_name(c.prefix + c.name, taken));
+  file.end_line();
+  file.flush();
 }
 
-void csv_format::append_row(std::string& out, const stored_row& row) const {
-  table_.for_each_line(row.id, row.row, [&](const flat_table::line& line) {
-    for (const auto& c : table_.columns) append_cell(out, cell_of(line, c));
-    end_csv_line(out);
-  });
+void csv_format::append_rows(std::string& out, std::span<const stored_row> rows) const {
+  line_writer file(*this, out);
+  for (const auto& row : rows) table_.for_each_line(row.id, row.row, [&file](const flat_table::line& line) { file.add_line(line); });
+  file.flush();
 }
 
 void csv_format::append_names(std::string& out, std::span<const totals_column> columns) const {
-  begin_file(out);
+  line_writer file(*this, out);
+  file.begin_file();
   for (const auto& c : columns) {
-    append_cell(out, c.is_money ? c.name + ".amount" : c.name);
-    if (c.is_money) append_cell(out, c.name + ".currency");
+    file.add_text(c.is_money ? c.name + ".amount" : c.name);
+    if (c.is_money) file.add_text(c.name + ".currency");
   }
-  end_csv_line(out);
+  file.end_line();
+  file.flush();
 }
 
-void csv_format::append_totals(std::string& out, std::span<const totals_column> columns, const totals_line& line) const {
-  for (std::size_t i = 0; i < columns.size(); ++i) {
-    const auto& c = columns[i];
-    const auto s = line[i].value.view();
-    if (!c.is_money) {
-      append_cell(out, s == scalar() ? "" : plain_cell(c.field, s, cell_text(c, line[i])));
-      continue;
-    }
-    const auto total = s == scalar() ? std::nullopt : std::optional(money_in_cell(line[i]));
-    append_cell(out, total ? number_cell(in_major_units(*total)) : "");
-    append_cell(out, total ? total->currency : "");
+void csv_format::append_totals(std::string& out, std::span<const totals_column> columns, std::span<const totals_line> lines) const {
+  line_writer file(*this, out);
+  for (const auto& line : lines) {
+    for (std::size_t i = 0; i < columns.size(); ++i) file.add_total(columns[i], line[i]);
+    file.end_line();
   }
-  end_csv_line(out);
-}
-
-std::string csv_format::cell_of(const flat_table::line& line, const flat_table::column& c) const {
-  auto cell = line.text(c);
-  if (!cell) return {};
-  if (c.is == flat_table::role::plain) return plain_cell(*c.path.back(), line.get(c), std::move(*cell));
-  return c.is == flat_table::role::amount ? number_cell(std::move(*cell)) : std::move(*cell);
-}
-
-// `text` is the value `s` as plain text.
-std::string csv_format::plain_cell(const field_spec& f, const scalar& s, std::string text) const {
-  if (f.kind == field_kind::text) return to_spreadsheet_text(text, f.format != nullptr);
-  if (f.kind == field_kind::time && has_local_times_) return local_time_cell(std::get<std::int64_t>(s), time_zone_);
-  return f.kind == field_kind::decimal ? number_cell(std::move(text)) : std::move(text);
-}
-
-std::string csv_format::number_cell(std::string text) const {
-  if (has_decimal_comma_) std::ranges::replace(text, '.', ',');
-  return text;
-}
-
-// Quotes a cell that contains a comma, a semicolon or a tab. A spreadsheet may split at any of these, whichever separator the file uses.
-// An import keeps spaces at the ends of a cell only inside quotes.
-void csv_format::append_cell(std::string& out, std::string_view text) const {
-  if (text.find_first_of(",;\t\"\r\n") == std::string_view::npos && !text.starts_with(' ') && !text.ends_with(' '))
-    out += text;
-  else
-    out += enclosed(text, '"');
-  out += has_decimal_comma_ ? ';' : ',';
+  file.flush();
 }
 
 }  // namespace crema::http

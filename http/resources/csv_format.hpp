@@ -21,19 +21,14 @@ class csv_format {
 
   /// Appends the byte order mark and the header line, such as `id,productName,price.amount,price.currency`.
   void append_names(std::string& out) const;
-  /// Appends one line for the row. If the parameter `items` names a list, appends one line for each item of that list instead.
-  void append_row(std::string& out, const stored_row& row) const;
+  /// Appends one line for each row. If the parameter `items` names a list, appends one line for each item of that list instead.
+  void append_rows(std::string& out, std::span<const stored_row> rows) const;
   /// The same for totals.
   void append_names(std::string& out, std::span<const totals_column> columns) const;
-  void append_totals(std::string& out, std::span<const totals_column> columns, const totals_line& line) const;
+  void append_totals(std::string& out, std::span<const totals_column> columns, std::span<const totals_line> lines) const;
 
  private:
-  std::string cell_of(const flat_table::line& line, const flat_table::column& c) const;
-  std::string plain_cell(const field_spec& f, const scalar& s, std::string text) const;
-  std::string number_cell(std::string text) const;
-  void begin_file(std::string& out) const;
-  /// Appends the cell and a separator.
-  void append_cell(std::string& out, std::string_view text) const;
+  class line_writer;
 
   flat_table table_;
   std::string time_zone_;

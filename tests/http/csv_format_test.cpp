@@ -54,7 +54,7 @@ std::string file_of(Row row, std::string_view accept = "text/csv", std::string_v
   if (!format) return format.why().field + ": " + format.why().detail;
   std::string out;
   format->append_names(out);
-  format->append_row(out, {7, 1, value::of(std::move(row))});
+  format->append_rows(out, std::array{stored_row{7, 1, value::of(std::move(row))}});
   constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
   REQUIRE(out.starts_with(byte_order_mark) != accept.ends_with("bom=false"));
   return out.starts_with(byte_order_mark) ? out.substr(byte_order_mark.size()) : out;

@@ -118,6 +118,25 @@ std::string visible(std::string_view text, std::string_view kept = {});
   }
 }
 
+/// A set of bytes. It searches a text faster than std::string_view::find_first_of(), which calls memchr() for each byte.
+class byte_set {
+ public:
+  constexpr explicit byte_set(std::string_view members) noexcept {
+    for (const char c : members) has_[static_cast<unsigned char>(c)] = true;
+  }
+  constexpr bool has_any_of(std::string_view text) const noexcept { return has_one_that_is(true, text); }
+  constexpr bool has_all_of(std::string_view text) const noexcept { return !has_one_that_is(false, text); }
+
+ private:
+  constexpr bool has_one_that_is(bool member, std::string_view text) const noexcept {
+    for (const char c : text)  // NOLINT(readability-use-anyofallof): <algorithm> would slow the build of each user of this header
+      if (has_[static_cast<unsigned char>(c)] == member) return true;
+    return false;
+  }
+
+  std::array<bool, 256> has_{};
+};
+
 /// Collects many short strings in a buffer, and appends them to a std::string at once. std::string needs a function call for each append,
 /// which would be much of the time that it takes to write an event's JSON. The string receives the text only when flush() is called.
 class text_appender {

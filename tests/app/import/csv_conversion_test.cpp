@@ -303,7 +303,10 @@ TEST_CASE("csv import: any text survives an export, a file and an import") {
     const std::vector<std::string> pieces{"'", "\"", "=", "+", "-", "@", ",", ";", "\t", "\r", "\n", " ", "0", "a", "é", "NULL"};
     std::string text;
     for (auto left = 1 + random.below(6); left > 0; --left) text += pieces[random.below(pieces.size())];
-    file += std::to_string(id) + "," + enclosed(to_spreadsheet_text(text, random.one_in(2)), '"') + "\r\n";
+    std::string cell;
+    text_appender pieces_of_cell(cell);
+    append_spreadsheet_text(pieces_of_cell, text, random.one_in(2));
+    file += std::to_string(id) + "," + enclosed(pieces_of_cell.flush(), '"') + "\r\n";
     texts.push_back({{"customerName", text}});
   }
   const auto read = files().fields_of(file);
