@@ -20,7 +20,7 @@ COPY --from=built /crema-image.debug /
 FROM debian:bookworm-slim
 LABEL org.opencontainers.image.title="Crema" org.opencontainers.image.licenses="Apache-2.0"
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends ca-certificates libboost-url1.81.0 libcaf-core0.17 libcctz2 libcjose0 libcurl4 libjemalloc2 liblmdb0 \
+  && apt-get install -y --no-install-recommends ca-certificates libboost-json1.81.0 libboost-url1.81.0 libcaf-core0.17 libcctz2 libcjose0 libcurl4 libjemalloc2 liblmdb0 \
     libabsl20220623 libphonenumber8 libpq5 libprometheus-cpp-core1.0 libssl3 libxxhash0 libzstd1 tzdata zlib1g \
   && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/* \
   && useradd --uid 10001 --home-dir /data --shell /usr/sbin/nologin crema \

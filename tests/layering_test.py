@@ -94,8 +94,9 @@ RULES = {
     "core/base/telemetry": Rule(["core/base/text", "core/base/telemetry"], public=False,
                            only={"spdlog": lambda path: path == "core/base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
     "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"the C++ ABI": lambda path: path == "core/values/cpp_name.hpp", "OpenSSL": lambda path: path == "core/messages/signature.cpp",
-                 "libcurl": lambda path: path == "core/messages/url.cpp",
-                 "xxHash": lambda path: path in ("core/import/line_id.cpp", "core/messages/idempotency.cpp"), "cctz": lambda path: path in ("core/values/calendar.cpp", "core/encoding/json.cpp")}),
+                 "libcurl": lambda path: path == "core/messages/url.cpp", "Boost": lambda path: path == "core/encoding/parsed_json.cpp",
+                 "xxHash": lambda path: path in ("core/import/line_id.cpp", "core/messages/idempotency.cpp", "core/queries/group_table.cpp"),
+                 "hash tables": lambda path: path == "core/queries/group_table.hpp", "cctz": lambda path: path in ("core/values/calendar.cpp", "core/encoding/json.cpp")}),
     "storage": Rule([*CORE, "core/base/process", "storage"], ["xxHash", "Zstandard", "hash tables"]),
     "storage/kv": Rule(["core/base/text", "core/base/process", "core/encoding/wire.hpp", "storage/settings.hpp", "storage/store.hpp", "storage/write_set.hpp", "storage/kv"], ["xxHash", "hash tables"],
                        public=False, only={"LMDB": lambda path: path.startswith("storage/kv/lmdb/")}),
@@ -146,7 +147,7 @@ WORDS_OF_A_TRADE = re.compile(r"[Ss]hop|[Pp]hone")
 # of them.
 ROOMS = {
     "storage": ["store", "settings", "write_set", "kv", "layout", "filtered", "journal", "states", "tables", "queries", "erasure", "maintenance", "backup"],
-    "actors": ["settings", "execution", "journal", "faults", "dispatch", "network", "reference", "invariants", "transactions", "messaging", "calls", "entity", "background",
+    "actors": ["settings", "execution", "journal", "faults", "dispatch", "network", "reference", "invariants", "transactions", "messaging", "calls", "entity", "import", "background",
                "supervision", "reports"],
     "http": ["identity", "page_file", "settings", "message", "extension", "access", "resources", "openapi", "handlers", "connection", "server"],
 }

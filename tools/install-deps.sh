@@ -18,7 +18,7 @@ if ! command -v apt-get >/dev/null; then
   cat >&2 <<'END'
 This machine has no apt-get. Run Crema in a container instead: docker compose up
 Or install these yourself, and then start with CREMA_INSTALL=no: a C++20 compiler (g++ 12 or newer), CMake 3.25, Ninja, pkg-config, Rust 1.85 with
-cargo, protoc, Node.js 18 with npm, curl, and the libraries CAF 0.17, Boost.URL 1.81, LMDB, nlohmann/json, spdlog, CLI11, prometheus-cpp, xxHash,
+cargo, protoc, Node.js 18 with npm, curl, and the libraries CAF 0.17, Boost.URL and Boost.JSON 1.81, LMDB, nlohmann/json, spdlog, CLI11, prometheus-cpp, xxHash,
 zstd, zlib, OpenSSL 3, cctz, ICU, Abseil, libphonenumber, cjose, libcurl, jemalloc, libsystemd and libpq.
 END
   exit 1
@@ -27,7 +27,8 @@ fi
 # a|b: either package will do. If neither is installed, the first available one is chosen.
 build_packages=(
   g++ cmake ninja-build ccache mold pkg-config curl ca-certificates
-  libcaf-dev liblmdb-dev 'libboost-url-dev|libboost-url1.81-dev' libspdlog-dev nlohmann-json3-dev libcli11-dev libcctz-dev libicu-dev tzdata
+  'libboost-url-dev|libboost-url1.81-dev' 'libboost-json-dev|libboost-json1.81-dev'
+  libcaf-dev liblmdb-dev libspdlog-dev nlohmann-json3-dev libcli11-dev libcctz-dev libicu-dev tzdata
   prometheus-cpp-dev catch2 libxxhash-dev libzstd-dev zlib1g-dev libssl-dev libcjose-dev libcurl4-openssl-dev libjemalloc-dev libsystemd-dev libpq-dev
   protobuf-compiler libphonenumber-dev libphonenumber8 libprotobuf-dev libabsl-dev
 )

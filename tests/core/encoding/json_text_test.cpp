@@ -1,5 +1,7 @@
 // Parsing of a caller's JSON, before its fields are known.
 #include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+#include <random>
 #include <string>
 
 #include "core/encoding/parsed_json.hpp"
@@ -64,6 +66,54 @@ TEST_CASE("json text: invalid JSON, excessive nesting and out-of-range numbers a
 TEST_CASE("json text: a zero byte does not end the text, and an error names its byte") {
   CHECK(rejected(std::string_view("{}\0{", 4)).detail == "The body is not JSON in UTF-8: error at byte 3.");
   CHECK(rejected(R"({"a":"b)").detail == "The body is not JSON in UTF-8: error at byte 8.");
+}
+
+// Some handlers pass an accepted body on to nlohmann/json, so the two parsers must agree.
+TEST_CASE("json text: given any sequence of tokens, then it is accepted exactly if nlohmann/json accepts it, with the same texts") {
+  const std::vector<std::string> pieces{"[",
+                                        "]",
+                                        ",",
+                                        "\"",
+                                        "\"",
+                                        "\\",
+                                        "\\n",
+                                        "\\u00e9",
+                                        "\\ud83d",
+                                        "\\ude00",
+                                        "é",
+                                        "\xC3",
+                                        "\xED\xA0\x80",
+                                        "\t",
+                                        " ",
+                                        "0",
+                                        "1",
+                                        "9999999999",
+                                        "-",
+                                        ".",
+                                        "e",
+                                        "E+",
+                                        "e-",
+                                        "308",
+                                        "true",
+                                        "nul",
+                                        "a",
+                                        "/",
+                                        "\\u0000",
+                                        "\xEF\xBB\xBF",
+                                        "\xF4\x90\x80\x80",
+                                        "\xC0\x80"};
+  std::mt19937 random(136);
+  int accepted = 0;
+  for (int i = 0; i < 200'000; ++i) {
+    std::string text;
+    for (auto left = 1 + random() % 5; left > 0; --left) text += pieces[random() % pieces.size()];
+    if (i % 2 == 0) text = '"' + text + '"';
+    const auto own = parse_json(text);
+    const auto other = nlohmann::json::parse(text, nullptr, false);
+    if (own.ok() == other.is_discarded() || (other.is_string() && own->root.text != other.get<std::string>())) FAIL(text);
+    accepted += own.ok() ? 1 : 0;
+  }
+  CHECK(accepted > 10'000);
 }
 
 }  // namespace crema::json_text_test
