@@ -1,14 +1,17 @@
 // A persistent ordered map: copies share their nodes. So a copy takes constant time, and a change takes O(log n) and does not affect other
-// copies. The map is a weight-balanced tree (Hirai and Yamamoto, "Balancing weight-balanced trees", 2011), so it can also find the n-th
-// entry in O(log n).
+// copies. The map is a B+ tree whose nodes count their entries, so it can also find the n-th entry in O(log n). The wide nodes keep a
+// lookup's cache misses few.
 //
 // Different copies may be used on different threads. One object must not be changed while another thread reads or copies it.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <numeric>
 #include <utility>
 
 namespace crema::actors {
@@ -27,14 +30,17 @@ class map_edit {
 template <class Key, class Value>
 class persistent_map {
  public:
-  std::size_t size() const noexcept { return size_of(root_); }
+  std::size_t size() const noexcept { return root_ ? node_at(root_).size() : 0; }
 
   /// Returns the value for this key, or null if the map does not have the key.
   template <class Comparable>
   const Value* find(const Comparable& key) const {
-    for (const auto* n = root_.get(); n != nullptr; n = n->child[n->key < key].get())
-      if (n->key == key) return &n->value;
-    return nullptr;
+    if (!root_) return nullptr;
+    for (const auto* n = &node_at(root_);;) {
+      const auto at = n->slot_for(key);
+      if (n->is_leaf) return n->keys[at] == key ? static_cast<const Value*>(n->below[at].get()) : nullptr;
+      n = &node_at(n->below[at]);
+    }
   }
 
   /// Returns a handle to the current contents, for value_at(). The handle stays valid for as long as any copy of the map has these
@@ -43,87 +49,102 @@ class persistent_map {
   /// Returns the value at `position` in key order. `position` must be less than the size of the contents.
   static const Value& value_at(const void* contents, std::size_t position) {
     for (const auto* n = static_cast<const node*>(contents);;) {
-      const auto before = size_of(n->child[0]);
-      if (position == before) return n->value;
-      n = n->child[position > before].get();
-      if (position > before) position -= before + 1;
+      if (n->is_leaf) return *static_cast<const Value*>(n->below[position].get());
+      std::size_t at = 0;
+      for (; position >= n->sizes[at]; ++at) position -= n->sizes[at];
+      n = &node_at(n->below[at]);
     }
   }
 
-  void put(const map_edit& edit, Key key, Value value) { put(edit, root_, key, value); }
-  void erase(const map_edit& edit, const Key& key) { erase(edit, root_, key); }
+  void put(const map_edit& edit, Key key, Value value) {
+    if (!root_) root_ = std::make_shared<node>(node{edit.number(), true});
+    auto upper = put(edit, root_, key, std::make_shared<Value>(std::move(value)));
+    if (!upper) return;
+    auto top = std::make_shared<node>(node{edit.number(), false});
+    top->insert_node(0, std::move(root_));
+    top->insert_node(1, std::move(upper));
+    root_ = std::move(top);
+  }
+  void erase(const map_edit& edit, const Key& key) {
+    if (find(key) != nullptr && erase(edit, root_, key)) root_ = nullptr;
+  }
 
  private:
-  struct node;
-  using link = std::shared_ptr<node>;
+  using link = std::shared_ptr<void>;  // to a value in a leaf, and otherwise to a node
+
   struct node {
-    Key key;
-    Value value;
+    static constexpr std::size_t width = 16;
+
     std::uint64_t edit = 0;
-    std::size_t size = 1;
-    link child[2] = {};  // the subtrees with the lower keys and with the higher keys
+    bool is_leaf = true;
+    std::size_t used = 0;
+    std::array<Key, width> keys{};  // a slot has no entry with a lower key, unless it is the first slot of a branch
+    std::array<link, width> below{};
+    std::array<std::size_t, width> sizes{};
+
+    std::size_t size() const noexcept { return std::accumulate(sizes.begin(), sizes.begin() + used, std::size_t{0}); }
+    // The last slot whose key is not above `key`, or the first slot.
+    template <class Comparable>
+    std::size_t slot_for(const Comparable& key) const {
+      return static_cast<std::size_t>(std::upper_bound(keys.begin() + 1, keys.begin() + used, key) - keys.begin()) - 1;
+    }
+    void insert(std::size_t at, Key key, link to, std::size_t entries) {
+      for (auto i = used++; i > at; --i) take_slot(i, *this, i - 1);
+      keys[at] = std::move(key);
+      below[at] = std::move(to);
+      sizes[at] = entries;
+    }
+    void insert_node(std::size_t at, link to) {
+      const auto& child = node_at(to);
+      insert(at, child.keys[0], std::move(to), child.size());
+    }
+    void take_slot(std::size_t at, node& from, std::size_t source) {
+      keys[at] = std::move(from.keys[source]);
+      below[at] = std::move(from.below[source]);
+      sizes[at] = from.sizes[source];
+    }
   };
 
-  static std::size_t size_of(const link& at) noexcept { return at ? at->size : 0; }
-  static std::size_t weight_of(const link& at) noexcept { return size_of(at) + 1; }
-  static void count(node& n) noexcept { n.size = size_of(n.child[0]) + size_of(n.child[1]) + 1; }
-
+  static node& node_at(const link& at) noexcept { return *static_cast<node*>(at.get()); }
   static node& writable(const map_edit& edit, link& at) {
-    if (at->edit != edit.number()) {
-      at = std::make_shared<node>(*at);
-      at->edit = edit.number();
+    if (node_at(at).edit != edit.number()) {
+      at = std::make_shared<node>(node_at(at));
+      node_at(at).edit = edit.number();
     }
-    return *at;
+    return node_at(at);
   }
 
-  // Rotates the tree, so that the child on `side` takes the place of `at`.
-  static void rotate(const map_edit& edit, link& at, bool side) {
-    auto& lowered = writable(edit, at);
-    auto& raised = writable(edit, lowered.child[side]);
-    auto top = std::exchange(lowered.child[side], std::move(raised.child[!side]));
-    count(lowered);
-    raised.child[!side] = std::exchange(at, std::move(top));
-    count(raised);
-  }
-
-  // Restores the balance of the tree after one entry was added or removed below `at`, which must be writable. The balance parameters 3 and
-  // 2 are proved correct in Hirai and Yamamoto, "Balancing weight-balanced trees" (2011).
-  static void rebalance(const map_edit& edit, link& at) {
-    count(*at);
-    const bool side = size_of(at->child[1]) > size_of(at->child[0]);
-    auto& heavy = at->child[side];
-    if (weight_of(heavy) <= 3 * weight_of(at->child[!side])) return;
-    if (weight_of(heavy->child[!side]) >= 2 * weight_of(heavy->child[side])) rotate(edit, heavy, !side);
-    rotate(edit, at, side);
-  }
-
-  static void put(const map_edit& edit, link& at, Key& key, Value& value) {
-    if (!at) {
-      at = std::make_shared<node>(node{std::move(key), std::move(value), edit.number()});
-    } else if (auto& n = writable(edit, at); n.key == key) {
-      n.value = std::move(value);
+  // A node that has become full is split. Returns its upper half then, and otherwise null.
+  static link put(const map_edit& edit, link& in, Key& key, link value) {
+    auto& n = writable(edit, in);
+    const auto at = n.used == 0 ? 0 : n.slot_for(key);
+    if (!n.is_leaf) {
+      auto upper = put(edit, n.below[at], key, std::move(value));
+      n.sizes[at] = node_at(n.below[at]).size();
+      if (upper) n.insert_node(at + 1, std::move(upper));
+    } else if (n.used > 0 && n.keys[at] == key) {
+      n.below[at] = std::move(value);
     } else {
-      put(edit, n.child[n.key < key], key, value);
-      rebalance(edit, at);
+      const bool is_above = n.used > 0 && n.keys[at] < key;
+      n.insert(is_above ? at + 1 : at, std::move(key), std::move(value), 1);
     }
+    if (n.used < node::width) return nullptr;
+    auto upper = std::make_shared<node>(node{edit.number(), n.is_leaf, node::width / 2});
+    n.used -= upper->used;
+    for (std::size_t i = 0; i < upper->used; ++i) upper->take_slot(i, n, n.used + i);
+    return upper;
   }
 
-  static void erase(const map_edit& edit, link& at, const Key& key) {
-    if (!at) return;
-    if (at->key == key && (!at->child[0] || !at->child[1])) {
-      at = link(at->child[!at->child[0]]);
-      return;
-    }
-    if (auto& n = writable(edit, at); n.key == key) {
-      const auto* next = n.child[1].get();
-      while (next->child[0]) next = next->child[0].get();
-      n.key = next->key;
-      n.value = next->value;
-      erase(edit, n.child[1], n.key);
-    } else {
-      erase(edit, n.child[n.key < key], key);
-    }
-    rebalance(edit, at);
+  // Returns whether the node has become empty. Nodes are never merged, because the height stays logarithmic in the number of insertions
+  // anyway (Sen and Tarjan, "Deletion without rebalancing in multiway search trees", 2014).
+  static bool erase(const map_edit& edit, link& in, const Key& key) {
+    auto& n = writable(edit, in);
+    const auto at = n.slot_for(key);
+    --n.sizes[at];
+    if (!n.is_leaf && !erase(edit, n.below[at], key)) return false;
+    n.below[at] = nullptr;
+    for (auto i = at + 1; i < n.used; ++i) n.take_slot(i - 1, n, i);
+    return --n.used == 0;
   }
 
   link root_;

@@ -12,7 +12,7 @@ namespace crema::testing::persistent_map_test {
 using actors::map_edit;
 using actors::persistent_map;
 
-// Counts its copies, and so the nodes that a change copies.
+// Counts its copies.
 struct counted_value {
   static inline int copies = 0;
   counted_value() = default;
@@ -52,7 +52,7 @@ TEST_CASE("persistent map: given random changes, then each earlier copy still ha
   }
 }
 
-TEST_CASE("persistent map: given 100,000 ascending keys, then a change copies only a short path") {
+TEST_CASE("persistent map: given 100,000 ascending keys, then a change copies no other value") {
   persistent_map<int, counted_value> map;
   const map_edit filling;
   for (int key = 0; key < 100'000; ++key) map.put(filling, key, {});
@@ -60,7 +60,7 @@ TEST_CASE("persistent map: given 100,000 ascending keys, then a change copies on
     auto next = map;
     counted_value::copies = 0;
     next.put(map_edit(), key, {});
-    CHECK(counted_value::copies <= 40);  // a subtree has at most 3/4 of its parent's weight
+    CHECK(counted_value::copies == 1);  // the new value; the copies of a node share its values
   }
 }
 
