@@ -154,14 +154,21 @@ std::optional<receipt> parse_receipt(std::string_view text, const topic_list& to
 }
 
 void take_batch(event_feed& from, const batch_request& wanted, const std::function<void(result<batch>)>& done) {
-  from.await_linearizable([&from, wanted, done](bool is_current) {
+  // The first consumer of a node need not wait until the whole journal is indexed, because later events could not join a full batch.
+  const auto has_full_batch = [&from, wanted] {
+    const auto g = open_for_http(from, wanted.group_name);
+    const auto p = g ? free_partition(from, **g, *wanted.of) : std::nullopt;
+    return p && from.events_from(*wanted.of, *p, (*g)->next_of(*wanted.of, *p)) >= wanted.events_max;
+  };
+  const auto take = [&from, wanted, done](bool is_current) {
     if (!is_current) return done(rejection_of(group_error::coordinator_not_available));
     const auto has_answer = [&from, wanted] {
       const auto g = open_for_http(from, wanted.group_name);
       return !g || free_partition(from, **g, *wanted.of);
     };
     from.await(wanted.wait_ms, has_answer, [&from, wanted, done](bool) { done(claim_batch(from, wanted)); });
-  });
+  };
+  from.await_linearizable(take, has_full_batch);
 }
 
 void read_batch(event_feed& from, const receipt& r, const std::function<void(result<std::vector<partition_event>>)>& done) {

@@ -299,19 +299,19 @@ void event_feed::wake_waiters(bool all) {
 }
 
 // Only a cluster node can lag behind acknowledged changes, and a cluster serves only one system. So it is enough to check the first system.
-void event_feed::await_linearizable(std::function<void(bool)> done) {
+void event_feed::await_linearizable(std::function<void(bool)> done, const std::function<bool()>& is_enough) {
   auto& facade = *systems_.front().facade;
-  if (!facade.may_lag()) return await_counted(std::move(done));
-  facade.await_available_shards({}, [this, to = mailbox_, done = std::move(done)](const result<shard_mask>& missing) {
-    to->add([this, done, missing] {
+  if (!facade.may_lag()) return await_counted(std::move(done), is_enough);
+  facade.await_available_shards({}, [this, to = mailbox_, done = std::move(done), is_enough](const result<shard_mask>& missing) {
+    to->add([this, done, missing, is_enough] {
       bool failed = !missing;
       for (std::size_t shard = 0; !failed && shard < indexes_.front().size(); ++shard) failed = (*missing)[shard] && !is_down(0, shard);
-      failed ? done(false) : await_counted(done);
+      failed ? done(false) : await_counted(done, is_enough);
     });
   });
 }
 
-void event_feed::await_counted(std::function<void(bool)> done) {
+void event_feed::await_counted(std::function<void(bool)> done, const std::function<bool()>& is_enough) {
   std::vector<std::pair<const shard_index*, std::uint64_t>> goals;
   for (std::size_t s = 0; s < systems_.size(); ++s)
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
@@ -333,7 +333,8 @@ void event_feed::await_counted(std::function<void(bool)> done) {
     count_at_ms_ = std::min(count_at_ms_, counted_ms_ + pace_.pause_ms(true));
     mailbox_->notify_of_events();  // restarts the indexing, even if the previous attempt failed
   }
-  await(counting_wait_ms, is_reached, std::move(done));
+  await(
+      counting_wait_ms, [is_reached, is_enough] { return is_reached() || (is_enough && is_enough()); }, std::move(done));
 }
 
 void event_feed::guarded(const task& work) {

@@ -122,7 +122,8 @@ class event_feed {
   bool is_indexed() const noexcept { return is_indexed_; }
   /// Calls `done(true)` once the indexes have every event that any node acknowledged before this call, except the events of microservices
   /// that are down. Calls `done(false)` if no majority can be reached or counting takes too long; the caller may then try again.
-  void await_linearizable(std::function<void(bool)> done);
+  /// If `is_enough` returns true, the wait ends before all events are counted.
+  void await_linearizable(std::function<void(bool)> done, const std::function<bool()>& is_enough = {});
   /// Calls `done(true)` as soon as `ready` returns true, or `done(false)` after `wait_ms`. `ready` is checked after each iteration of the
   /// feed's loop.
   void await(std::int64_t wait_ms, std::function<bool()> ready, std::function<void(bool)> done);
@@ -174,7 +175,7 @@ class event_feed {
   void count();
   void tick(std::int64_t at_ms);
   void wake_waiters(bool all);
-  void await_counted(std::function<void(bool)> done);
+  void await_counted(std::function<void(bool)> done, const std::function<bool()>& is_enough);
   void guarded(const task& work);
 
   const feed_settings settings_;

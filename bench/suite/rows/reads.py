@@ -106,6 +106,8 @@ class Measured:
 
 def measure_size(bench: Bench, ours: HttpSide, theirs: PostgresqlSide, count: int) -> Measured:
     ids = place_orders(ours, theirs, count)
+    if bench.layout == "process":  # a node begins to index its journal when the first consumer comes
+        ours.door.restart()
     first_batch_s = seconds_of(lambda: ours.door.get(f"/events?group={uuid.uuid4().hex}").raise_for_status())
     with tempfile.TemporaryDirectory(dir=bench.directory) as tables:
         export_s = seconds_of(lambda: output_of(crema.BINARY, "export", tables, "--url", ours.door.base))
